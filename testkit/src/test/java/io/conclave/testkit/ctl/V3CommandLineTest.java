@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.client.ClusterClient.Credentials;
+import io.conclave.ctl.connection.ConnectionSettings;
 import io.conclave.ctl.grpc.Client;
 import io.conclave.junit.ConclaveCluster;
 import io.conclave.net.grpc.ClusterService;
@@ -138,7 +139,7 @@ class V3CommandLineTest {
       String at = "ETCDCTL_ENDPOINTS=" + closed.member(0).clientEndpoint();
       Duration wait = ProcessCluster.PATIENCE;
       var settings =
-          new Client.Settings(
+          new ConnectionSettings(
               Optional.empty(),
               false,
               Optional.of(new Credentials("root", "pw")),

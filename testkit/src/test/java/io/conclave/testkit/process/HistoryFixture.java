@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.conclave.base.Bytes;
 import io.conclave.client.ClusterClient.Credentials;
 import io.conclave.ctl.Conclavectl;
+import io.conclave.ctl.connection.ConnectionSettings;
 import io.conclave.ctl.grpc.CallFailure;
 import io.conclave.ctl.grpc.Client;
 import io.conclave.ctl.history.Expiring;
@@ -96,7 +97,7 @@ abstract class HistoryFixture {
     client =
         new Client(
             List.of(member.clientUrl().toString()),
-            new Client.Settings(
+            new ConnectionSettings(
                 Optional.empty(),
                 false,
                 Optional.of(new Credentials("root", "r")),

@@ -2,6 +2,7 @@ package io.conclave.ctl.grpc;
 
 import io.conclave.client.ClusterClient;
 import io.conclave.client.ClusterClient.Credentials;
+import io.conclave.ctl.connection.ConnectionSettings;
 import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.process.Words;
@@ -16,7 +17,6 @@ import io.conclave.net.grpc.Rpc;
 import io.conclave.net.grpc.Status.Code;
 import io.conclave.net.http.MemberUrl;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -25,7 +25,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
-import javax.net.ssl.SSLContext;
 
 /**
  * Sends v3 calls to a cluster. Until the timeout, the endpoints are tried in turn. A call that may
@@ -46,30 +45,13 @@ public final class Client implements AutoCloseable {
   private static final Set<Rpc<?, ?>> REPEATABLE =
       Set.of(AuthService.AUTHENTICATE, MaintenanceService.HASH_KV);
 
-  /**
-   * How a client connects.
-   *
-   * @param tls the certificates; if empty, https endpoints are verified with the machine's CAs
-   * @param tlsByDefault whether endpoints without a scheme use TLS
-   * @param debug where each call is logged
-   */
-  public record Settings(
-      Optional<SSLContext> tls,
-      boolean tlsByDefault,
-      Optional<Credentials> credentials,
-      Duration dialTimeout,
-      Duration commandTimeout,
-      Duration keepAliveTime,
-      Duration keepAliveTimeout,
-      Optional<PrintStream> debug) {}
-
   @FunctionalInterface
   private interface Attempt<T> {
     T on(Connection connection) throws CallFailure;
   }
 
   private final List<Address> addresses = new ArrayList<>();
-  private final Settings settings;
+  private final ConnectionSettings settings;
   private final AtomicReference<Connection> idle = new AtomicReference<>();
   private volatile int current;
 
@@ -77,7 +59,7 @@ public final class Client implements AutoCloseable {
   private volatile String tokenOrNull;
 
   /** Creates a client. It connects at its first call. */
-  public Client(List<String> endpoints, Settings settings) throws Failure {
+  public Client(List<String> endpoints, ConnectionSettings settings) throws Failure {
     this.settings = settings;
     for (String endpoint : endpoints) {
       try {
@@ -95,7 +77,7 @@ public final class Client implements AutoCloseable {
     return addresses.stream().map(Address::text).toList();
   }
 
-  public Settings settings() {
+  public ConnectionSettings settings() {
     return settings;
   }
 

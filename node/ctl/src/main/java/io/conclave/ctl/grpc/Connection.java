@@ -3,6 +3,7 @@ package io.conclave.ctl.grpc;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.conclave.base.Bytes;
+import io.conclave.ctl.connection.ConnectionSettings;
 import io.conclave.net.tls.SystemAuthorities;
 import io.conclave.net.tls.TlsPolicy;
 import java.io.BufferedInputStream;
@@ -69,7 +70,7 @@ final class Connection implements AutoCloseable {
   private static final Part FAILED = new Part(Map.of(), new byte[0], 0, true);
 
   private final Address address;
-  private final Client.Settings settings;
+  private final ConnectionSettings settings;
   private final BlockingQueue<Part> parts = new LinkedBlockingQueue<>();
   private final ByteArrayOutputStream headerBlock = new ByteArrayOutputStream();
   private final Object writing = new Object();
@@ -89,13 +90,13 @@ final class Connection implements AutoCloseable {
   private long streamCredit;
   private boolean responseEnded;
 
-  private Connection(Address address, Client.Settings settings) {
+  private Connection(Address address, ConnectionSettings settings) {
     this.address = address;
     this.settings = settings;
   }
 
   /** Connects, and waits until the server has sent its settings. */
-  static Connection open(Address address, Client.Settings settings, Duration timeout)
+  static Connection open(Address address, ConnectionSettings settings, Duration timeout)
       throws IOException {
     var connection = new Connection(address, settings);
     CompletableFuture<Boolean> timer = connection.failAfter(timeout);

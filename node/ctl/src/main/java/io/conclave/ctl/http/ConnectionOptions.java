@@ -2,6 +2,7 @@ package io.conclave.ctl.http;
 
 import io.conclave.client.ClusterClient.Credentials;
 import io.conclave.client.ServiceRecords;
+import io.conclave.ctl.connection.ConnectionSettings;
 import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.syntax.Arguments;
@@ -9,6 +10,7 @@ import io.conclave.ctl.syntax.Option;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.net.tls.TlsFiles;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -20,7 +22,23 @@ import javax.net.ssl.SSLContext;
 public final class ConnectionOptions {
   static final String DEFAULT_ENDPOINTS = "http://127.0.0.1:2379,http://127.0.0.1:4001";
 
+  private static final Duration TIMEOUT = Duration.ofSeconds(1);
+  private static final Duration TOTAL_TIMEOUT = Duration.ofSeconds(5);
+  private static final Duration KEEP_ALIVE = Duration.ofSeconds(10);
+
   private ConnectionOptions() {}
+
+  static ConnectionSettings settings(Arguments arguments, Console console) throws Failure {
+    return new ConnectionSettings(
+        tls(arguments, console),
+        false,
+        credentials(arguments, console),
+        arguments.duration(Option.TIMEOUT, TIMEOUT),
+        arguments.duration(Option.TOTAL_TIMEOUT, TOTAL_TIMEOUT),
+        KEEP_ALIVE,
+        KEEP_ALIVE,
+        arguments.is(Option.DEBUG) ? Optional.of(console.err()) : Optional.empty());
+  }
 
   static List<Endpoint> endpoints(Arguments arguments, Console console) throws Failure {
     String domain = arguments.text(Option.DISCOVERY_SRV, "ETCDCTL_DISCOVERY_SRV", console);

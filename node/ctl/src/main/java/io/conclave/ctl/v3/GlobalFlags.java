@@ -4,6 +4,7 @@ import static picocli.CommandLine.ScopeType.INHERIT;
 
 import io.conclave.client.ClusterClient.Credentials;
 import io.conclave.client.ServiceRecords;
+import io.conclave.ctl.connection.ConnectionSettings;
 import io.conclave.ctl.grpc.Client;
 import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
@@ -157,7 +158,7 @@ final class GlobalFlags {
     Optional<SSLContext> tls = tls();
     return new Client(
         domain.isEmpty() ? givenEndpoints() : discoveredEndpoints(console),
-        new Client.Settings(
+        new ConnectionSettings(
             tls,
             tls.isPresent() || Boolean.FALSE.equals(insecureTransport),
             credentials(console),

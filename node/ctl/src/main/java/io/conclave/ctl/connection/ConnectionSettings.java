@@ -1,0 +1,50 @@
+package io.conclave.ctl.connection;
+
+import io.conclave.client.ClusterClient.Credentials;
+import java.io.PrintStream;
+import java.time.Duration;
+import java.util.Optional;
+import javax.net.ssl.SSLContext;
+
+/**
+ * How the HTTP client and the gRPC client connect, in whichever syntax the user said it.
+ *
+ * @param tls the certificates; if empty, https endpoints are verified with the machine's CAs
+ * @param tlsByDefault whether endpoints without a scheme use TLS
+ * @param dialTimeout the time after which the next endpoint is tried
+ * @param commandTimeout the time for all endpoints together
+ * @param debug where each call is logged
+ */
+public record ConnectionSettings(
+    Optional<SSLContext> tls,
+    boolean tlsByDefault,
+    Optional<Credentials> credentials,
+    Duration dialTimeout,
+    Duration commandTimeout,
+    Duration keepAliveTime,
+    Duration keepAliveTimeout,
+    Optional<PrintStream> debug) {
+  public ConnectionSettings withCredentials(Optional<Credentials> user) {
+    return new ConnectionSettings(
+        tls,
+        tlsByDefault,
+        user,
+        dialTimeout,
+        commandTimeout,
+        keepAliveTime,
+        keepAliveTimeout,
+        debug);
+  }
+
+  public ConnectionSettings withoutDebug() {
+    return new ConnectionSettings(
+        tls,
+        tlsByDefault,
+        credentials,
+        dialTimeout,
+        commandTimeout,
+        keepAliveTime,
+        keepAliveTimeout,
+        Optional.empty());
+  }
+}

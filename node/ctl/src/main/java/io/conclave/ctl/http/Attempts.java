@@ -1,0 +1,130 @@
+package io.conclave.ctl.http;
+
+import io.conclave.client.ClusterClient.NoResponse;
+import io.conclave.client.ClusterClient.Request;
+import io.conclave.client.ClusterClient.Response;
+import io.conclave.client.Failover;
+import io.conclave.client.Failover.Failed;
+import io.conclave.ctl.http.Cluster.ErrorFormat;
+import io.conclave.ctl.process.Failure;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.NoRouteToHostException;
+import java.net.SocketTimeoutException;
+import java.net.UnknownHostException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** One pass over the endpoints for one request. Builds the error message if all of them fail. */
+final class Attempts {
+  private static final String UNAVAILABLE = "client: etcd cluster is unavailable or misconfigured";
+  private static final int UNREADY = 503;
+
+  /** Timeout of the {@code /readyz} request that finds out why a member failed. */
+  private static final Duration READINESS_TIMEOUT = Duration.ofSeconds(1);
+
+  private final Transport transport;
+  private final int endpointCount;
+  private final Failover<Endpoint> failover;
+  private final List<Endpoint> unable = new ArrayList<>();
+
+  /** The cause that the last endpoint gave for its refusal. */
+  String reason = "";
+
+  Attempts(Transport transport, List<Endpoint> endpoints, boolean repeatable) {
+    this.transport = transport;
+    this.endpointCount = endpoints.size();
+    this.failover = new Failover<>(endpoints, repeatable);
+  }
+
+  <T> T first(Failover.Attempt<Endpoint, T, Failure> attempt) throws Failure {
+    return firstIfAny(attempt).orElseThrow(this::failure);
+  }
+
+  <T> Optional<T> firstIfAny(Failover.Attempt<Endpoint, T, Failure> attempt) throws Failure {
+    return failover.first(
+        endpoint -> {
+          try {
+            return attempt.at(endpoint);
+          } catch (NoResponse why) {
+            if (isTimeout(why)) {
+              transport.nextTimeout(); // throws if the total timeout has expired
+            }
+            throw why;
+          }
+        });
+  }
+
+  NoResponse unable(Endpoint endpoint, String response) {
+    unable.add(endpoint);
+    return NoResponse.unusable(endpoint + " answered " + response);
+  }
+
+  private Failure failure() {
+    boolean says = !reason.isEmpty() && !reason.equals("Internal Server Error");
+    String why = unreadiness();
+    String text = says ? reason : UNAVAILABLE;
+    return transport.errorFormat.failure(
+        transport.errorFormat == ErrorFormat.IN_DETAIL
+            ? detailed() + (why.isEmpty() ? "" : why + '\n')
+            : text + (why.isEmpty() ? "" : "; " + why));
+  }
+
+  /**
+   * Returns the {@code /readyz} text of a member that timed out or responded with a server error;
+   * empty if none reports that it is not ready.
+   */
+  private String unreadiness() {
+    for (Failed<Endpoint> failed : failover.failed()) {
+      Endpoint endpoint = failed.endpoint();
+      if (!isTimeout(failed.why()) && !unable.contains(endpoint)) {
+        continue;
+      }
+      try {
+        Request ready = Request.get(endpoint.path() + "/readyz");
+        Response response =
+            transport.client(endpoint, READINESS_TIMEOUT).send(ready, READINESS_TIMEOUT);
+        if (response.status() == UNREADY) {
+          String says = response.body().utf8().strip();
+          return says + " ('conclavectl doctor' suggests a remedy)";
+        }
+      } catch (IOException silent) {
+        // Try the next endpoint.
+      }
+    }
+    return "";
+  }
+
+  String detailed() {
+    var text = new StringBuilder(UNAVAILABLE).append('\n');
+    int count = 0;
+    for (Failed<Endpoint> failed : failover.failed()) {
+      String error =
+          isTimeout(failed.why())
+              ? "client: endpoint " + failed.endpoint() + " exceeded header timeout"
+              : failed.why().getMessage();
+      text.append("error #").append(count++).append(": ").append(error).append('\n');
+    }
+    if (count < endpointCount) {
+      text.append("The change may have been made: no other endpoint was asked to make it.\n");
+    }
+    return text.toString();
+  }
+
+  boolean foundAllUnreachable() {
+    return failover.failed().stream().allMatch(Attempts::isUnreachable);
+  }
+
+  private static boolean isUnreachable(Failed<Endpoint> failed) {
+    Throwable why = failed.why().getCause();
+    return why instanceof ConnectException
+        || why instanceof UnknownHostException
+        || why instanceof NoRouteToHostException;
+  }
+
+  private static boolean isTimeout(NoResponse why) {
+    return why.getCause() instanceof SocketTimeoutException;
+  }
+}

@@ -1,0 +1,132 @@
+package io.conclave.ctl.http;
+
+import io.conclave.client.ClusterClient;
+import io.conclave.client.ClusterClient.Credentials;
+import io.conclave.client.ClusterClient.NoResponse;
+import io.conclave.client.ClusterClient.Request;
+import io.conclave.client.ClusterClient.Response;
+import io.conclave.client.ClusterClient.Settings;
+import io.conclave.client.Exchange;
+import io.conclave.ctl.connection.ConnectionSettings;
+import io.conclave.ctl.http.Cluster.ErrorFormat;
+import io.conclave.ctl.process.Failure;
+import io.conclave.net.http.MemberUrl;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/** Sends a request to one endpoint, within the total timeout of the command. */
+final class Transport {
+  private static final String DEADLINE_EXCEEDED = "context deadline exceeded";
+  private static final int RESPONSE_BYTES_MAX = 1 << 30;
+  private static final int REDIRECTS_MAX = 10;
+
+  final ConnectionSettings settings;
+  final ErrorFormat errorFormat;
+
+  /** Whether any given endpoint is https. */
+  private final boolean secured;
+
+  private long deadlineNanos;
+
+  Transport(ConnectionSettings settings, ErrorFormat errorFormat, boolean secured) {
+    this.settings = settings;
+    this.errorFormat = errorFormat;
+    this.secured = secured;
+    expireAfter(settings.commandTimeout());
+  }
+
+  /** Returns a copy with other settings and the same deadline. */
+  Transport with(ConnectionSettings other) {
+    var copy = new Transport(other, errorFormat, secured);
+    copy.deadlineNanos = deadlineNanos;
+    return copy;
+  }
+
+  void expireAfter(Duration total) {
+    deadlineNanos = System.nanoTime() + total.toNanos();
+  }
+
+  /** Sends a request whose response is streamed; see {@link Cluster#open}. */
+  Exchange open(
+      Endpoint endpoint,
+      Request request,
+      Duration headerTimeout,
+      Duration readTimeout,
+      boolean continued)
+      throws NoResponse, Failure {
+    Duration left = nextTimeout();
+    return client(List.of(endpoint.url()), left, headerTimeout.isZero() ? left : headerTimeout)
+        .open(at(endpoint, request, !continued), readTimeout);
+  }
+
+  Response follow(Endpoint endpoint, Request request) throws NoResponse, Failure {
+    Endpoint at = endpoint;
+    Request asked = at(endpoint, request, true);
+    for (int redirects = 0; ; redirects++) {
+      Duration whole = Duration.ofNanos(deadlineNanos - System.nanoTime());
+      Response response = client(at, nextTimeout()).send(asked, whole);
+      String location = response.headers().getOrDefault("location", "");
+      if (response.status() / 100 != 3 || location.isEmpty() || redirects == REDIRECTS_MAX) {
+        return response;
+      }
+      int path = location.indexOf('/', location.indexOf("://") + 3);
+      if (location.startsWith("/")) {
+        path = 0;
+      } else {
+        at = Endpoint.parse(path < 0 ? location : location.substring(0, path));
+      }
+      String target = path < 0 ? "/" : location.substring(path);
+      asked = new Request(asked.method(), target, asked.headers(), asked.body());
+    }
+  }
+
+  private Request at(Endpoint endpoint, Request request, boolean shown) {
+    String target = endpoint.path() + request.target();
+    if (settings.debug().isPresent() && shown) {
+      String body = request.body().utf8().replace("\\", "\\\\").replace("\"", "\\\"");
+      boolean hasBody = request.headers().containsKey("Content-Type");
+      String curl = "curl -X " + request.method() + " " + endpoint.url() + target;
+      settings
+          .debug()
+          .get()
+          .println("cURL Command: " + curl + (hasBody ? " -d \"" + body + "\"" : ""));
+    }
+    return new Request(request.method(), target, request.headers(), request.body());
+  }
+
+  ClusterClient client(Endpoint endpoint, Duration requestTimeout) {
+    return client(List.of(endpoint.url()), requestTimeout, requestTimeout);
+  }
+
+  ClusterClient client(List<MemberUrl> urls, Duration connectTimeout, Duration requestTimeout) {
+    return new ClusterClient(
+        urls,
+        new Settings(
+            connectTimeout,
+            requestTimeout,
+            RESPONSE_BYTES_MAX,
+            settings.tls(),
+            credentialsFor(urls)));
+  }
+
+  /**
+   * Returns the credentials for these URLs. If any given endpoint is https, none are sent without
+   * TLS.
+   */
+  private Optional<Credentials> credentialsFor(List<MemberUrl> urls) {
+    return secured && !urls.stream().allMatch(MemberUrl::isHttps)
+        ? Optional.empty()
+        : settings.credentials();
+  }
+
+  /** Returns the timeout for the next endpoint, or fails if the total timeout has expired. */
+  Duration nextTimeout() throws Failure {
+    Duration left = Duration.ofNanos(deadlineNanos - System.nanoTime());
+    if (left.toMillis() <= 0) {
+      throw errorFormat.failure(DEADLINE_EXCEEDED);
+    }
+    Duration timeout = settings.dialTimeout();
+    return timeout.isPositive() && timeout.compareTo(left) < 0 ? timeout : left;
+  }
+}
