@@ -41,17 +41,19 @@
     <jetcd.version>0.8.6</jetcd.version>
     <netty.version>4.2.22.Final</netty.version>
     <bouncycastle.version>1.87</bouncycastle.version>
-    <jackson.version>2.22.4</jackson.version>
+    <jackson.version>2.23.0</jackson.version>
     <junit.version>5.14.4</junit.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <logback.version>1.5.38</logback.version>
+    <logback.version>1.6.8</logback.version>
     <leveldbjni.version>1.8</leveldbjni.version>
     <leveldb.version>0.12</leveldb.version>
+    <guava.version>33.8.0-jre</guava.version>
+    <snakeyaml.version>2.7</snakeyaml.version>
     <prometheus.version>1.10.0</prometheus.version>
     <picocli.version>4.7.7</picocli.version>
     <bcrypt.version>0.10.2</bcrypt.version>
-    <diff.utils.version>4.16</diff.utils.version>
-    <dnsjava.version>3.6.3</dnsjava.version>
+    <diff.utils.version>4.18</diff.utils.version>
+    <dnsjava.version>3.7.1</dnsjava.version>
     <asm.version>9.10</asm.version>
     <jspecify.version>1.0.1</jspecify.version>
     <google.java.format.version>1.37.0</google.java.format.version>
