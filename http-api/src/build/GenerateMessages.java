@@ -222,7 +222,7 @@ public final class GenerateMessages {
     String name = message.getName();
     require(message.getOneOfs().size() <= 1, name + " may have only one oneof.");
     List<Field> fields = new ArrayList<>(message.getFieldsAndOneOfFields());
-    fields.sort(Comparator.comparing(Field::getTag));
+    fields.sort(Comparator.comparingInt(Field::getTag));
     String interfaces =
         join(
             services.stream().filter(service -> unaryRequests(service).contains(name)).toList(),

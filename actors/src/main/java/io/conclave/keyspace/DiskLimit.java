@@ -39,6 +39,8 @@ public record DiskLimit(LongSupplier roomBytes, BooleanSupplier isQuorumFull) {
   }
 
   /**
+   * Returns whether the command stores data for which the disks have no room.
+   *
    * @param pendingBytes the size of the commands that are proposed but not yet applied
    */
   public boolean refuses(Command command, long pendingBytes) {

@@ -44,7 +44,7 @@ final class AuthLog implements AppliedTree.Observer {
 
   AuthLog(Publications published) {
     this.published = published;
-    published.caughtUp().thenRun(() -> reportAccess(published.tree().get().auth()));
+    var unused = published.caughtUp().thenRun(() -> reportAccess(published.tree().get().auth()));
   }
 
   @Override
@@ -70,6 +70,7 @@ final class AuthLog implements AppliedTree.Observer {
     }
   }
 
+  @SuppressWarnings("ReferenceEquality") // an unchanged state is the same object
   private synchronized void reportAccess(AuthState auth) {
     if (auth == examined) {
       return;

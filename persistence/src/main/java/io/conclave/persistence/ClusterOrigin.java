@@ -24,7 +24,7 @@ public record ClusterOrigin(boolean fromEtcd3, boolean predatesAddressCheck) {
 
   /** Returns the number that stands for this origin in a backup. */
   public long code() {
-    return BY_CODE.indexOf(this) + 1;
+    return BY_CODE.indexOf(this) + 1L;
   }
 
   /** Returns the origin with this {@link #code}; empty for any other number. */

@@ -4,6 +4,7 @@ import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.tree.FlatWalk;
 import java.util.Collections;
 import java.util.Iterator;
+import org.jspecify.annotations.Nullable;
 
 /** Visits the keys of a bulk removal that are in a range, in ascending order. Never blocks. */
 final class RemovalWalk {
@@ -11,7 +12,7 @@ final class RemovalWalk {
   private final Iterator<PackedKeys> packed;
   private final FlatWalk subtree;
   private Iterator<RemovedKey> decoded = Collections.emptyIterator();
-  private RemovedKey currentOrNull;
+  private @Nullable RemovedKey currentOrNull;
 
   RemovalWalk(RevisionChanges.Removed removed, KeyRange range) {
     this.range = range;

@@ -2,11 +2,12 @@ package io.conclave.keyspace.history;
 
 import io.conclave.base.Bytes;
 import io.conclave.base.Value;
+import org.jspecify.annotations.Nullable;
 
 /** A small value that shares one stored value with its neighbours. */
 record ValueSlice(Value whole, int offset, int length) implements Value {
   @Override
-  public Bytes cachedOrNull() {
+  public @Nullable Bytes cachedOrNull() {
     Bytes cached = whole.cachedOrNull();
     return cached == null ? null : cached.slice(offset, offset + length);
   }

@@ -48,6 +48,6 @@ public record DeletedPaths(List<Span> spans) {
   public boolean mayInclude(KeyPath key, boolean recursive) {
     Bytes path = key.isRoot() ? SLASH : key.bytes().concat(SLASH);
     return spans.stream()
-        .anyMatch(span -> span.covers(path) || recursive && span.prefix.startsWith(path));
+        .anyMatch(span -> span.covers(path) || (recursive && span.prefix.startsWith(path)));
   }
 }

@@ -215,10 +215,10 @@ public final class AgreementCheck {
         || nowNanos - nextProposalNanos < 0) {
       return false;
     }
-    return needsResult && nowNanos - retryNanos >= 0
-        || core.role() == Role.LEADER
+    return (needsResult && nowNanos - retryNanos >= 0)
+        || (core.role() == Role.LEADER
             && schedule.isDue(
-                nowNanos - checkedNanos, tree.changes().compacted() != checkedCompaction);
+                nowNanos - checkedNanos, tree.changes().compacted() != checkedCompaction));
   }
 
   /**
@@ -236,7 +236,7 @@ public final class AgreementCheck {
   }
 
   private void adopt(Agreement next) {
-    if (next.equals(result) || differs() && next.lacksMajority()) {
+    if (next.equals(result) || (differs() && next.lacksMajority())) {
       return; // only a majority can revoke the verdict of a majority
     }
     result = next;

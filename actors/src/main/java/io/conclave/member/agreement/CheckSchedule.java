@@ -18,9 +18,9 @@ public record CheckSchedule(AtStart atStart, long intervalNanos, long compaction
   }
 
   boolean isDue(long nanosSinceCheck, boolean wasCompacted) {
-    return intervalNanos > 0 && nanosSinceCheck >= intervalNanos
-        || wasCompacted
+    return (intervalNanos > 0 && nanosSinceCheck >= intervalNanos)
+        || (wasCompacted
             && compactionIntervalNanos > 0
-            && nanosSinceCheck >= compactionIntervalNanos;
+            && nanosSinceCheck >= compactionIntervalNanos);
   }
 }

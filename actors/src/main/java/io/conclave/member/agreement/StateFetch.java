@@ -71,7 +71,7 @@ final class StateFetch {
   /** Takes the next step if it is due. Returns false if the attempt has failed. */
   boolean advance(long nowNanos) {
     boolean leads = core.role() == Role.LEADER;
-    if (nowNanos - nextNanos < 0 || !leads && !areFilesKept) {
+    if (nowNanos - nextNanos < 0 || (!leads && !areFilesKept)) {
       return true;
     }
     nextNanos = nowNanos + intervalNanos;

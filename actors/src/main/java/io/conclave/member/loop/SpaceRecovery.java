@@ -26,7 +26,7 @@ final class SpaceRecovery {
   boolean wantsSnapshot(long roomBytes, long storeBytes) {
     boolean isFilling = roomBytes < 0 && roomBytes + STEP_BYTES < highestRoom;
     boolean hasShrunk = storeBytes < filledBytes - Math.max(STEP_BYTES, filledBytes / 10);
-    if (isFilling && wanted == 0 || hasShrunk) {
+    if ((isFilling && wanted == 0) || hasShrunk) {
       wanted = SNAPSHOTS;
       filledBytes = storeBytes;
     }

@@ -123,7 +123,7 @@ final class Disputes {
       heard.add(peer);
     }
     return !membership.voters().isEmpty()
-        && !isQuorum(voter -> voter.equals(self) || !heard.contains(voter) && !isRefused(voter));
+        && !isQuorum(voter -> voter.equals(self) || (!heard.contains(voter) && !isRefused(voter)));
   }
 
   Map<MemberId, IdentityRefusal> witnesses() {
@@ -166,7 +166,8 @@ final class Disputes {
 
   private boolean outlastsRefusal(MemberId peer) {
     RefusedBoot boot = refused.get(peer);
-    return isRefused(peer)
+    return boot != null
+        && isRefused(peer)
         && boot.last() - boot.first() >= OUTLAST_TICKS
         && now - boot.last() <= RECENT_TICKS;
   }

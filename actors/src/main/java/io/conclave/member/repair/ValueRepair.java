@@ -120,8 +120,8 @@ public final class ValueRepair implements ValueFetcher.Port {
     List<DiskValue> awaited = fetcher.hasUrgent() ? List.of() : store.takeAwaited();
     scrub.tick();
     long damaged = store.usage().damagedValues();
-    boolean isDue = damaged != surveyed || damaged > 0 && --ticksUntilRetry <= 0;
-    boolean surveys = store.findings() != surveyedFindings || isDue && !fetcher.isInRound();
+    boolean isDue = damaged != surveyed || (damaged > 0 && --ticksUntilRetry <= 0);
+    boolean surveys = store.findings() != surveyedFindings || (isDue && !fetcher.isInRound());
     List<DiskValue> remaining = surveys ? survey() : List.of();
     fetcher.tick();
     if ((!awaited.isEmpty() || !remaining.isEmpty()) && store.writeRepaired()) {
@@ -143,7 +143,7 @@ public final class ValueRepair implements ValueFetcher.Port {
     if (remedy() == Remedy.OPERATOR) {
       survey.compactedUsesEnd().ifPresent(member.discardHistory);
     }
-    surveyed = damaged.size() - survey.unused().size();
+    surveyed = (long) damaged.size() - survey.unused().size();
     ticksUntilRetry = RETRY_TICKS + surveyed / VALUES_PER_TICK + tree().keyCount() / KEYS_PER_TICK;
     return damaged.stream().filter(store::isDamaged).toList();
   }

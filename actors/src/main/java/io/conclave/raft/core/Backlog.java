@@ -1,5 +1,7 @@
 package io.conclave.raft.core;
 
+import static java.util.Objects.requireNonNull;
+
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -151,7 +153,8 @@ final class Backlog {
                 peers.stream()
                     .noneMatch(
                         peer ->
-                            peer.next() >= first && peer.next() <= parts.get(first).last.index()));
+                            peer.next() >= first
+                                && peer.next() <= requireNonNull(parts.get(first)).last.index()));
   }
 
   void read(Input.BacklogRead result) {

@@ -27,7 +27,7 @@ final class DisputesTest {
   private static final int SETTLE_TICKS = 15;
   private static final RaftMessage VOTE = new RaftMessage.RequestVoteResponse(1, true);
 
-  private final Map<Integer, Process> running = new TreeMap<>();
+  private final Map<Integer, PeerProcess> running = new TreeMap<>();
   private final Map<Integer, String> exits = new TreeMap<>();
   private final Queue<Runnable> pending = new ArrayDeque<>();
   private final Random random = new Random(1);
@@ -53,7 +53,7 @@ final class DisputesTest {
   @Test
   void aPausedMemberDoesNotCountOnTheQuorumThatItHad() {
     form();
-    Process paused = running.remove(3);
+    PeerProcess paused = running.remove(3);
     startInAnyOrder(List.of(wipe(1), wipe(2)));
     running.put(3, paused);
     run(SETTLE_TICKS);
@@ -81,7 +81,7 @@ final class DisputesTest {
   @Test
   void aWipedMemberThatOnlyOnePeerKnowsNeverVotesAndStops() {
     startInAnyOrder(List.of(empty(1), empty(2)));
-    Process wiped = start(wipe(2));
+    PeerProcess wiped = start(wipe(2));
     run(2 * SETTLE_TICKS);
     start(empty(3));
     for (int tick = 0; tick < SETTLE_TICKS; tick++) {
@@ -98,7 +98,7 @@ final class DisputesTest {
       List<Disk> copies = ids().map(this::copyAndRestart).toList();
       for (int attempt = 0; attempt < 3; attempt++) {
         running.clear();
-        copies = startInAnyOrder(copies).stream().map(Process::disk).toList();
+        copies = startInAnyOrder(copies).stream().map(PeerProcess::disk).toList();
         assertEquals(Set.of(3), running.keySet());
         assertInOrder(exits.get(2), "its latest data directory", "--force-new-cluster");
       }
@@ -109,7 +109,7 @@ final class DisputesTest {
   void anOldCopyNeverVotesIfItsOnlyWitnessStopsBeforeALaggingMemberReturns() {
     form();
     Disk lagging = stop(3);
-    Process old = start(copyAndRestart(2));
+    PeerProcess old = start(copyAndRestart(2));
     run(SETTLE_TICKS);
     stop(1);
     start(lagging);
@@ -123,11 +123,11 @@ final class DisputesTest {
   void aRefusalOutlastsAPartitionItsWitnessAndARestartUntilTheWitnessIsRemoved() {
     startInAnyOrder(List.of(empty(1), empty(2)));
     cutLink = Set.of(1, 3);
-    Process wiped = start(wipe(2));
+    PeerProcess wiped = start(wipe(2));
     startInAnyOrder(List.of(empty(3)));
     assertFalse(wiped.handshakes.admits(VOTE));
     stop(1);
-    Process restarted = start(stop(2));
+    PeerProcess restarted = start(stop(2));
     run(SETTLE_TICKS);
     assertFalse(restarted.handshakes.admits(VOTE));
     restarted.handshakes.configured(membership(), Set.of(new MemberId(1)));
@@ -171,7 +171,7 @@ final class DisputesTest {
 
   private Disk copyAndRestart(int id) {
     Disk copy = stop(id);
-    Process restarted = start(copy);
+    PeerProcess restarted = start(copy);
     run(1);
     restarted.directory.persisted(copy.seq() + 1);
     run(2);
@@ -215,10 +215,10 @@ final class DisputesTest {
     return empty(id);
   }
 
-  private List<Process> startInAnyOrder(List<Disk> disks) {
+  private List<PeerProcess> startInAnyOrder(List<Disk> disks) {
     List<Disk> shuffled = new ArrayList<>(disks);
     Collections.shuffle(shuffled, random);
-    List<Process> started = new ArrayList<>();
+    List<PeerProcess> started = new ArrayList<>();
     for (Disk disk : shuffled) {
       started.add(start(disk));
       run(random.nextBoolean() ? 0 : random.nextInt(SETTLE_TICKS));
@@ -227,8 +227,8 @@ final class DisputesTest {
     return started;
   }
 
-  private Process start(Disk disk) {
-    Process process = new Process(disk);
+  private PeerProcess start(Disk disk) {
+    PeerProcess process = new PeerProcess(disk);
     running.put(disk.member(), process);
     process.handshakes.configured(membership(), Set.of());
     return process;
@@ -243,13 +243,13 @@ final class DisputesTest {
     }
   }
 
-  private final class Process implements PeerHandshakes.Effects {
+  private final class PeerProcess implements PeerHandshakes.Effects {
     private final int id;
     private final PeerDirectory directory;
     private final PeerHandshakes handshakes;
     private Pins pins;
 
-    private Process(Disk disk) {
+    private PeerProcess(Disk disk) {
       id = disk.member();
       pins = disk.pins();
       Boot boot = new Boot(disk.boots() + 1, random.nextLong());

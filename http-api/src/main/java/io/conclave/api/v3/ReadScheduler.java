@@ -52,10 +52,11 @@ final class ReadScheduler {
       Map<Long, List<KeyRange>> past,
       Function<Map<Long, OldKeys>, CompletionStage<Reply>> read) {
     if (operation instanceof KeyOperation.Range range
-        && range.target() != KeyOperation.SortTarget.VALUE
-        && old.cached(tree, range.revision(), List.of(range.keys())).orElse(null)
-            instanceof OldKeys cached) {
-      return runOn(Pool.KEYS, () -> read.apply(Map.of(range.revision(), cached)));
+        && range.target() != KeyOperation.SortTarget.VALUE) {
+      OldKeys cached = old.cached(tree, range.revision(), List.of(range.keys())).orElse(null);
+      if (cached != null) {
+        return runOn(Pool.KEYS, () -> read.apply(Map.of(range.revision(), cached)));
+      }
     }
     // The light attempt is discarded, so that a waiting request holds no memory.
     Supplier<CompletionStage<Reply>> heavy =

@@ -35,6 +35,6 @@ final class ScanThreads {
                 lastOrNull == null
                     ? CompletableFuture.runAsync(scan, pool)
                     : lastOrNull.whenCompleteAsync((done, failure) -> scan.run(), pool));
-    queued.whenComplete((done, failure) -> lastScans.remove(caller, queued));
+    var unused = queued.whenComplete((done, failure) -> lastScans.remove(caller, queued));
   }
 }

@@ -1,5 +1,7 @@
 package io.conclave.net.grpc;
 
+import static java.util.Objects.requireNonNull;
+
 import io.conclave.base.UnreadableValue;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.state.KeySpace;
@@ -215,6 +217,6 @@ public enum EtcdError {
       return COMPACTED.status();
     }
     return (newest.membership().members().size() > 1 ? UNAVAILABLE : DATA_LOSS)
-        .status(value.getMessage());
+        .status(requireNonNull(value.getMessage()));
   }
 }

@@ -9,6 +9,7 @@ import java.util.List;
  * @param <Q> the request
  * @param <R> the response
  */
+@SuppressWarnings("UnusedTypeParameter") // the parameters type the calls of clients
 public final class Rpc<Q extends Message, R extends Message> {
   private final Service service;
   private final String path;

@@ -322,6 +322,7 @@ final class PermissionPropertyTest {
                       .formatted(path, start, random.nextBoolean()),
                   "");
         };
+    @SuppressWarnings("JdkObsolete") // the client's thread appends while the test reads
     Watch watch = new Watch(user, request, new StringBuffer());
     watches.add(watch);
     var unused =

@@ -1,5 +1,7 @@
 package io.conclave.etcd.v3;
 
+import static java.util.Objects.requireNonNull;
+
 import io.conclave.base.Bytes;
 import io.conclave.etcd.format.BoltFile;
 import io.conclave.etcd.format.BoltWriter;
@@ -35,7 +37,7 @@ public final class RestoredDatabase {
     meta.put(Bytes.utf8("consistent_index"), EtcdExport.number(index));
     if (bump > 0) {
       Bytes revision = KeyBucket.revisionBytes(bumped(source, bump));
-      Bucket keys = buckets.get("key");
+      Bucket keys = requireNonNull(buckets.get("key"));
       buckets.put(
           "key",
           entries -> {

@@ -7,6 +7,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.NoSuchElementException;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -51,13 +52,13 @@ public record StoreDigest(
     if (end.term() == other.end.term()) {
       int byLog = Integer.signum(end.compareTo(other.end));
       int byRevision = Integer.signum(keys.lastKey().compareTo(other.keys.lastKey()));
-      if (byRevision != 0 && byRevision != byLog
-          || byLog == 0 && rest != other.rest
-          || (byLog == 0 || authRevision == other.authRevision) && auth != other.auth) {
+      if ((byRevision != 0 && byRevision != byLog)
+          || (byLog == 0 && rest != other.rest)
+          || ((byLog == 0 || authRevision == other.authRevision) && auth != other.auth)) {
         return true;
       }
     }
-    return commonRevisions(other).anyMatch(at -> !keys.get(at).equals(other.keys.get(at)));
+    return commonRevisions(other).anyMatch(at -> !Objects.equals(keys.get(at), other.keys.get(at)));
   }
 
   /** Whether both stores are known to be equal at {@code revision} or a later one. */

@@ -58,7 +58,7 @@ final class StoreHashes {
     long revision = newest;
     do {
       selected.put(revision, 0L);
-      long step = 1L << selected.size() / REVISIONS_PER_STEP;
+      long step = 1L << (selected.size() / REVISIONS_PER_STEP);
       revision = (revision - 1) & -step;
     } while (revision > 0 && revision >= oldest && selected.size() < REVISIONS_MAX);
     return selected;

@@ -31,7 +31,7 @@ public record TlsRules(
     // The old flag --ca-file implies --client-cert-auth.
     boolean authenticates = values.isOn(side.certAuth) || !values.text(side.ca).isEmpty();
     boolean caSuffices = cause.isPresent() || !values.list(side.allowedCn).isEmpty();
-    boolean demands = authenticates || caSuffices && !values.text(side.trustedCa).isEmpty();
+    boolean demands = authenticates || (caSuffices && !values.text(side.trustedCa).isEmpty());
     return new TlsRules(
         cause,
         demands,

@@ -57,7 +57,7 @@ final class AddressCheck {
       return problem(session, address);
     }
     if (rule == WrongAddress.WARN) {
-      problem(session, address).thenAccept(problem -> problem.ifPresent(this::warn));
+      var unused = problem(session, address).thenAccept(problem -> problem.ifPresent(this::warn));
     }
     return CompletableFuture.completedFuture(Optional.empty());
   }
@@ -131,12 +131,14 @@ final class AddressCheck {
                 () -> lookup.hosts().matchInDns(lookup.address(), dns),
                 task -> Thread.ofPlatform().name("peer-lookup").daemon().start(task))
             .exceptionally(failure -> false);
-    result.thenAccept(
-        matches -> {
-          Duration kept = matches ? MATCH_KEPT : MISMATCH_KEPT;
-          CompletableFuture.delayedExecutor(kept.toMillis(), TimeUnit.MILLISECONDS, Runnable::run)
-              .execute(() -> lookups.remove(lookup));
-        });
+    var unused =
+        result.thenAccept(
+            matches -> {
+              Duration kept = matches ? MATCH_KEPT : MISMATCH_KEPT;
+              CompletableFuture.delayedExecutor(
+                      kept.toMillis(), TimeUnit.MILLISECONDS, Runnable::run)
+                  .execute(() -> lookups.remove(lookup));
+            });
     return result;
   }
 }

@@ -47,9 +47,10 @@ final class AddressGate extends ChannelInboundHandlerAdapter {
       held.add(new Event(event));
       context.channel().config().setAutoRead(false);
       SSLSession session = context.pipeline().get(SslHandler.class).engine().getSession();
-      check
-          .refusal(session, connection.address())
-          .thenAcceptAsync(refusal -> decide(context, refusal), context.executor());
+      var unused =
+          check
+              .refusal(session, connection.address())
+              .thenAcceptAsync(refusal -> decide(context, refusal), context.executor());
     } else if (held.isEmpty()) {
       context.fireUserEventTriggered(event);
     } else {

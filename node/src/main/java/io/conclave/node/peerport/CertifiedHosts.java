@@ -63,7 +63,7 @@ record CertifiedHosts(List<String> addresses, List<String> names) {
 
   /** Whether the address is listed. A certificate that names no host is valid everywhere. */
   boolean matchWithoutDns(InetAddress address) {
-    return addresses.isEmpty() && names.isEmpty()
+    return (addresses.isEmpty() && names.isEmpty())
         || addresses.stream()
             .map(NetUtil::createInetAddressFromIpAddressString)
             .anyMatch(address::equals);

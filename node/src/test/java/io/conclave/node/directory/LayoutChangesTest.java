@@ -111,7 +111,7 @@ final class LayoutChangesTest {
     write(layout.etcdDatabase(), "another database");
     String message = assertThrows(StartRefused.class, this::prepare).getMessage();
     String[] words =
-        message.substring(message.indexOf("mv "), message.indexOf(". To give")).split(" ");
+        message.substring(message.indexOf("mv "), message.indexOf(". To give")).split(" ", -1);
     Files.move(Path.of(words[1]), Path.of(words[2]));
     prepare();
     assertMemberIsIn(layout);

@@ -1,5 +1,7 @@
 package io.conclave.testkit.sim;
 
+import static java.util.Objects.requireNonNull;
+
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -76,7 +78,7 @@ final class ProgressChecker {
           Collections.rotate(healthy, 1);
           SimHost host = healthy.getFirst();
           expect(
-              host.isUp() && !overdue.get(host).getAsBoolean(),
+              host.isUp() && !requireNonNull(overdue.get(host)).getAsBoolean(),
               "writes fail at " + host + " although a majority is healthy");
           load.overwrite(host, () -> renew.accept(host));
         });

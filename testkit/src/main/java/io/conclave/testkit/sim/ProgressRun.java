@@ -1,5 +1,7 @@
 package io.conclave.testkit.sim;
 
+import static java.util.Objects.requireNonNull;
+
 import io.conclave.keyspace.state.KeySpace;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -164,7 +166,7 @@ final class ProgressRun {
     var isFull = new AtomicReference<>(progress.after(ProgressChecker.PAUSE_ELECTIONS_MAX));
     progress.repeatUntil(
         "the volumes fill up",
-        () -> isFull.get().getAsBoolean(),
+        () -> requireNonNull(isFull.get()).getAsBoolean(),
         () ->
             load.add(host, () -> isFull.set(progress.after(ProgressChecker.PAUSE_ELECTIONS_MAX))));
     progress.expect(treeOf(host).keyCount() >= SteadyLoad.KEYS, "puts are refused too early");

@@ -18,7 +18,7 @@ import java.util.function.Supplier;
  * undoes writes, so the clients' histories are not linearizable.
  */
 final class OperatorRun {
-  private static final Duration RECOVERY_LIMIT = Duration.ofSeconds(120);
+  private static final Duration RECOVERY_LIMIT = Duration.ofMinutes(2);
 
   /** Written after each action, so that no two backups are equal. */
   private static final int WRITES_BETWEEN = 20;

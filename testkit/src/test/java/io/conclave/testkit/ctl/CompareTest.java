@@ -42,7 +42,7 @@ class CompareTest {
       }
       run(
           first,
-          "put key1 --lease " + run(first, "lease grant 900", "").out().split(" ")[1],
+          "put key1 --lease " + run(first, "lease grant 900", "").out().split(" ", -1)[1],
           "same");
       run(first, "role add one", "");
       Outcome different = run(first, compare, "");
@@ -63,7 +63,7 @@ class CompareTest {
               .out()
               .lines()
               .filter(line -> line.contains(":"))
-              .map(line -> line.split(":")[0])
+              .map(line -> line.split(":", -1)[0])
               .sorted()
               .toList());
     }

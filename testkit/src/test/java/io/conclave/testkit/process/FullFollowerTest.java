@@ -60,12 +60,13 @@ class FullFollowerTest {
   }
 
   private static void write(MemberProcess member, int batches, String value) throws Exception {
-    String put = "{\"request_put\":{\"key\":\"%s\",\"value\":\"%s\"}}";
     try (HttpClient client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
       for (int batch = 0; batch < batches; batch++) {
         StringJoiner body = new StringJoiner(",", "{\"success\":[", "]}");
         for (int key = 0; key < BATCH_KEYS; key++) {
-          body.add(put.formatted(base64("/" + batch + "-" + key), base64(value)));
+          body.add(
+              "{\"request_put\":{\"key\":\"%s\",\"value\":\"%s\"}}"
+                  .formatted(base64("/" + batch + "-" + key), base64(value)));
         }
         HttpRequest request =
             HttpRequest.newBuilder(member.clientUrl().resolve("/v3/kv/txn"))

@@ -70,7 +70,9 @@ final class UpgradeFromReleaseTest {
 
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
       try {
-        writers.forEach(writer -> threads.submit(writer::write));
+        for (var writer : writers) {
+          var unused = threads.submit(writer::write);
+        }
         awaitWritesOnEachMember();
         for (int i = 0; i < members.size(); i++) {
           members.get(i).terminate();

@@ -72,7 +72,7 @@ public final class Compare {
         var second = connect(1)) {
       compareAccounts(first, second, "user");
       compareAccounts(first, second, "role");
-      if (first.hasV2 && second.hasV2 || first.hasOwnV2Store() || second.hasOwnV2Store()) {
+      if ((first.hasV2 && second.hasV2) || first.hasOwnV2Store() || second.hasOwnV2Store()) {
         try (var ofFirst = first.v2Keys();
             var ofSecond = second.v2Keys()) {
           compareV2(first, ofFirst, second, ofSecond);
@@ -125,7 +125,7 @@ public final class Compare {
       Stored entry, boolean isInFirst, ComparedCluster holder, ComparedCluster other)
       throws Failure {
     boolean listsTheSame = other.hasV2 && (!other.hasV3 || holder.hasOneStore == other.hasOneStore);
-    if (!listsTheSame && (holder.hasOneStore || entry.directory() && !other.hasV2)) {
+    if (!listsTheSame && (holder.hasOneStore || (entry.directory() && !other.hasV2))) {
       return; // The second pass sees the key, and v3 has no directories.
     }
     settle(entry);

@@ -59,8 +59,8 @@ final class ComparedCluster implements AutoCloseable {
   /** What each API says about a user or a role; empty if that API does not list it. */
   record Account(Optional<String> inV2, Optional<List<String>> inV3) {
     boolean contradicts(Account other) {
-      return inV2.isPresent() && other.inV2.isPresent() && !inV2.equals(other.inV2)
-          || inV3.isPresent() && other.inV3.isPresent() && !inV3.equals(other.inV3);
+      return (inV2.isPresent() && other.inV2.isPresent() && !inV2.equals(other.inV2))
+          || (inV3.isPresent() && other.inV3.isPresent() && !inV3.equals(other.inV3));
     }
   }
 

@@ -1,5 +1,7 @@
 package io.conclave.ctl.v2;
 
+import static java.util.Objects.requireNonNull;
+
 import io.conclave.base.Bytes;
 import io.conclave.ctl.grpc.Client;
 import io.conclave.ctl.history.TerminalText;
@@ -48,7 +50,9 @@ final class MissedKey {
                 new Failure(missed.status(), failure.getMessage() + HINT + forShell(spelling));
             break;
           }
-          if (isWanted && !key.startsWith("/") && missed.getMessage().startsWith(DENIED)) {
+          if (isWanted
+              && !key.startsWith("/")
+              && requireNonNull(missed.getMessage()).startsWith(DENIED)) {
             failure = notFound(key, response);
           }
         }

@@ -70,6 +70,7 @@ public final class Etcdutl implements Program {
   }
 
   /** Returns the description of all commands. */
+  @SuppressWarnings("NullAway") // these commands are only described, and never run
   public static CommandLine allCommands() {
     return new Etcdutl(null).commandLine();
   }

@@ -111,10 +111,10 @@ final class EtcdutlTest {
       export.writeTo(out);
     }
     long older = tree.revision() - 1;
-    assertEquals(Integer.toUnsignedString(tree.keysHash()), run("hashkv " + own).split(",")[0]);
+    assertEquals(Integer.toUnsignedString(tree.keysHash()), run("hashkv " + own).split(",", -1)[0]);
     assertEquals(
         Integer.toUnsignedString(tree.at(older).orElseThrow().keysHash()),
-        run("hashkv " + own + " --rev=" + older).split(",")[0]);
+        run("hashkv " + own + " --rev=" + older).split(",", -1)[0]);
   }
 
   @Test
