@@ -35,6 +35,7 @@
     <conclave.jdk>[21,)</conclave.jdk>
     <conclave.jvm.args>--enable-native-access=ALL-UNNAMED -XX:+IgnoreUnrecognizedVMOptions "@${conclave.root}/deploy/java25.options"</conclave.jvm.args>
     <scala.binary>2.13</scala.binary>
+    <scala.version>2.13.18</scala.version>
     <pekko.version>1.7.0</pekko.version>
     <pekko.http.version>1.3.0</pekko.http.version>
     <wire.version>5.4.0</wire.version>
@@ -55,6 +56,8 @@
     <diff.utils.version>4.18</diff.utils.version>
     <dnsjava.version>3.7.1</dnsjava.version>
     <asm.version>9.10</asm.version>
+    <errorprone.version>2.53.0</errorprone.version>
+    <nullaway.version>0.14.4</nullaway.version>
     <jspecify.version>1.0.1</jspecify.version>
     <google.java.format.version>1.37.0</google.java.format.version>
     <!-- check fails on a file that differs, write puts it right -->
@@ -67,6 +70,8 @@
     <conclave.release.directory>${conclave.root}/target/release</conclave.release.directory>
     <!-- true: the module is not part of a release -->
     <conclave.internal>false</conclave.internal>
+    <!-- JaCoCo sets this in the profile checks. -->
+    <conclave.coverage.agent/>
     <!-- Tags of tests to leave out: CONTRIBUTING.md explains "slow" and "campaign". -->
     <excludedGroups>campaign</excludedGroups>
     <!-- Test classes at once. Most of them wait: for elections, disks, members that start. -->
@@ -162,6 +167,17 @@
         <version>${leveldb.version}</version>
       </dependency>
       <dependency>
+        <groupId>com.google.guava</groupId>
+        <artifactId>guava</artifactId>
+        <version>${guava.version}</version>
+      </dependency>
+      <!-- Pekko HTTP would bring an older version than Pekko needs. -->
+      <dependency>
+        <groupId>org.scala-lang</groupId>
+        <artifactId>scala-library</artifactId>
+        <version>${scala.version}</version>
+      </dependency>
+      <dependency>
         <groupId>info.picocli</groupId>
         <artifactId>picocli</artifactId>
         <version>${picocli.version}</version>
@@ -246,7 +262,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.5.6</version>
           <configuration>
-            <argLine>${conclave.jvm.args} ${conclave.tests.compiler} -Xmx1g -Djdk.tls.rejectClientInitiatedRenegotiation=true</argLine>
+            <argLine>@{conclave.coverage.agent} ${conclave.jvm.args} ${conclave.tests.compiler} -Xmx1g -Djdk.tls.rejectClientInitiatedRenegotiation=true</argLine>
             <properties>
               <configurationParameters>
                 junit.jupiter.extensions.autodetection.enabled = true
@@ -314,6 +330,16 @@
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>license-maven-plugin</artifactId>
           <version>2.7.1</version>
+        </plugin>
+        <plugin>
+          <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-enforcer-plugin</artifactId>
+          <version>3.7.0</version>
+        </plugin>
+        <plugin>
+          <groupId>org.jacoco</groupId>
+          <artifactId>jacoco-maven-plugin</artifactId>
+          <version>0.8.16</version>
         </plugin>
       </plugins>
     </pluginManagement>
@@ -430,14 +456,7 @@
             <configuration>
               <executable>java</executable>
               <arguments>
-                <argument>-XX:TieredStopAtLevel=1</argument>
-                <argument>-XX:+UseSerialGC</argument>
-                <argument>--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</argument>
-                <argument>--add-exports=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</argument>
-                <argument>--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</argument>
-                <argument>--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</argument>
-                <argument>--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</argument>
-                <argument>--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</argument>
+                <argument>@${project.basedir}/.ci/compiler.options</argument>
                 <argument>-classpath</argument>
                 <argument>${project.build.directory}/google-java-format.jar</argument>
                 <argument>${project.basedir}/.ci/Format.java</argument>
@@ -706,6 +725,75 @@
                     <argument>${project.build.directory}/${project.build.finalName}</argument>
                     <argument>${conclave.release.directory}</argument>
                   </arguments>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <!-- Checks the dependencies and records coverage. The module .ci then analyzes the code and writes the report. -->
+    <profile>
+      <id>checks</id>
+      <modules>
+        <module>.ci</module>
+      </modules>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-enforcer-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>dependencies</id>
+                <goals>
+                  <goal>enforce</goal>
+                </goals>
+                <configuration>
+                  <rules>
+                    <banDuplicatePomDependencyVersions/>
+                    <reactorModuleConvergence/>
+                    <requireUpperBoundDeps/>
+                  </rules>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.jacoco</groupId>
+            <artifactId>jacoco-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>record-coverage</id>
+                <goals>
+                  <goal>prepare-agent</goal>
+                </goals>
+                <configuration>
+                  <propertyName>conclave.coverage.agent</propertyName>
+                  <append>false</append>
+                  <includes>
+                    <include>io.conclave.*</include>
+                  </includes>
+                  <excludes>
+                    <exclude>io.conclave.testkit.*</exclude>
+                    <exclude>*Test</exclude>
+                  </excludes>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-dependency-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>class-path-for-analysis</id>
+                <phase>package</phase>
+                <goals>
+                  <goal>build-classpath</goal>
+                </goals>
+                <configuration>
+                  <outputFile>${project.build.directory}/test-classpath</outputFile>
                 </configuration>
               </execution>
             </executions>

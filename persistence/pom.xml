@@ -33,7 +33,6 @@
     <dependency>
       <groupId>com.google.guava</groupId>
       <artifactId>guava</artifactId>
-      <version>${guava.version}</version>
       <scope>runtime</scope>
       <exclusions>
         <exclusion>
