@@ -13,6 +13,7 @@ import io.conclave.ctl.v3.Etcdutl;
 import io.conclave.ctl.v3.Root;
 import io.conclave.loopback.FreePort;
 import io.conclave.net.grpc.EtcdApi;
+import io.conclave.node.MemberEnded;
 import io.conclave.node.RunningMember;
 import io.conclave.node.flags.CommandLine;
 import io.conclave.node.flags.FlagNames;
@@ -131,7 +132,14 @@ final class ReleasedNamesTest {
         "method",
         Stream.of(RunningMember.class.getMethods())
             .filter(method -> method.getDeclaringClass() != Object.class)
-            .map(method -> method.toString().replace(" synchronized", "")));
+            .map(method -> method.toGenericString().replace(" synchronized", "")));
+    for (Class<?> type : List.of(RunningMember.class, StartRefused.class, MemberEnded.class)) {
+      add(
+          names,
+          "type " + type.toGenericString() + " is",
+          Stream.concat(Stream.of(type.getSuperclass()), Stream.of(type.getInterfaces()))
+              .map(Class::getName));
+    }
     addSettings(names, "conclave", settings.getValue("conclave"));
     return names;
   }

@@ -2,6 +2,8 @@ package io.conclave.junit;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import java.lang.reflect.Executable;
+import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,10 +40,14 @@ final class ReleasedKitNamesTest {
       return Stream.empty();
     }
     Stream<String> own =
-        Stream.<Object[]>of(
-                type.getDeclaredConstructors(), type.getDeclaredMethods(), type.getDeclaredFields())
-            .flatMap(Stream::of)
-            .map(Object::toString)
+        Stream.of(
+                Stream.of(type.getDeclaredConstructors()).map(Executable::toGenericString),
+                Stream.of(type.getDeclaredMethods()).map(Executable::toGenericString),
+                Stream.of(type.getDeclaredFields()).map(Field::toGenericString),
+                Stream.concat(
+                        Stream.ofNullable(type.getSuperclass()), Stream.of(type.getInterfaces()))
+                    .map(parent -> "public " + type.getName() + " is " + parent.getName()))
+            .flatMap(lines -> lines)
             .filter(signature -> signature.startsWith("public "));
     return Stream.concat(
         own, Stream.of(type.getDeclaredClasses()).flatMap(ReleasedKitNamesTest::signatures));
