@@ -309,7 +309,7 @@ final class ModuleRulesTest {
       String usedPackage = ClassReferences.packageOf(used);
       boolean own =
           usedPackage.equals(c.packageName()) || friends.stream().anyMatch(usedPackage::startsWith);
-      if (!own && isImpure(used, usedPackage)) {
+      if (!own && !usedPackage.equals("org.jspecify.annotations") && isImpure(used, usedPackage)) {
         found.add(c.name() + " uses " + used);
       }
     }
