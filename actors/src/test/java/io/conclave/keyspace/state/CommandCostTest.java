@@ -155,7 +155,7 @@ final class CommandCostTest {
       now = new Stamp(now.clusterTime() + random.nextInt(400), now.wallOffset());
       Command command = HostileCommands.random(random);
       long nodes = nodes();
-      long bytes = allocated(() -> apply(command));
+      long bytes = costOf(command);
       long removed = Math.max(0, nodes - nodes());
       KeyPath key = keyOf(command);
       long allowed =
@@ -175,6 +175,17 @@ final class CommandCostTest {
                       key.length());
       assertTrue(bytes <= allowed, context);
     }
+  }
+
+  /** Measures again if a class was loaded meanwhile, which costs much under the coverage agent. */
+  private long costOf(Command command) {
+    var classes = ManagementFactory.getClassLoadingMXBean();
+    long loaded = classes.getTotalLoadedClassCount();
+    KeySpace before = tree;
+    long bytes = allocated(() -> apply(command));
+    return classes.getTotalLoadedClassCount() == loaded
+        ? bytes
+        : allocated(() -> before.apply(command, now));
   }
 
   private long nodes() {
