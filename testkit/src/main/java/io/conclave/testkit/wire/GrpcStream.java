@@ -23,6 +23,7 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -63,17 +64,17 @@ public final class GrpcStream<R extends Message> {
 
   /** Sends bytes that need not be a whole message. */
   public void sendPart(Bytes part) {
-    writeData(part, false);
+    var unused = writeData(part, false);
   }
 
   /** Closes the sending side. */
   public void end() {
-    writeData(Bytes.EMPTY, true);
+    var unused = writeData(Bytes.EMPTY, true);
   }
 
   /** Resets the stream. */
   public void close() {
-    channel.close();
+    var unused = channel.close();
   }
 
   /** Sets whether the client reads incoming messages. */
@@ -129,7 +130,7 @@ public final class GrpcStream<R extends Message> {
     try {
       return outcome.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
     } catch (ExecutionException e) {
-      throw new IOException(e.getCause().getMessage(), e);
+      throw new IOException(Objects.requireNonNull(e.getCause()).getMessage(), e);
     } catch (TimeoutException e) {
       throw new SocketTimeoutException(method.name() + " did not end");
     } catch (InterruptedException e) {
@@ -139,7 +140,7 @@ public final class GrpcStream<R extends Message> {
   }
 
   void writeHeaders(Http2Headers headers, boolean last) {
-    channel.write(new DefaultHttp2HeadersFrame(headers, last));
+    var unused = channel.write(new DefaultHttp2HeadersFrame(headers, last));
   }
 
   ChannelFuture writeData(Bytes data, boolean last) {
