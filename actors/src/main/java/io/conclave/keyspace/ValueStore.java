@@ -72,6 +72,11 @@ public interface ValueStore {
     return false;
   }
 
+  /** Keeps the current values readable until the result is run, even after a compaction. */
+  default Runnable hold() {
+    return () -> {};
+  }
+
   /** Returns the current figures of the store. Never blocks. */
   default Usage usage() {
     return new Usage(0, 0);

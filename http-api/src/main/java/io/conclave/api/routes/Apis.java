@@ -40,6 +40,7 @@ import io.conclave.api.v3.LeaseCalls;
 import io.conclave.api.v3.LockCalls;
 import io.conclave.api.v3.MaintenanceCalls;
 import io.conclave.api.v3.OldTrees;
+import io.conclave.api.v3.RangeStreams;
 import io.conclave.api.v3.ReplyHeader;
 import io.conclave.api.v3.ResponseValues;
 import io.conclave.api.v3.SnapshotCalls;
@@ -187,10 +188,13 @@ public final class Apis {
         Probes.ofEtcd3(gateways, metrics, () -> gateways.spaceProblem().isPresent());
     this.probes =
         settings.v3Api().etcd3Conventions() ? monitoringProbes : Probes.ofEtcd2(gateways, metrics);
+    var values = new ResponseValues(responseBudget, gateway::newest, threads);
     var services =
         new EtcdCalls(
             gateways,
             keyCalls,
+            new RangeStreams(
+                keyCalls, values, gateways.values(), longResponses, settings.idleTimeout()),
             new LeaseCalls(gateways, gateway, v3Access, header),
             watchCalls,
             new LockCalls(gateway, limits, watchCalls, v3Access, header),
@@ -208,7 +212,7 @@ public final class Apis {
             new BrowseCalls(gateway, v3Access, responseBudget, header),
             new AuthCalls(gateways, v3Access, header),
             new HistoryCalls(gateway, v3Access, responseBudget, header, settings.v3Api()),
-            new ResponseValues(responseBudget, gateway::newest, threads));
+            values);
     var calls = new AgreementGate(gateways, oldTrees, services);
     this.v3 = settings.v3();
     this.servesGateway = v3 && settings.v3Api().gateway();

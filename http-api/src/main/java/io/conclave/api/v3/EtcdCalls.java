@@ -14,6 +14,7 @@ import java.util.concurrent.CompletionStage;
 public record EtcdCalls(
     MemberGateways gateways,
     KeyCalls keys,
+    RangeStreams ranges,
     LeaseCalls leases,
     WatchCalls watches,
     LockCalls locks,
@@ -32,6 +33,7 @@ public record EtcdCalls(
       return StreamedCall.failed(EtcdError.NOT_STARTED.status());
     }
     return switch (call.service()) {
+      case KV -> ranges.open(from, wakeUp);
       case WATCH -> values.loaded(watches.open(from, wakeUp), wakeUp);
       case LEASE -> leases.open(call, from, wakeUp);
       case MAINTENANCE -> snapshots.open(from, wakeUp);

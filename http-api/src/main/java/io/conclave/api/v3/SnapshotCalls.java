@@ -10,6 +10,7 @@ import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.LongReply.Refused;
 import io.conclave.net.grpc.LongResponses;
+import io.conclave.net.grpc.SnapshotRequest;
 import io.conclave.net.grpc.Status;
 import io.conclave.net.grpc.Status.Code;
 import io.conclave.net.grpc.StreamedCall;
@@ -72,17 +73,18 @@ public final class SnapshotCalls {
   }
 
   StreamedCall open(Credentials from, Runnable wakeUp) {
-    return new SnapshotStream(stream -> admit(from, stream), wakeUp, stallTimeout);
+    return new ProducedStream(
+        new SnapshotRequest(), (request, stream) -> admit(from, stream), wakeUp, stallTimeout);
   }
 
-  private void admit(Credentials from, SnapshotStream stream) {
+  private void admit(Credentials from, ProducedStream stream) {
     reads
         .latestForRoot(from, latest -> start(from, latest, stream))
         .exceptionally(bug -> Optional.of(internal(bug)))
         .thenAccept(refusal -> refusal.ifPresentOrElse(stream::finish, stream::accept));
   }
 
-  private void start(Credentials from, Latest latest, SnapshotStream stream) throws Refused {
+  private void start(Credentials from, Latest latest, ProducedStream stream) throws Refused {
     if (stream.end().isPresent()) {
       return;
     }
@@ -102,7 +104,7 @@ public final class SnapshotCalls {
   }
 
   /** Releases everything before the call ends, so that the client can start another one at once. */
-  private void run(String client, Latest latest, SnapshotStream stream, Reservation memory) {
+  private void run(String client, Latest latest, ProducedStream stream, Reservation memory) {
     Status status = EtcdError.SNAPSHOT_CRASHED.status();
     Runnable untrack =
         longResponses.track(
@@ -126,7 +128,7 @@ public final class SnapshotCalls {
     }
   }
 
-  private void send(String client, Latest latest, SnapshotStream stream, int blobBytes)
+  private void send(String client, Latest latest, ProducedStream stream, int blobBytes)
       throws IOException {
     long begunNanos = System.nanoTime();
     long revision = latest.tree().revision();
@@ -155,7 +157,7 @@ public final class SnapshotCalls {
   private static Status statusOf(Exception failure, Latest latest) {
     return switch (Causes.root(failure)) {
       case UnreadableValue value -> EtcdError.of(value, latest.tree());
-      case SnapshotStream.Ended ended -> ended.status();
+      case ProducedStream.Ended ended -> ended.status();
       case IOException cause -> EtcdError.SNAPSHOT_FAILED.status(cause.getMessage());
       default -> internal(failure);
     };

@@ -24,7 +24,7 @@ final class SnapshotMessages extends OutputStream {
 
   private static final long PROGRESS_NANOS = Duration.ofSeconds(10).toNanos();
 
-  private final SnapshotStream stream;
+  private final ProducedStream stream;
   private final ResponseHeader header;
   private final long databaseBytes;
   private final int blobBytes;
@@ -41,7 +41,7 @@ final class SnapshotMessages extends OutputStream {
    * @param header the header of the first message, which has the revision of the snapshot
    */
   SnapshotMessages(
-      SnapshotStream stream, ResponseHeader header, long databaseBytes, int blobBytes) {
+      ProducedStream stream, ResponseHeader header, long databaseBytes, int blobBytes) {
     this.stream = stream;
     this.header = header;
     this.databaseBytes = databaseBytes;

@@ -44,6 +44,8 @@ public enum EtcdError {
       Code.RESOURCE_EXHAUSTED,
       "etcdserver: too many keys have changed since the requested revision to read them in this"
           + " member's memory; read a smaller range or a newer revision"),
+  STREAM_SORTED(Code.UNIMPLEMENTED, "RangeStream does not support custom sort orders"),
+  STREAM_FILTERED(Code.UNIMPLEMENTED, "RangeStream does not support revision filters"),
   UNKNOWN_TIME(
       Code.OUT_OF_RANGE,
       "etcdserver: the history has no change that is known to be as old as %s; name a revision"),

@@ -135,6 +135,13 @@ public final class LongResponses {
     return () -> open.remove(stream);
   }
 
+  /**
+   * Like {@link #track(KeySpace, Evictable)}, for a stream that is about to read the newest tree.
+   */
+  public Runnable track(Evictable stream) {
+    return track(newest.get(), stream);
+  }
+
   /** Evicts the responses whose trees take too much memory. To be called every second. */
   public void sweep() {
     List<Map.Entry<Evictable, Source>> newestFirst = new ArrayList<>(open.entrySet());

@@ -51,6 +51,7 @@ final class V3AuthorizationTest {
   private static final String TABLE =
       """
       KV/Range                   rights  {'key':'</secret/>','range_end':'</secret0>'}
+      KV/RangeStream             rights  {'key':'</secret/>','range_end':'</secret0>'}
       KV/Put                     rights  {'key':'</secret/db>','prev_kv':true}
       KV/DeleteRange             rights  {'key':'</secret/db>','prev_kv':true}
       KV/Txn                     rights  {'compare':[{'key':'</secret/db>'}]}

@@ -43,7 +43,8 @@ final class EtcdApiTest {
 
   /** The messages of services and calls that are newer than those files, or Conclave's own. */
   private static final Pattern NEWER =
-      Pattern.compile("(AuthStatus|Downgrade|HealthCheck|Browse|Change|RevisionGet|Usage).*");
+      Pattern.compile(
+          "(AuthStatus|Downgrade|HealthCheck|Browse|Change|RangeStream|RevisionGet|Usage).*");
 
   private static final Pattern MESSAGE =
       Pattern.compile("message (\\w+) *\\{((?:[^{}]++|\\{[^{}]*\\})*+)\\}");

@@ -291,6 +291,7 @@ public final class ValueLog implements ValueStore {
   }
 
   /** Like {@link #hold(Set)}, for all files that exist now. */
+  @Override
   public Runnable hold() {
     return hold(files.openNumbers());
   }

@@ -2,7 +2,6 @@ package io.conclave.api.v3;
 
 import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.Message;
-import io.conclave.net.grpc.SnapshotRequest;
 import io.conclave.net.grpc.Status;
 import io.conclave.net.grpc.StreamedCall;
 import java.io.IOException;
@@ -10,21 +9,27 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
 
 /**
- * Passes the messages of one {@code Snapshot} call from the thread that writes the file to the
- * event loop of the connection, one at a time. The writer blocks while the client is behind, and
- * the event loop serves other connections between two messages. Thread-safe.
+ * Passes the messages of one long result from the thread that produces them to the event loop of
+ * the connection, one at a time. The writer blocks while the client is behind, and the event loop
+ * serves other connections between two messages. Thread-safe.
  */
-final class SnapshotStream implements StreamedCall {
+final class ProducedStream implements StreamedCall {
 
-  private final Consumer<SnapshotStream> start;
+  private final Message emptyRequest;
+  private final BiConsumer<Message, ProducedStream> start;
   private final Runnable wakeUp;
   private final Duration stallTimeout;
   private final CompletableFuture<Void> decided = new CompletableFuture<>();
   private boolean requested;
+
+  /** Wakes the writer. Waiting on the monitor would pin a virtual thread on Java 21. */
+  private final Semaphore changed = new Semaphore(0);
+
   private Optional<Message> message = Optional.empty();
 
   /** Whether the connection has {@link #message}, which it may still take back. */
@@ -52,7 +57,12 @@ final class SnapshotStream implements StreamedCall {
    * @param start runs when the request has arrived
    * @param stallTimeout the time for which the writer waits for the client to read one message
    */
-  SnapshotStream(Consumer<SnapshotStream> start, Runnable wakeUp, Duration stallTimeout) {
+  ProducedStream(
+      Message emptyRequest,
+      BiConsumer<Message, ProducedStream> start,
+      Runnable wakeUp,
+      Duration stallTimeout) {
+    this.emptyRequest = emptyRequest;
     this.start = start;
     this.wakeUp = wakeUp;
     this.stallTimeout = stallTimeout;
@@ -63,14 +73,14 @@ final class SnapshotStream implements StreamedCall {
   public void receive(Message request) {
     if (!requested) {
       requested = true;
-      start.accept(this);
+      start.accept(request, this);
     }
   }
 
-  /** The request has no fields, so an empty JSON body counts as one. */
+  /** An empty body counts as a request without fields. */
   @Override
   public void clientEnds() {
-    receive(new SnapshotRequest());
+    receive(emptyRequest);
   }
 
   @Override
@@ -83,41 +93,51 @@ final class SnapshotStream implements StreamedCall {
     return true;
   }
 
-  /** Records that the client may have a snapshot, and that it is being written. */
+  /** Records that the client may have the result, and that it is being written. */
   void accept() {
     decided.complete(null);
   }
 
   /** Blocks until the connection has encoded the previous message, and then offers {@code next}. */
   void send(Message next) throws IOException {
+    awaitConnection(false);
     synchronized (this) {
-      awaitConnection(false);
       message = Optional.of(next);
     }
     wakeUp.run();
   }
 
   /** Blocks until the connection has taken the last message. */
-  synchronized void flush() throws IOException {
+  void flush() throws IOException {
     awaitConnection(true);
+  }
+
+  /** Blocks until the connection has encoded the last message, including its lazy parts. */
+  void drain() throws IOException {
+    awaitConnection(false);
+  }
+
+  private synchronized boolean isPassedOn(boolean takenSuffices) throws Ended {
+    changed.drainPermits();
+    if (takenSuffices && (message.isEmpty() || taken)) {
+      return true;
+    }
+    if (end.isPresent()) {
+      throw new Ended(end.get());
+    }
+    return message.isEmpty();
   }
 
   private void awaitConnection(boolean takenSuffices) throws IOException {
     long deadlineNanos = System.nanoTime() + stallTimeout.toNanos();
-    while (!takenSuffices || message.isPresent() && !taken) {
-      if (end.isPresent()) {
-        throw new Ended(end.get());
-      }
-      if (message.isEmpty()) {
-        return;
-      }
+    while (!isPassedOn(takenSuffices)) {
       long nanos = deadlineNanos - System.nanoTime();
       if (nanos <= 0) {
         throw new IOException(
             "the client has stopped reading for %d s".formatted(stallTimeout.toSeconds()));
       }
       try {
-        TimeUnit.NANOSECONDS.timedWait(this, nanos);
+        changed.tryAcquire(nanos, TimeUnit.NANOSECONDS);
       } catch (InterruptedException interrupted) {
         throw new IOException("the writer was interrupted", interrupted);
       }
@@ -133,7 +153,7 @@ final class SnapshotStream implements StreamedCall {
 
   private synchronized void setEnd(Status status) {
     end = end.or(() -> Optional.of(status));
-    notifyAll();
+    changed.release();
   }
 
   @Override
@@ -142,7 +162,7 @@ final class SnapshotStream implements StreamedCall {
       message = Optional.empty();
     }
     taken = message.isPresent();
-    notifyAll();
+    changed.release();
     return message;
   }
 
