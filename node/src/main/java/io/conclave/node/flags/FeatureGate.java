@@ -9,7 +9,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * The feature gates of etcd 3.6, which kubeadm passes in {@code --feature-gates}. {@link
+ * The feature gates of etcd 3.7, which kubeadm passes in {@code --feature-gates}. {@link
  * CorruptionFlags} obeys the first two. For each other enabled gate, the log states what the member
  * does instead.
  */
@@ -20,6 +20,8 @@ enum FeatureGate {
   LEASE_CHECKPOINT_PERSIST("LeaseCheckpointPersist", FeatureGate.LEASES_INSTEAD),
   STOP_GRPC_SERVICE_ON_DEFRAG("StopGRPCServiceOnDefrag", "there is nothing to defragment"),
   TXN_MODE_WRITE_WITH_SHARED_BUFFER("TxnModeWriteWithSharedBuffer", "there is no such buffer"),
+  FAST_LEASE_KEEP_ALIVE("FastLeaseKeepAlive", "there is only one way to renew a lease"),
+  PRIORITY_REQUEST("PriorityRequest", "a client's LeaseRevoke is admitted like its other writes"),
   /** Cannot be enabled: a firewall may depend on it. */
   SET_MEMBER_LOCAL_ADDR("SetMemberLocalAddr", FeatureGate.LOCAL_ADDRESS_INSTEAD);
 
@@ -30,7 +32,8 @@ enum FeatureGate {
           + " this member connects to others";
 
   /** All other gates are in alpha. */
-  private static final FeatureGate BETA = TXN_MODE_WRITE_WITH_SHARED_BUFFER;
+  private static final Set<FeatureGate> BETA =
+      Set.of(TXN_MODE_WRITE_WITH_SHARED_BUFFER, FAST_LEASE_KEEP_ALIVE);
 
   private final String gateName;
   private final String instead;
@@ -94,7 +97,7 @@ enum FeatureGate {
       }
     }
     for (FeatureGate gate : values()) {
-      if (gate == BETA ? allBeta : allAlpha) {
+      if (BETA.contains(gate) ? allBeta : allAlpha) {
         named.putIfAbsent(gate, true);
       }
     }

@@ -532,7 +532,7 @@ public enum Flag {
       OBEYED,
       GATES,
       "",
-      "The feature gates of etcd 3.6. InitialCorruptCheck and CompactHashCheck are obeyed. For"
+      "The feature gates of etcd 3.7. InitialCorruptCheck and CompactHashCheck are obeyed. For"
           + " the others, the log says what applies in their place."),
   EXPERIMENTAL_V3DEMO(
       Section.EXPERIMENTAL,
