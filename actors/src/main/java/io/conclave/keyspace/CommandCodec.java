@@ -36,8 +36,11 @@ import java.util.Optional;
  * and keep its meaning.
  */
 public final class CommandCodec {
-  /** The latest command version that this program reads. It introduced the newest kind or flag. */
-  public static final int VERSION = 9;
+  /**
+   * The latest command version that this program reads. It introduced the newest kind, flag or
+   * rule.
+   */
+  public static final int VERSION = 10;
 
   /** The version of all kinds for which {@link #encode} names no later one. */
   private static final int FIRST_VERSION = 1;

@@ -81,6 +81,9 @@ public final class KeySpaceBatch {
   /** The command version that introduced {@link Command.OfAgreement}. */
   public static final int AGREEMENT_VERSION = 9;
 
+  /** An upgrade to this command version infers the marks that earlier releases did not record. */
+  public static final int INFERRED_MARKS_VERSION = 10;
+
   private final KeyWrites writes;
   private final V2Writes v2;
   private ClusterState cluster;
@@ -328,7 +331,7 @@ public final class KeySpaceBatch {
 
   /** An upgrade ends when the last older member is restarted or removed. */
   private void changeMembers(ClusterState changed) {
-    if (cluster.hasMemberWithoutV3Marks() && changed.commandVersion() >= V3_MARKS_VERSION) {
+    if (cluster.hasMemberWithoutV3Marks() && changed.commandVersion() >= INFERRED_MARKS_VERSION) {
       auth = auth.withInferredMarks();
     }
     cluster = changed;

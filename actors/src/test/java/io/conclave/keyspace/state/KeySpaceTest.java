@@ -126,7 +126,7 @@ final class KeySpaceTest {
 
     for (KeySpace start : List.of(old, old.restoredFor(old.membership()))) {
       batch = start.batch();
-      batch.apply(new Command.Publish(ONE, "one", List.of(), 9), Stamp.ZERO);
+      batch.apply(new Command.Publish(ONE, "one", List.of(), 10), Stamp.ZERO);
       batch.apply(new Command.ChangeAuth(new AuthChange.Switch(true)), Stamp.ZERO);
       AuthState auth = batch.seal().auth();
       assertEquals(isClosed, auth.anonymousRole().isEmpty());
