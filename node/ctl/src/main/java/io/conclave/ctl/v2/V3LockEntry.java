@@ -73,10 +73,16 @@ final class V3LockEntry implements LockEntry {
    */
   boolean create(Cluster cluster, String owner, long ttlSeconds, Console console) throws Failure {
     if (!client.reachesMember()) {
-      if (cluster.reportsV3()) {
-        warn("gRPC reaches no member", console);
+      if (!cluster.reportsV3()) {
+        return false;
       }
-      return false;
+      if (!client.reachesMember()) {
+        throw Failure.error(
+            Failure.SERVER,
+            ("gRPC reaches no member, so the lock '%s' cannot exclude v3 clients: name the members"
+                    + " as endpoints, or use '%s' in all clients")
+                .formatted(lock, KeyRequestBuilder.clean("/" + lock + "/.")));
+      }
     }
     try {
       lease =
