@@ -69,6 +69,9 @@ public final class KeySpace implements ClientView {
   /** While there are TTLs, the cluster time is written to the log at least this often. */
   public static final long STAMP_INTERVAL_MILLIS = 5000;
 
+  /** The beginning of each {@link #unsupportedVersionMessage}. */
+  public static final String NOT_UPGRADED = "not possible yet: ";
+
   /** The number of events in etcd's v2 history. */
   public static final int HISTORY_MAX_DEFAULT = 1000;
 
@@ -516,7 +519,8 @@ public final class KeySpace implements ClientView {
 
   @Override
   public String unsupportedVersionMessage(int wanted) {
-    return "not possible yet: every member has to run a version of Conclave that supports this"
+    return NOT_UPGRADED
+        + "every member has to run a version of Conclave that supports this"
         + " request, but "
         + String.join(", ", cluster.membersBelow(wanted))
         + "; start, upgrade or remove these members";

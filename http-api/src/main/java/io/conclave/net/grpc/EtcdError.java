@@ -86,7 +86,7 @@ public enum EtcdError {
   PERMISSION_NOT_GRANTED(
       Code.FAILED_PRECONDITION, "etcdserver: permission is not granted to the role"),
 
-  // Members and maintenance.
+  // Members and maintenance. Only etcd sends NOT_FOR_LEARNER.
   MEMBER_NOT_FOUND(Code.NOT_FOUND, "etcdserver: member not found"),
   MEMBER_EXISTS(Code.FAILED_PRECONDITION, "etcdserver: member ID already exist"),
   PEER_URL_EXISTS(Code.FAILED_PRECONDITION, "etcdserver: Peer URLs already exists"),
@@ -101,6 +101,8 @@ public enum EtcdError {
   STARTING(Code.UNAVAILABLE, "etcdserver: the member is starting"),
   NOT_STARTED(Code.UNAVAILABLE, Failure.NOT_STARTED),
   STOPPED(Code.UNAVAILABLE, "etcdserver: server stopped"),
+  NOT_UPGRADED(Code.UNAVAILABLE, KeySpace.NOT_UPGRADED + "%s"),
+  NOT_FOR_LEARNER(Code.FAILED_PRECONDITION, "etcdserver: rpc not supported for learner"),
   NO_ALARM_ACTIVATION(
       Code.UNIMPLEMENTED,
       "etcdserver: alarms cannot be activated: they follow the space and the data of a member"),

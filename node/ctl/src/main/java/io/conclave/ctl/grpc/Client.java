@@ -274,8 +274,7 @@ public final class Client implements AutoCloseable {
           tokenOrNull = null;
           renewed = true;
         } else if (failure.code() == Code.UNAVAILABLE && (repeatable || !sent)
-            || failure.description().endsWith("not supported for learner")
-                && addresses.size() > 1) {
+            || failure.is(EtcdError.NOT_FOR_LEARNER) && addresses.size() > 1) {
           problems.put(
               connection.address(), addresses.get(index).text() + ": " + failure.description());
         } else {

@@ -42,9 +42,6 @@ final class V3LockEntry implements LockEntry {
   private static final Set<EtcdError> NOT_ALLOWED =
       Set.of(EtcdError.PERMISSION_DENIED, EtcdError.USER_EMPTY, EtcdError.AUTH_FAILED);
 
-  /** The error while some members run a release without v3, when there are no v3 locks either. */
-  private static final String NOT_UPGRADED = "not possible yet";
-
   private final Client client;
   private final String lock;
   private final String name;
@@ -93,7 +90,7 @@ final class V3LockEntry implements LockEntry {
     } catch (CallFailure failure) {
       if (NOT_ALLOWED.stream().anyMatch(failure::is)) {
         warn(failure.description(), console);
-      } else if (!failure.description().contains(NOT_UPGRADED)) {
+      } else if (!failure.is(EtcdError.NOT_UPGRADED)) { // without v3, there are no v3 locks either
         throw inV2Format(failure);
       }
       return false;
