@@ -41,7 +41,8 @@ public final class PeerHandshakes {
 
   private static final String ABSTAINS =
       "it may have lost writes, so it does not vote while the refusal stands. Start that peer and"
-          + " let it reach all members, or remove it if it is gone for good";
+          + " let it reach all members, or remove it if it is gone for good. If no leader is left,"
+          + " restart the member with the newest data with --force-new-cluster";
 
   private final PeerDirectory directory;
   private final PeerIdentity identity;
