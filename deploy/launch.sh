@@ -19,7 +19,10 @@ launch() {
   else
     conclave_target=$CONCLAVE_ROOT/$conclave_module/target
     find_jdk "$conclave_target/jdk.properties" || exit 1
-    is_built || build
+    if ! is_built; then
+      build
+      find_jdk "$conclave_target/jdk.properties" || exit 1 # the build may have chosen a newer one
+    fi
   fi
   # In a POSIX locale, and in one that is not installed, Java would lose every letter beyond ASCII in an argument or
   # path, and two keys could become one.
