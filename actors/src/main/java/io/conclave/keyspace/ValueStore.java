@@ -72,8 +72,11 @@ public interface ValueStore {
     return false;
   }
 
-  /** Keeps the current values readable until the result is run, even after a compaction. */
-  default Runnable hold() {
+  /**
+   * Keeps the current values readable until the result is run, even after a compaction, unless the
+   * disk needs their space.
+   */
+  default Runnable holdWhileRoom() {
     return () -> {};
   }
 

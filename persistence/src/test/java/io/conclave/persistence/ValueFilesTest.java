@@ -234,6 +234,23 @@ final class ValueFilesTest {
   }
 
   @Test
+  void theHoldOfAStreamEndsOnlyWhenTheDiskNeedsTheSpace() throws IOException {
+    member.upgraded().fill(200);
+    Value old = member.value(0);
+    Bytes bytes = old.read();
+    member.values.holdWhileRoom();
+    member.fill(200);
+    member.settle();
+    nanos += Duration.ofHours(1).toNanos();
+    member.values.closeDeleted();
+    assertEquals(bytes, old.read());
+
+    member.values.makeRoomFor(Long.MAX_VALUE / 2);
+
+    assertThrows(UnreadableValue.class, old::read);
+  }
+
+  @Test
   void anOldTreeIsReadableForAWhileAndDuringAHold() throws IOException {
     member.upgraded().fill(200);
     Value old = member.value(0);

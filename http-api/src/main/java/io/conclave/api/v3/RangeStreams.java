@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Semaphore;
 
 /**
  * Implements the call {@code RangeStream}. It runs one {@code Range}, whose result is a lazy list
@@ -42,6 +43,12 @@ public final class RangeStreams {
   private static final int SMALL_HEAP_BYTES = LongResponses.SEND_BYTES_MIN / 2;
 
   private static final int KEY_OVERHEAD_BYTES = 256;
+
+  /**
+   * Limits the streams that begin while more than half of the budget is reserved. Each message
+   * needs memory of its own, so streams that filled the budget would wait for each other.
+   */
+  private final Semaphore tightStreams = new Semaphore(64);
 
   private final KeyCalls keys;
   private final ResponseValues values;
@@ -100,12 +107,17 @@ public final class RangeStreams {
   }
 
   private void run(RangeResponse result, Optional<Reservation> memory, ProducedStream stream) {
+    // One message is being filled while another one is sent.
+    boolean hasRoom = memory.isEmpty() || memory.get().tryGrow(2 * HEAP_BYTES);
+    if (!hasRoom && !tightStreams.tryAcquire()) {
+      memory.ifPresent(Reservation::release);
+      stream.finish(EtcdError.TOO_MANY_REQUESTS.status());
+      return;
+    }
     Runnable evict = () -> stream.finish(EtcdError.READ_TOO_SLOWLY.status());
     Runnable untrack = longResponses.track(evict::run);
-    Runnable releaseFiles = files.hold();
+    Runnable releaseFiles = files.holdWhileRoom();
     try {
-      // One message is being filled while another one is sent.
-      boolean hasRoom = memory.isEmpty() || memory.get().tryGrow(2 * HEAP_BYTES);
       memory.ifPresent(held -> held.awaitReader(MESSAGE_BYTES, evict));
       Iterator<KeyValue> rest = result.kvs().iterator();
       do {
@@ -124,6 +136,7 @@ public final class RangeStreams {
     } finally {
       releaseFiles.run();
       untrack.run();
+      tightStreams.release(hasRoom ? 0 : 1);
       memory.ifPresent(Reservation::release);
     }
   }

@@ -107,6 +107,30 @@ final class RangeStreamTest {
     }
   }
 
+  @Test
+  void manyStreamsOnASmallBudgetCompleteOrAreRefusedAtTheStart() throws Exception {
+    try (var server = TestServer.start("conclave.http { v3 = on, answers-bytes-max = 16M }");
+        var client = new GrpcClient(server.clientPort())) {
+      for (int i = 0; i < 30; i++) {
+        client.call(KvService.PUT, new PutRequest().key("k" + i).value("v".repeat(5_000)));
+      }
+      List<GrpcStream<RangeStreamResponse>> streams = new ArrayList<>();
+      for (int i = 0; i < 150; i++) {
+        streams.add(open(client, new RangeRequest().key("k").rangeEnd("l")));
+      }
+      int complete = 0;
+      for (GrpcStream<RangeStreamResponse> stream : streams) {
+        if (stream.status().equals("8 etcdserver: too many requests")) {
+          assertFalse(stream.hasNext());
+        } else {
+          assertEquals(30, parts(stream).stream().mapToInt(part -> part.kvs().size()).sum());
+          complete++;
+        }
+      }
+      assertTrue(complete >= 64);
+    }
+  }
+
   private static String status(RangeRequest request) throws IOException {
     return open(V3.client(), request).status();
   }

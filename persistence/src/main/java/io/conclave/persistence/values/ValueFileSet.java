@@ -36,6 +36,9 @@ final class ValueFileSet {
   /** The numbers of the files that each hold keeps open. */
   private final Map<Object, Set<Long>> holds = new ConcurrentHashMap<>();
 
+  /** Releases each of the holds that end when the disk needs the space. */
+  private final Set<Runnable> yielding = ConcurrentHashMap.newKeySet();
+
   private final AtomicLong highestNumber = new AtomicLong();
   private volatile Optional<IOException> syncFailure = Optional.empty();
 
@@ -156,13 +159,33 @@ final class ValueFileSet {
     return () -> holds.remove(hold);
   }
 
+  /**
+   * Keeps all files open until the result is run, or until deleted files take more than is free.
+   */
+  Runnable holdWhileRoom() {
+    Runnable release = hold(openNumbers());
+    yielding.add(release);
+    return () -> {
+      yielding.remove(release);
+      release.run();
+    };
+  }
+
+  private long deletedBytes() {
+    return deleted.values().stream().mapToLong(each -> each.file.size()).sum();
+  }
+
   /** Closes the deleted files whose grace period has ended, unless they are held. */
   void closeDeleted() throws IOException {
-    long openBytes = deleted.values().stream().mapToLong(each -> each.file.size()).sum();
-    closeDeleted(openBytes > disk.spareBytes() / 4 ? SHORT_GRACE_NANOS : GRACE_NANOS);
+    closeDeleted(deletedBytes() > disk.spareBytes() / 4 ? SHORT_GRACE_NANOS : GRACE_NANOS);
   }
 
   void closeDeleted(long graceNanos) throws IOException {
+    if (!yielding.isEmpty()
+        && !deleted.isEmpty()
+        && (graceNanos == 0 || deletedBytes() > disk.spareBytes())) {
+      yielding.forEach(Runnable::run);
+    }
     for (Deleted each : deleted.values()) {
       long due = each.atNanos + graceNanos;
       if (nanos.getAsLong() - due >= 0

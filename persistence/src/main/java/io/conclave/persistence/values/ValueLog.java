@@ -291,9 +291,13 @@ public final class ValueLog implements ValueStore {
   }
 
   /** Like {@link #hold(Set)}, for all files that exist now. */
-  @Override
   public Runnable hold() {
     return hold(files.openNumbers());
+  }
+
+  @Override
+  public Runnable holdWhileRoom() {
+    return files.holdWhileRoom();
   }
 
   /** Returns the space of deleted files that no reader needs any more. */
