@@ -172,9 +172,14 @@ public final class KeyCommands {
     return arguments.positional().getFirst();
   }
 
-  /** Returns whether a failure of {@link #event} says that the user lacks the permission. */
-  static boolean isUnauthorized(Failure failure) {
-    return failure.getMessage().startsWith("Error:  110: ");
+  /** The failure of {@link #event} if the user lacks the permission. */
+  static final class Unauthorized extends Failure {
+    private static final long serialVersionUID = 1L;
+    private static final String CODE = "110";
+
+    Unauthorized(Failure plain) {
+      super(plain.status(), plain.getMessage());
+    }
   }
 
   static String format(Arguments arguments) {
@@ -210,6 +215,7 @@ public final class KeyCommands {
     }
     String message = json.at("message").text() + " (" + json.at("cause").text() + ")";
     String text = code + ": " + message + " [" + json.at("index").number() + "]";
-    throw Failure.error(Failure.SERVER, text);
+    Failure failure = Failure.error(Failure.SERVER, text);
+    throw code.equals(Unauthorized.CODE) ? new Unauthorized(failure) : failure;
   }
 }

@@ -1,6 +1,5 @@
 package io.conclave.ctl.v2;
 
-import static java.util.Objects.requireNonNull;
 
 import io.conclave.base.Bytes;
 import io.conclave.ctl.grpc.Client;
@@ -17,7 +16,7 @@ import java.util.Optional;
 
 /** Looks in the v3 API for a key that a v2 {@code get} could not read. */
 final class MissedKey {
-  private static final String DENIED = "Error:  110:";
+
   private static final String HINT =
       "\nThis key exists in the v3 API. Read it with: ETCDCTL_API=3 conclavectl get ";
 
@@ -50,9 +49,7 @@ final class MissedKey {
                 new Failure(missed.status(), failure.getMessage() + HINT + forShell(spelling));
             break;
           }
-          if (isWanted
-              && !key.startsWith("/")
-              && requireNonNull(missed.getMessage()).startsWith(DENIED)) {
+          if (isWanted && !key.startsWith("/") && missed instanceof KeyCommands.Unauthorized) {
             failure = notFound(key, response);
           }
         }

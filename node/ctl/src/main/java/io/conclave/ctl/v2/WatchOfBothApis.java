@@ -45,7 +45,7 @@ final class WatchOfBothApis implements KeyEvents, AutoCloseable {
           results.put(() -> event);
         }
       } catch (Failure failure) {
-        if (KeyCommands.isUnauthorized(failure)) {
+        if (failure instanceof KeyCommands.Unauthorized) {
           v3.join();
         }
         fail(failure);
