@@ -95,6 +95,11 @@ public record TreeLimit(long quotaSetting, long heapBytesMax, long earlierHeapBy
     return Math.max(QUOTA_DEFAULT, 2 * inherited);
   }
 
+  /** Returns the quota as clients and metrics show it: -1 if there is none. */
+  public long reportedQuotaBytes(KeySpace tree) {
+    return quotaSetting < 0 ? -1 : quotaBytes(tree);
+  }
+
   /**
    * Returns the live data at which writes will be refused, whichever limit comes first. The heap
    * and the disk count once they are half used, because a smaller store says little about them.

@@ -2,29 +2,40 @@ package io.conclave.api;
 
 import io.conclave.keyspace.state.KeySpace;
 
-/** The version of etcd that a member reports. Clients choose features and paths by it. */
-public enum EtcdVersion {
+/**
+ * The version of etcd that a member reports. Clients choose features and paths by it.
+ *
+ * @param server the major, minor and patch numbers, separated by dots
+ */
+public record EtcdVersion(String server) {
   /** Reported with {@code --v3 off}, and always to peers, which check it before they join. */
-  V2("2.3.8"),
+  public static final EtcdVersion V2 = new EtcdVersion("2.3.8");
 
   /** 3.5 is the last line of etcd that serves v2. */
-  V3("3.5.26");
+  public static final EtcdVersion V3 = new EtcdVersion("3.5.33");
+
+  /** Reported while v2 is off. */
+  public static final EtcdVersion V3_ONLY = new EtcdVersion("3.7.1");
 
   /** The first command version of the releases that serve what etcd 3.5 added. */
   private static final int COMMAND_VERSION_OF_3_5 = 6;
 
-  private final String server;
+  /** The same for etcd 3.6 and 3.7. */
+  private static final int COMMAND_VERSION_OF_3_7 = 9;
 
-  EtcdVersion(String server) {
-    this.server = server;
-  }
-
-  public static EtcdVersion of(boolean servesV3) {
-    return servesV3 ? V3 : V2;
-  }
-
-  public String server() {
-    return server;
+  /**
+   * Returns the version of a member that serves these APIs.
+   *
+   * @param chosen the operator's choice, or "" for the default; it applies only with v3
+   */
+  public static EtcdVersion of(boolean servesV2, boolean servesV3, String chosen) {
+    if (!servesV3) {
+      return V2;
+    }
+    if (!chosen.isEmpty()) {
+      return new EtcdVersion(chosen);
+    }
+    return servesV2 ? V3 : V3_ONLY;
   }
 
   /**
@@ -32,12 +43,31 @@ public enum EtcdVersion {
    * the older version until a rolling upgrade has reached every member.
    */
   public String cluster(KeySpace tree) {
-    if (this == V2 || tree.clusterVersion().isEmpty()) {
+    if (equals(V2) || tree.clusterVersion().isEmpty()) {
       return tree.clusterVersion();
     }
     // A new cluster has command version 1 until its members have published theirs.
-    boolean isUpgrading =
-        tree.commandVersion() > 1 && tree.commandVersion() < COMMAND_VERSION_OF_3_5;
-    return isUpgrading ? "3.4.0" : "3.5.0";
+    if (tree.commandVersion() <= 1 || tree.commandVersion() >= COMMAND_VERSION_OF_3_7) {
+      return line(minor());
+    }
+    return line(Math.min(minor(), tree.commandVersion() < COMMAND_VERSION_OF_3_5 ? 4 : 5));
+  }
+
+  /** Returns the storage version that this etcd 3 would report. It describes none of our files. */
+  public String storage() {
+    return line(minor());
+  }
+
+  /** Whether {@code /version} has the field {@code storage}, which etcd 3.6 added. */
+  public boolean showsStorage() {
+    return minor() >= 6;
+  }
+
+  private int minor() {
+    return Integer.parseInt(server.substring(server.indexOf('.') + 1, server.lastIndexOf('.')));
+  }
+
+  private static String line(int minor) {
+    return "3." + minor + ".0";
   }
 }

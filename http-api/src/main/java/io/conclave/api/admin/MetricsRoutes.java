@@ -142,7 +142,7 @@ public final class MetricsRoutes {
     metrics.treeBytes.read(() -> limit.use(TreeLimit.Kind.HEAP, tree.get()).bytes());
     metrics.treeLimitBytes.read(limit::heapBytesMax);
     metrics.dataBytes.read(() -> tree.get().treeBytes());
-    metrics.quotaBytes.read(() -> limit.quotaSetting() < 0 ? -1 : limit.quotaBytes(tree.get()));
+    metrics.quotaBytes.read(() -> limit.reportedQuotaBytes(tree.get()));
     metrics.capacityBytes.read(
         () -> {
           long bytes = limit.capacityBytes(tree.get(), gateways.disk());

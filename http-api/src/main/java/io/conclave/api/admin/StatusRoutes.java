@@ -22,7 +22,11 @@ public final class StatusRoutes {
     String cluster = version.cluster(tree());
     JsonBytes json = new JsonBytes(64);
     json.raw("{\"etcdserver\":").string(version.server());
-    json.raw(",\"etcdcluster\":").string(cluster.isEmpty() ? "not_decided" : cluster).raw('}');
+    json.raw(",\"etcdcluster\":").string(cluster.isEmpty() ? "not_decided" : cluster);
+    if (version.showsStorage()) {
+      json.raw(",\"storage\":").string(version.storage());
+    }
+    json.raw('}');
     return Responses.of(200, Responses.JSON, json.toByteString());
   }
 

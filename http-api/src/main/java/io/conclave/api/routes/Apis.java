@@ -159,7 +159,8 @@ public final class Apis {
     this.members = new MembersRoute(gateways, access, headers, bodies);
     this.stats = new StatsRoute(gateways, counters);
     this.auth = new AuthRoute(gateways, access, headers, bodies, responseBudget);
-    EtcdVersion version = EtcdVersion.of(settings.v3());
+    EtcdVersion version =
+        EtcdVersion.of(settings.access().v2(), settings.v3(), settings.v3Api().reportedVersion());
     this.status = new StatusRoutes(gateways, version);
     this.peerStatus = new StatusRoutes(gateways, EtcdVersion.V2);
     this.metrics = new MetricsRoutes(system, gateways, bodies, version);
@@ -183,7 +184,8 @@ public final class Apis {
             settings.watchBytesMax(),
             settings.v3Api().progressInterval());
     watchCalls.registerMetrics(metrics.v3);
-    var maintenance = new MaintenanceCalls(gateways, gateway, v3Access, oldTrees, header, statuses);
+    var maintenance =
+        new MaintenanceCalls(gateways, gateway, v3Access, oldTrees, header, statuses, version);
     this.monitoringProbes =
         Probes.ofEtcd3(gateways, metrics, () -> gateways.spaceProblem().isPresent());
     this.probes =

@@ -13,6 +13,7 @@ import io.conclave.net.grpc.Calls;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.DefragmentRequest;
 import io.conclave.net.grpc.DefragmentResponse;
+import io.conclave.net.grpc.DowngradeInfo;
 import io.conclave.net.grpc.DowngradeRequest;
 import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.HashKVRequest;
@@ -48,6 +49,7 @@ public final class MaintenanceCalls implements Calls {
   private final OldTrees old;
   private final ReplyHeader header;
   private final Alarms alarms;
+  private final EtcdVersion version;
 
   public MaintenanceCalls(
       MemberGateways gateways,
@@ -55,7 +57,8 @@ public final class MaintenanceCalls implements Calls {
       V3Access access,
       OldTrees old,
       ReplyHeader header,
-      StatusBoard statuses) {
+      StatusBoard statuses,
+      EtcdVersion version) {
     this.alarms =
         new Alarms(
             gateways,
@@ -67,6 +70,7 @@ public final class MaintenanceCalls implements Calls {
     this.access = access;
     this.old = old;
     this.header = header;
+    this.version = version;
   }
 
   @Override
@@ -93,7 +97,7 @@ public final class MaintenanceCalls implements Calls {
       case MoveLeaderRequest move -> moveLeader(new MemberId(move.targetId()));
       case HashRequest all ->
           hash(tree, 0, hash -> new HashResponse().header(header.at(tree.revision())).hash(hash));
-      case HashKVRequest at -> hash(tree, at.revision(), hash -> hashed(hash, tree));
+      case HashKVRequest at -> hash(tree, at.revision(), hash -> hashed(hash, at.revision(), tree));
     };
   }
 
@@ -133,7 +137,7 @@ public final class MaintenanceCalls implements Calls {
     errors.addAll(alarms.errors());
     return new StatusResponse()
         .header(header.at(tree.revision()))
-        .version(EtcdVersion.V3.server())
+        .version(version.server())
         .dbSize(tree.treeBytes())
         .leader(view.leader().value())
         .raftIndex(view.commitIndex())
@@ -141,7 +145,10 @@ public final class MaintenanceCalls implements Calls {
         .raftAppliedIndex(view.appliedIndex())
         .errors(errors)
         .dbSizeInUse(tree.treeBytes())
-        .isLearner(!tree.membership().voters().contains(view.self()));
+        .isLearner(!tree.membership().voters().contains(view.self()))
+        .storageVersion(version.storage())
+        .dbSizeQuota(gateways.space().limit().reportedQuotaBytes(tree))
+        .downgradeInfo(new DowngradeInfo());
   }
 
   /** As in etcd, the hash is never 0. */
@@ -172,11 +179,12 @@ public final class MaintenanceCalls implements Calls {
   }
 
   /** As in etcd, the compact revision is -1 before any compaction. */
-  private HashKVResponse hashed(long hash, KeySpace tree) {
+  private HashKVResponse hashed(long hash, long revision, KeySpace tree) {
     long compacted = tree.changes().compacted();
     return new HashKVResponse()
         .header(header.at(tree.revision()))
         .hash(hash)
-        .compactRevision(compacted == 0 ? -1 : compacted);
+        .compactRevision(compacted == 0 ? -1 : compacted)
+        .hashRevision(revision > 0 ? revision : tree.revision());
   }
 }

@@ -3,6 +3,7 @@ package io.conclave.settings.v3;
 import io.conclave.raft.core.Sizes;
 import io.conclave.settings.SettingsReader;
 import java.time.Duration;
+import java.util.Optional;
 
 /**
  * The settings of the v3 API that etcd has flags for. Each is explained at its key in {@code
@@ -17,6 +18,7 @@ import java.time.Duration;
  * @param extensiveMetrics whether the durations of calls are recorded
  * @param etcd3Conventions whether etcd 3's behaviour applies where it differs from etcd 2's
  * @param strictRemoval whether {@code MemberRemove} refuses a removal that would cost the quorum
+ * @param reportedVersion the version of etcd that clients are told, or "" for the default
  */
 public record V3Settings(
     int txnOperationsMax,
@@ -26,7 +28,8 @@ public record V3Settings(
     boolean gateway,
     boolean extensiveMetrics,
     boolean etcd3Conventions,
-    boolean strictRemoval) {
+    boolean strictRemoval,
+    String reportedVersion) {
   /** The shortest progress interval, as in etcd. */
   public static final Duration PROGRESS_INTERVAL_MIN = Duration.ofMillis(100);
 
@@ -37,6 +40,8 @@ public record V3Settings(
   private static final int MESSAGE_ALLOWANCE_BYTES = 512 << 10;
 
   public static V3Settings from(SettingsReader http) {
+    String version = http.text("reported-version");
+    problemOfVersion(version).ifPresent(problem -> http.check(false, "reported-version", problem));
     return new V3Settings(
         http.integer("txn-operations-max", 0, Integer.MAX_VALUE),
         (int) http.bytes("request-bytes-max", 0, Sizes.VALUE_MAX),
@@ -45,11 +50,19 @@ public record V3Settings(
         http.flag("gateway"),
         http.flag("extensive-metrics"),
         http.flag("etcd3-conventions"),
-        http.flag("strict-removal"));
+        http.flag("strict-removal"),
+        version);
   }
 
   /** The limit on every request message, including reads and the messages of streams. */
   public int messageBytesMax() {
     return requestBytesMax + MESSAGE_ALLOWANCE_BYTES;
+  }
+
+  /** Returns why a version cannot be reported. Some clients parse nothing but three numbers. */
+  public static Optional<String> problemOfVersion(String text) {
+    return text.isEmpty() || text.matches("3(\\.(0|[1-9][0-9]{0,3})){2}")
+        ? Optional.empty()
+        : Optional.of("must be a version of etcd 3 with three numbers, such as 3.7.1");
   }
 }

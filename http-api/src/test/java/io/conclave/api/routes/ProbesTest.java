@@ -85,7 +85,7 @@ final class ProbesTest {
   @Test
   void theMetricsHaveTheVersions() throws IOException {
     String metrics = get(server.metricsPort(), "/metrics");
-    assertTrue(metrics.contains("\netcd_server_version{server_version=\"3.5.26\"} 1"), metrics);
+    assertTrue(metrics.contains("\netcd_server_version{server_version=\"3.5.33\"} 1"), metrics);
     assertTrue(metrics.contains("\netcd_cluster_version{cluster_version=\"3.5\"} 1"), metrics);
   }
 

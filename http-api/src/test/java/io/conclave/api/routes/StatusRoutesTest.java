@@ -157,7 +157,7 @@ final class StatusRoutesTest {
   @Test
   void versionAndHealthAreWhatClientsParse() throws IOException {
     WireResponse version = WireConnection.ask(port, "GET", "/version");
-    assertEquals("{\"etcdserver\":\"3.5.26\",\"etcdcluster\":\"3.5.0\"}", version.text());
+    assertEquals("{\"etcdserver\":\"3.5.33\",\"etcdcluster\":\"3.5.0\"}", version.text());
     assertEquals("application/json", version.header("Content-Type"));
     WireResponse health = WireConnection.ask(port, "GET", "/health");
     assertEquals("{\"health\": \"true\"}", health.text());

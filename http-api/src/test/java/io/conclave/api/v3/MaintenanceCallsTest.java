@@ -18,10 +18,14 @@ import io.conclave.net.grpc.HashKVResponse;
 import io.conclave.net.grpc.KvService;
 import io.conclave.net.grpc.MaintenanceService;
 import io.conclave.net.grpc.PutRequest;
+import io.conclave.net.grpc.StatusRequest;
 import io.conclave.testkit.wire.GrpcClient;
 import io.conclave.testkit.wire.GrpcResponse;
+import io.conclave.testkit.wire.WireConnection;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The service {@code Maintenance}. */
 final class MaintenanceCallsTest {
@@ -64,6 +68,8 @@ final class MaintenanceCallsTest {
       client.exchange(KvService.COMPACT, new CompactionRequest().revision(compacted));
       var hashed = hash(client, old).message();
       assertEquals(compacted, hashed.compactRevision());
+      assertEquals(old, hashed.hashRevision());
+      assertEquals(newest, hash(client, 0).message().hashRevision());
       assertEquals(newest, hashed.header().orElseThrow().revision());
     }
   }
@@ -107,5 +113,22 @@ final class MaintenanceCallsTest {
         V3.client().exchange(MaintenanceService.DOWNGRADE, new DowngradeRequest().version("3.4"));
     assertEquals("12", refused.status());
     assertTrue(refused.text().contains("no downgrade"), refused.text());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"v2 = off, 3.7.1, 3.7.0", "reported-version = 3.10.2, 3.10.2, 3.10.0"})
+  void theStatusAndTheVersionHaveTheFieldsOfEtcd36(String setting, String version, String line)
+      throws Exception {
+    try (var server = TestServer.start("conclave.http.v3 = on, conclave.http." + setting);
+        var client = new GrpcClient(server.clientPort())) {
+      var status = client.call(MaintenanceService.STATUS, new StatusRequest());
+      assertEquals(version, status.version());
+      assertEquals(line, status.storageVersion());
+      assertEquals(2L << 30, status.dbSizeQuota());
+      assertTrue(status.downgradeInfo().isPresent());
+      String json = WireConnection.ask(server.clientPort(), "GET", "/version").text();
+      assertTrue(json.startsWith("{\"etcdserver\":\"" + version + "\","), json);
+      assertTrue(json.endsWith(",\"storage\":\"" + line + "\"}"), json);
+    }
   }
 }

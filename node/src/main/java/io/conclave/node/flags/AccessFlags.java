@@ -54,13 +54,15 @@ public final class AccessFlags {
     }
   }
 
+  static boolean servesV2(FlagValues values) {
+    return values.isOn(Flag.ENABLE_V2) && values.text(Flag.V2_DEPRECATION).equals("not-yet");
+  }
+
   private static boolean closesV2(FlagValues values) throws StartRefused {
-    boolean deprecated = !values.text(Flag.V2_DEPRECATION).equals("not-yet");
-    boolean enabled = values.isOn(Flag.ENABLE_V2);
-    if (deprecated && enabled && values.isGiven(Flag.ENABLE_V2)) {
+    boolean closes = !servesV2(values);
+    if (closes && values.isOn(Flag.ENABLE_V2) && values.isGiven(Flag.ENABLE_V2)) {
       throw contradiction(values, "--enable-v2=true");
     }
-    boolean closes = deprecated || !enabled;
     if (closes && values.text(Flag.V3).equals("off")) {
       throw contradiction(values, "--v3 off: no API would be left");
     }

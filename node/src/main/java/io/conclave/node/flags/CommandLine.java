@@ -131,8 +131,20 @@ public final class CommandLine {
 
   /** Prints the version that a member with these flags and variables reports to its clients. */
   private static Request version(Map<Flag, String> given, Map<String, String> environment) {
-    String v3 = given.getOrDefault(Flag.V3, environment.get(Flag.V3.variable()));
-    return new Request.Print(BuildVersion.text(EtcdVersion.of(!"off".equals(v3))));
+    Map<Flag, String> valid = new EnumMap<>(Flag.class);
+    for (Flag flag : List.of(Flag.V3, Flag.ENABLE_V2, Flag.V2_DEPRECATION, Flag.REPORTED_VERSION)) {
+      String text = given.getOrDefault(flag, environment.getOrDefault(flag.variable(), ""));
+      if (flag.kind().problemOf(flag, text).isEmpty()) {
+        valid.put(flag, text);
+      }
+    }
+    var values = new FlagValues(valid);
+    EtcdVersion version =
+        EtcdVersion.of(
+            AccessFlags.servesV2(values),
+            !values.text(Flag.V3).equals("off"),
+            values.text(Flag.REPORTED_VERSION));
+    return new Request.Print(BuildVersion.text(version));
   }
 
   /** Returns the end of an error message, which suggests the intended name for a mistyped flag. */

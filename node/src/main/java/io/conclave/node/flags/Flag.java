@@ -154,6 +154,12 @@ public enum Flag {
       "The seconds after its last use at which a simple token expires."),
   ENABLE_GRPC_GATEWAY(
       Section.V3, OBEYED_IF_VALID, BOOLEAN, "true", "Whether to serve the v3 API as JSON, too."),
+  REPORTED_VERSION(
+      Section.V3,
+      OBEYED,
+      FlagKind.RELEASE,
+      "",
+      "The version of etcd that clients are told. The default is 3.5, or 3.7 if v2 is off."),
   MAX_CONCURRENT_STREAMS(
       Section.MEMBER,
       OBEYED_IF_VALID,
@@ -832,6 +838,7 @@ public enum Flag {
           WAL_DIR,
           UI,
           V3,
+          REPORTED_VERSION,
           WATCH_HISTORY,
           RESTORE_FROM,
           DROP_V3_DATA,
@@ -863,7 +870,7 @@ public enum Flag {
   /** Whether etcd 3 has this flag, and etcd 2 does not. */
   boolean isOnlyOfEtcd3() {
     return switch (section) {
-      case V3, INTERNALS -> true;
+      case V3, INTERNALS -> this != REPORTED_VERSION;
       case PROXY, OLD, OTHER -> false;
       default ->
           switch (this) {

@@ -109,7 +109,7 @@ final class FlagHelp {
       case URLS, CLIENT_URLS -> "URL,...";
       case CHOICE -> String.join("|", flag.choices());
       case ADDRESS -> "IP:PORT";
-      case TEXT, IGNORED, REMOVED -> "TEXT";
+      case TEXT, RELEASE, IGNORED, REMOVED -> "TEXT";
     };
   }
 }

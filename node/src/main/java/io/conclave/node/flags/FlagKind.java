@@ -4,6 +4,7 @@ import io.conclave.go.GoText;
 import io.conclave.net.http.HostPort;
 import io.conclave.net.http.IpLiteral;
 import io.conclave.net.http.MemberUrl;
+import io.conclave.settings.v3.V3Settings;
 import java.util.Optional;
 
 /** The syntax of a flag's value. The error messages are those of etcd 2.3.8. */
@@ -20,6 +21,8 @@ enum FlagKind {
   BOOLEAN,
   /** {@linkplain FeatureGate Feature gates} with their values, separated by commas. */
   GATES,
+  /** A version of etcd 3, such as {@code 3.7.1}. */
+  RELEASE,
   /** URLs separated by commas. The list may be empty only if that is the flag's default. */
   URLS,
   /** Like {@link #URLS}, but they may also name Unix sockets. */
@@ -53,6 +56,7 @@ enum FlagKind {
       case DURATION -> problemOfDuration(text);
       case BOOLEAN -> GoText.bool(text).isPresent() ? Optional.empty() : PARSE_ERROR;
       case CHOICE -> flag.choices().contains(text) ? Optional.empty() : INVALID;
+      case RELEASE -> V3Settings.problemOfVersion(text);
       case GATES -> FeatureGate.problemOf(text);
       case URLS -> text.equals(flag.defaultText()) ? Optional.empty() : problemOfPeerUrls(text);
       case CLIENT_URLS ->

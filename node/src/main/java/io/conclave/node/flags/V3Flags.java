@@ -62,6 +62,9 @@ public final class V3Flags {
       long learners = Math.clamp(values.number(Flag.MAX_LEARNERS), 0, Membership.MEMBERS_MAX);
       settings.put("conclave.raft.max-learners", learners);
     }
+    if (values.isGiven(Flag.REPORTED_VERSION)) {
+      settings.put("conclave.http.reported-version", values.text(Flag.REPORTED_VERSION));
+    }
     if (values.isGiven(Flag.METRICS)) {
       settings.put(
           "conclave.http.extensive-metrics", values.text(Flag.METRICS).equals("extensive"));

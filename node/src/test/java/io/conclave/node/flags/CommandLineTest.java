@@ -175,7 +175,7 @@ final class CommandLineTest {
   void versionBeginsAsEtcdsAndIgnoresVariables() throws StartRefused {
     var version = (Request.Print) read(Map.of("ETCD_SNAPSHOT_COUNT", "abc"), "-version=true");
     List<String> lines = version.text().lines().toList();
-    assertEquals("etcd Version: 3.5.26", lines.get(0));
+    assertEquals("etcd Version: 3.5.33", lines.get(0));
     assertTrue(lines.get(1).startsWith("Conclave Version: "), lines.get(1));
     assertTrue(lines.get(2).matches("Git SHA: ([0-9a-f]{7,40}|unknown)"), lines.get(2));
     assertEquals(5, lines.size());
@@ -258,5 +258,24 @@ final class CommandLineTest {
             .map(n -> "W | node: flag \"-" + n + "\" is no longer supported - ignoring.")
             .toList(),
         log.lines());
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "ETCD_ENABLE_V2, false, 3.7.1",
+    "ETCD_V2_DEPRECATION, gone, 3.7.1",
+    "ETCD_ENABLE_V2, nonsense, 3.5.33",
+    "ETCD_REPORTED_VERSION, 3.6.14, 3.6.14"
+  })
+  void thePrintedVersionFollowsTheSettings(String variable, String value, String version)
+      throws StartRefused {
+    var printed = (Request.Print) read(Map.of(variable, value), "--version");
+    assertTrue(printed.text().startsWith("etcd Version: " + version + "\n"), printed.text());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"3.7", "v3.7.1", "2.3.8", "3.07.1", "3.8.0-rc.1", "3.99999999999.0"})
+  void aVersionThatClientsCannotUseIsRefused(String version) throws StartRefused {
+    assertTrue(misused("--reported-version=" + version).contains("such as 3.7.1"));
   }
 }

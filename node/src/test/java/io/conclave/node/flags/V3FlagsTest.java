@@ -1,6 +1,7 @@
 package io.conclave.node.flags;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import com.typesafe.config.ConfigFactory;
 import io.conclave.net.http.HttpSettings;
@@ -32,7 +33,15 @@ final class V3FlagsTest {
   void flagsAndVariablesBecomeSettings() throws StartRefused {
     var expected =
         new V3Settings(
-            1024, 100_000, Duration.ofSeconds(5), Duration.ofMinutes(1), false, true, false, true);
+            1024,
+            100_000,
+            Duration.ofSeconds(5),
+            Duration.ofMinutes(1),
+            false,
+            true,
+            false,
+            true,
+            "");
     assertEquals(
         expected,
         settings(
@@ -106,5 +115,11 @@ final class V3FlagsTest {
         Duration.ofSeconds(5),
         settings(flag + "=5s", "--experimental-watch-progress-notify-interval=6s")
             .progressInterval());
+  }
+
+  @Test
+  void theReportedVersionIsASettingThatLeavesTheTlsRulesAlone() throws StartRefused {
+    assertEquals("3.8.0", settings("--reported-version=3.8.0").reportedVersion());
+    assertFalse(Flag.REPORTED_VERSION.isOnlyOfEtcd3());
   }
 }
