@@ -56,6 +56,22 @@ public final class GrpcMetrics extends Declarations {
               LABELS)
           .register(registry);
 
+  private final Histogram requests =
+      durations(
+          0.001,
+          14,
+          "etcd_server_request_duration_seconds",
+          "Time from the start of a v3 call for keys or leases to its end.",
+          "type",
+          "success");
+  private final Histogram ranges =
+      durations(
+          0.0001,
+          20,
+          "etcd_server_range_duration_seconds",
+          "Time from the start of a Range call to its end.",
+          "success");
+
   // These three are not exported. RecentRates samples them, whether or not all calls are timed.
   final Histogram reads = unexported("reads");
   final Histogram writes = unexported("writes");
@@ -109,6 +125,23 @@ public final class GrpcMetrics extends Declarations {
     return method;
   }
 
+  /** Two series of a histogram whose last label is {@code success}. Failures appear on demand. */
+  private static final class ByOutcome {
+    private final Histogram histogram;
+    private final DistributionDataPoint successes;
+    private final String[] failureLabels;
+
+    ByOutcome(Histogram histogram, String... labels) {
+      this.histogram = histogram;
+      this.successes = histogram.labelValues(with(labels, "true"));
+      this.failureLabels = with(labels, "false");
+    }
+
+    void observe(boolean succeeded, double seconds) {
+      (succeeded ? successes : histogram.labelValues(failureLabels)).observe(seconds);
+    }
+  }
+
   /** The counters of one method. */
   public final class Method {
     private final String[] labels;
@@ -124,6 +157,8 @@ public final class GrpcMetrics extends Declarations {
     /** Null unless the method is one of the KV service that {@link RecentRates} samples. */
     private final Histogram sampledOrNull;
 
+    private final ByOutcome[] timers;
+
     private Method(String[] labels, boolean showsAllCodes, boolean isTimed) {
       this.labels = labels;
       this.showsAllCodes = showsAllCodes;
@@ -135,13 +170,22 @@ public final class GrpcMetrics extends Declarations {
             case "Txn" -> transactions;
             default -> null;
           };
+      this.timers =
+          switch (labels[2]) {
+            case "Range" ->
+                new ByOutcome[] {new ByOutcome(requests, "Range"), new ByOutcome(ranges)};
+            case "Compact" -> new ByOutcome[] {new ByOutcome(requests, "Compaction")};
+            case "Put", "DeleteRange", "Txn", "LeaseGrant", "LeaseRevoke" ->
+                new ByOutcome[] {new ByOutcome(requests, labels[2])};
+            default -> new ByOutcome[0];
+          };
       Arrays.setAll(handledByCode, code -> new LongAdder());
     }
 
     /** Counts the start of a call, and returns the value to pass to {@link #handled}. */
     public long started() {
       started.increment();
-      return secondsOrNull == null && sampledOrNull == null ? 0 : System.nanoTime();
+      return System.nanoTime();
     }
 
     /** Counts a request message. */
@@ -162,11 +206,15 @@ public final class GrpcMetrics extends Declarations {
      */
     public void handled(int code, long start) {
       handledByCode[code].increment();
+      double seconds = Unit.nanosToSeconds(System.nanoTime() - start);
+      for (ByOutcome timer : timers) {
+        timer.observe(code == 0, seconds);
+      }
       if (sampledOrNull != null) {
-        sampledOrNull.observe(Unit.nanosToSeconds(System.nanoTime() - start));
+        sampledOrNull.observe(seconds);
       }
       if (secondsOrNull != null) {
-        secondsOrNull.observe(Unit.nanosToSeconds(System.nanoTime() - start));
+        secondsOrNull.observe(seconds);
       }
     }
 

@@ -13,10 +13,10 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
@@ -42,7 +42,7 @@ public final class Metrics extends Declarations implements Extension {
   public final V3Metrics v3 = new V3Metrics(registry);
   public final PeerMetrics peers = new PeerMetrics(registry);
 
-  // The versions of /version.
+  // The versions of /version, the feature gates and the alarms.
   public final Value serverVersion =
       gauge(
           "etcd_server_version",
@@ -53,6 +53,15 @@ public final class Metrics extends Declarations implements Extension {
           "etcd_cluster_version",
           "Always 1; the label is the etcd version of the cluster.",
           "cluster_version");
+
+  public final Value features =
+      gauge("etcd_server_feature_enabled", "1 if the feature of a gate is on.", "stage", "name");
+  public final Value alarms =
+      gauge(
+          "etcd_debugging_server_alarms",
+          "1 for each active alarm in the cluster.",
+          "server_id",
+          "alarm_type");
 
   // The keys API, watches excepted.
   public final Counter httpReceived =
@@ -376,10 +385,7 @@ public final class Metrics extends Declarations implements Extension {
   /** A gauge or counter whose value is read from a supplier at each scrape. */
   public static final class Value {
     private final Map<String, LongSupplier> values = new ConcurrentHashMap<>();
-    private volatile Supplier<Map<String, Long>> changing = Map::of;
-
-    /** The value of a label that comes before the changing one; empty if there is none. */
-    private volatile Optional<String> firstLabel = Optional.empty();
+    private volatile Consumer<Listener> changing = series -> {};
 
     Value() {}
 
@@ -395,13 +401,21 @@ public final class Metrics extends Declarations implements Extension {
 
     /** Sets a supplier of all values by label, for a set of labels that changes. */
     public void readAll(Supplier<Map<String, Long>> byLabel) {
-      changing = byLabel;
+      changing = series -> byLabel.get().forEach((label, value) -> series.accept(value, label));
     }
 
     /** Like {@link #readAll(Supplier)}, for a metric with two labels of which one is constant. */
     public void readAll(String first, Supplier<Map<String, Long>> bySecondLabel) {
-      firstLabel = Optional.of(first);
-      changing = bySecondLabel;
+      changing =
+          series ->
+              bySecondLabel.get().forEach((label, value) -> series.accept(value, first, label));
+    }
+
+    /** Sets a supplier of the labels of all current series, each of which has the value 1. */
+    public void readPresent(Supplier<List<List<String>>> present) {
+      changing =
+          series ->
+              present.get().forEach(labels -> series.accept(1, labels.toArray(String[]::new)));
     }
 
     /** Returns the current values, one for each label. */
@@ -418,13 +432,7 @@ public final class Metrics extends Declarations implements Extension {
     }
 
     void collect(Listener callback) {
-      changing
-          .get()
-          .forEach(
-              (label, value) ->
-                  firstLabel.ifPresentOrElse(
-                      first -> callback.accept(value, first, label),
-                      () -> callback.accept(value, label)));
+      changing.accept(callback);
       values.forEach(
           (label, value) -> {
             String[] labels = label.isEmpty() ? new String[0] : new String[] {label};

@@ -53,6 +53,11 @@ final class MetricsTest {
     metrics.journalAppends.observe(0.001_6);
     metrics.httpSuccessful.labelValues("GET").observe(0.000_6);
     metrics.proposalsPending.read(() -> 7);
+    metrics.alarms.readPresent(() -> List.of(List.of("a1", "NOSPACE")));
+    GrpcMetrics.Method range = metrics.grpc.register("unary", "KV", "Range", false, false);
+    for (int code : List.of(0, 0, 11)) {
+      range.handled(code, range.started());
+    }
     String text = metrics.toString();
     for (String line :
         List.of(
@@ -66,6 +71,9 @@ final class MetricsTest {
             "etcd_disk_wal_fsync_duration_seconds_bucket{le=\"0.002\"} 1",
             "# TYPE etcd_server_proposals_failed_total counter",
             "etcd_server_proposals_pending 7.0",
+            "etcd_debugging_server_alarms{alarm_type=\"NOSPACE\",server_id=\"a1\"} 1.0",
+            "etcd_server_range_duration_seconds_count{success=\"true\"} 2",
+            "etcd_server_request_duration_seconds_count{success=\"false\",type=\"Range\"} 1",
             "etcd_server_health_failures 0.0",
             "# TYPE etcd_debugging_lease_ttl_total histogram",
             "# TYPE etcd_server_pending_proposal_total gauge",

@@ -186,6 +186,7 @@ public final class Apis {
     watchCalls.registerMetrics(metrics.v3);
     var maintenance =
         new MaintenanceCalls(gateways, gateway, v3Access, oldTrees, header, statuses, version);
+    maintenance.registerMetrics(metrics);
     this.monitoringProbes =
         Probes.ofEtcd3(gateways, metrics, () -> gateways.spaceProblem().isPresent());
     this.probes =

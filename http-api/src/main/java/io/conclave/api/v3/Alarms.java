@@ -86,6 +86,13 @@ final class Alarms {
     return errors;
   }
 
+  /** Returns the member and the type of each alarm, as labels of a metric. */
+  List<List<String>> labels() {
+    return all().stream()
+        .map(alarm -> List.of(alarm.member.toString(), alarm.type.name()))
+        .toList();
+  }
+
   /** Refuses to raise an alarm, and to clear one of this member while its cause remains. */
   Reply change(AlarmRequest request) {
     if (request.action() != AlarmRequest.AlarmAction.DEACTIVATE) {

@@ -7,6 +7,7 @@ import io.conclave.cluster.StatusBoard;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.MemberView;
+import io.conclave.metrics.Metrics;
 import io.conclave.net.grpc.AlarmRequest;
 import io.conclave.net.grpc.AlarmRequest.AlarmAction;
 import io.conclave.net.grpc.Calls;
@@ -71,6 +72,10 @@ public final class MaintenanceCalls implements Calls {
     this.old = old;
     this.header = header;
     this.version = version;
+  }
+
+  public void registerMetrics(Metrics metrics) {
+    metrics.alarms.readPresent(alarms::labels);
   }
 
   @Override
