@@ -1,8 +1,10 @@
 package io.conclave.etcd;
 
 import io.conclave.base.MalformedData;
+import io.conclave.etcd.format.BoltFile;
 import io.conclave.etcd.v3.ImportOptions;
 import io.conclave.etcd.v3.ImportRefused;
+import io.conclave.etcd.v3.V3Replay;
 import io.conclave.raft.core.LogPosition;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -34,6 +36,9 @@ public record EtcdDirectory(Path root, Path snapshots, Path log) {
   private static final int LOGS_TIME_ONLY_WITH_TTLS = 3_001;
   private static final int KEEPS_TTL_OF_DIRECTORIES = 3_005;
   private static final int HASHES_BEFORE_LOGGING = 3_005;
+
+  /** First version that does not start if the v2 store has keys or users. */
+  private static final int REFUSES_V2_DATA = 3_006;
 
   /**
    * Returns the directory if it has the layout of an etcd data directory.
@@ -84,6 +89,10 @@ public record EtcdDirectory(Path root, Path snapshots, Path log) {
     for (int attempt = 1; ; attempt++) {
       try {
         EtcdData data = isEtcd04() ? Etcd04Data.read(snapshots, log) : readLatest(options);
+        if (options.dropV2Data() && !data.hasV3Data()) {
+          throw new ImportRefused(
+              root + " has no v3 data, so --drop-v2-data leaves nothing: leave the flag out");
+        }
         if (data.isEmpty() && !data.hasV3Data()) {
           throw new IOException(root + " has no keys of the v2 API");
         }
@@ -121,7 +130,7 @@ public record EtcdDirectory(Path root, Path snapshots, Path log) {
     } catch (ImportRefused refusal) {
       throw refusal;
     } catch (IOException incomplete) {
-      throw problem == null ? incomplete : problem;
+      return readWithoutV2Store(problem == null ? incomplete : problem, options);
     }
   }
 
@@ -144,29 +153,88 @@ public record EtcdDirectory(Path root, Path snapshots, Path log) {
       if (snapshot.isPresent()) {
         snapshot.get().load(store);
       }
-      EtcdStore.Node versionNode = store.find(EtcdEntries.VERSION);
-      String before = versionNode == null ? "2.0.0" : versionNode.value.utf8();
-      String version = EtcdEntries.version(entries.entries(), before);
-      store.setRules(rules(number(version)));
-      var requests = new EtcdEntries(store);
-      for (EtcdLog.Entry entry : entries.entries()) {
-        requests.apply(entry);
-      }
-      EtcdData v2 =
-          EtcdData.of(
-              store,
-              "/1",
-              entries.end(),
-              version,
-              entries.clusterId(),
-              entries.memberId(),
-              store.end(lastWrite()));
-      boolean isOfEtcd3 = number(version) >= HAS_V3;
-      boolean isBefore35 = number(version) < HASHES_BEFORE_LOGGING;
-      return options.dropV3Data()
-          ? v2
-          : new V3Recovery(this, entries, isOfEtcd3, isBefore35, options).joinedWith(v2);
+      return replay(store, entries, entries.entries(), options);
     }
+  }
+
+  /**
+   * Reads a directory whose v2 store can't be rebuilt. The log says where to start, and the
+   * database has the members. Before etcd 3.6, nothing shows whether the v2 store had data.
+   *
+   * @param problem why the v2 store can't be rebuilt
+   */
+  private EtcdData readWithoutV2Store(IOException problem, ImportOptions options)
+      throws IOException {
+    LogPosition start = EtcdLog.newestSnapshot(log);
+    Path file = V3Recovery.database(this, start);
+    if (start.index() == 0 || options.dropV3Data() || V3Recovery.isMissing(file)) {
+      throw problem;
+    }
+    EtcdStore store = new EtcdStore("0", "1");
+    long applied;
+    try (BoltFile database = BoltFile.open(file)) {
+      new EtcdEntries(store).loadCluster(database);
+      applied = V3Replay.consistentIndex(database);
+      if (database.hasChanged()) {
+        throw new ImportRefused.StillWritten(file);
+      }
+    }
+    if (store.find(EtcdEntries.MEMBERS) == null) {
+      throw problem;
+    }
+    try (EtcdLog entries = EtcdLog.read(log, start)) {
+      List<EtcdLog.Entry> all = entries.entries();
+      var pending = all.subList(Math.clamp(applied - start.index(), 0, all.size()), all.size());
+      if (number(version(store, pending)) >= REFUSES_V2_DATA) {
+        return replay(store, entries, pending, options);
+      }
+      if (!options.dropV2Data()) {
+        throw new IOException(
+            "%s has no usable .snap file, so any v2 keys, users and roles would be lost (%s): put the files back, use another member's directory, or add --drop-v2-data to take over only the v3 data"
+                .formatted(snapshots, problem.getMessage()));
+      }
+      EtcdData data = replay(store, entries, pending, options);
+      return data.members().size() < 2
+          ? data
+          : data.withWarning(
+              "the members are read from %s, where etcd before 3.6 may keep former ones: if a move in place lists such members, use --force-new-cluster"
+                  .formatted(file));
+    }
+  }
+
+  /** Returns the cluster version that the store will have after these entries. */
+  private static String version(EtcdStore store, List<EtcdLog.Entry> pending) throws IOException {
+    EtcdStore.Node stored = store.find(EtcdEntries.VERSION);
+    return EtcdEntries.version(pending, stored == null ? "2.0.0" : stored.value.utf8());
+  }
+
+  /** Applies the {@code pending} part of the log to the v2 store, and adds the v3 store. */
+  private EtcdData replay(
+      EtcdStore store, EtcdLog entries, List<EtcdLog.Entry> pending, ImportOptions options)
+      throws IOException {
+    String version = version(store, pending);
+    store.setRules(rules(number(version)));
+    var requests = new EtcdEntries(store);
+    for (EtcdLog.Entry entry : pending) {
+      requests.apply(entry);
+    }
+    if (options.dropV2Data()) {
+      store.dropClientData();
+    }
+    EtcdData v2 =
+        EtcdData.of(
+            store,
+            "/1",
+            entries.end(),
+            version,
+            entries.clusterId(),
+            entries.memberId(),
+            store.end(lastWrite()));
+    boolean isOfEtcd3 = number(version) >= HAS_V3;
+    boolean isBefore35 = number(version) < HASHES_BEFORE_LOGGING;
+    return options.dropV3Data()
+        ? v2
+        : new V3Recovery(this, entries, isOfEtcd3, isBefore35, options).joinedWith(v2);
   }
 
   /**

@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.conclave.base.Bytes;
 import io.conclave.etcd.EtcdStore.Comparison;
 import io.conclave.etcd.EtcdStore.Node;
+import io.conclave.etcd.format.BoltFile;
 import io.conclave.net.grpc.ConfChange;
 import io.conclave.net.grpc.LoggedAttributes;
 import io.conclave.net.grpc.LoggedMember;
@@ -78,6 +79,26 @@ final class EtcdEntries {
   /** Decodes a v2 request, which some 3.x versions wrap. The result is empty for a v3 request. */
   private static LoggedV2Request v2Request(LoggedRequest request, Bytes data) {
     return decode(LoggedV2Request::parse, METHODS.contains(request.v2()) ? data : request.v2());
+  }
+
+  /** Fills an empty store with the members and the cluster version that a database records. */
+  void loadCluster(BoltFile database) throws IOException {
+    database.forEach(
+        "members",
+        (id, encoded) -> {
+          if (!id.utf8().matches("[0-9a-f]{1,16}")
+              || !(json(encoded) instanceof ObjectNode member)) {
+            throw database.damage("a member can't be parsed");
+          }
+          String path = MEMBERS + "/" + id.utf8();
+          set(path + "/attributes", member.deepCopy().retain("name", "clientURLs"));
+          set(path + "/raftAttributes", member.retain("peerURLs", "isLearner"));
+        });
+    database.forEach(
+        "members_removed", (id, unused) -> set(REMOVED + id.utf8(), JSON.createObjectNode()));
+    database
+        .get("cluster", "clusterVersion")
+        .ifPresent(version -> store.set(VERSION_KEY, false, version, EtcdStore.NEVER, false));
   }
 
   void apply(EtcdLog.Entry entry) throws IOException {

@@ -118,6 +118,13 @@ public record EtcdImport(EtcdData data, ImportOptions options) {
     return data.members().isEmpty() ? "" : "up to %d/%d: ".formatted(end.term(), end.index());
   }
 
+  /** Names the source. A restored directory does not record which server saved its snapshot. */
+  public String source() {
+    return data.hasV3Data() && isFreshRestore(data.position())
+        ? "a snapshot"
+        : "etcd " + data.version();
+  }
+
   /** Describes what was imported. */
   public String summary() {
     return extent() + contents();
@@ -150,6 +157,13 @@ public record EtcdImport(EtcdData data, ImportOptions options) {
           "--drop-v3-data: etcd's v3 keys, leases, users and roles are left out"
               + (data.tree().auth().isEnabled()
                   ? "; the v2 users and roles now apply to v3 clients too"
+                  : "; authentication is off, so every client may read and write"));
+    }
+    if (options.dropV2Data()) {
+      warnings.add(
+          "--drop-v2-data: etcd's v2 keys, users and roles are left out"
+              + (data.tree().auth().isEnabled()
+                  ? ""
                   : "; authentication is off, so every client may read and write"));
     }
     return warnings;

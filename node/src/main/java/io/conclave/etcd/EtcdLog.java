@@ -9,6 +9,7 @@ import io.conclave.net.grpc.WalEntry;
 import io.conclave.net.grpc.WalMetadata;
 import io.conclave.net.grpc.WalRecord;
 import io.conclave.net.grpc.WalSnapshot;
+import io.conclave.net.grpc.WalState;
 import io.conclave.raft.core.LogPosition;
 import java.io.BufferedInputStream;
 import java.io.Closeable;
@@ -21,6 +22,7 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -55,7 +57,8 @@ final class EtcdLog implements Closeable {
   private final LogPosition snapshot;
   private final List<FileChannel> files = new ArrayList<>();
   private final List<Entry> entries = new ArrayList<>();
-  private boolean hasSnapshotRecord;
+  private final List<LogPosition> snapshotRecords = new ArrayList<>();
+  private long commit;
   private Bytes metadata = Bytes.EMPTY;
   private int crc;
 
@@ -99,8 +102,14 @@ final class EtcdLog implements Closeable {
       for (Part part : parts) {
         log.read(part.path, part == parts.getLast());
       }
-      if (!log.hasSnapshotRecord) {
+      if (!log.snapshotRecords.contains(snapshot)) {
         throw new IOException("the log in " + directory + " has no record of the snapshot");
+      }
+      LogPosition newest = log.newestSnapshot();
+      if (!log.reaches(newest)) {
+        throw new IOException(
+            "the log in %s lacks the entries up to its snapshot at index %d"
+                .formatted(directory, newest.index()));
       }
       return log;
     } catch (IOException | RuntimeException failed) {
@@ -109,8 +118,33 @@ final class EtcdLog implements Closeable {
     }
   }
 
-  /** Returns the last file that begins at or before the snapshot, and all later files. */
-  private static List<Part> parts(Path directory, long snapshotIndex) throws IOException {
+  /** Returns the newest committed snapshot that a log records, or {@link LogPosition#ORIGIN}. */
+  static LogPosition newestSnapshot(Path directory) throws IOException {
+    // No entry follows this position, so none is kept.
+    try (EtcdLog log = new EtcdLog(new LogPosition(0, Long.MAX_VALUE))) {
+      List<Part> parts = parts(directory);
+      for (Part part : parts) {
+        log.read(part.path, part == parts.getLast());
+      }
+      return log.newestSnapshot();
+    }
+  }
+
+  /** A record above the commit index is left by a crash before the snapshot was installed. */
+  private LogPosition newestSnapshot() {
+    return snapshotRecords.stream()
+        .filter(taken -> taken.index() <= commit)
+        .max(Comparator.comparingLong(LogPosition::index))
+        .orElse(LogPosition.ORIGIN);
+  }
+
+  /** Whether the entries lead to a snapshot. They do not if the member has received it. */
+  private boolean reaches(LogPosition taken) {
+    long at = taken.index() - snapshot.index() - 1;
+    return at < 0 || (at < entries.size() && entries.get((int) at).term == taken.term());
+  }
+
+  private static List<Part> parts(Path directory) throws IOException {
     List<Part> parts = new ArrayList<>();
     for (Path file : logFiles(directory)) {
       Matcher name = NAME.matcher(file.getFileName().toString());
@@ -118,6 +152,12 @@ final class EtcdLog implements Closeable {
         parts.add(new Part(file, hex(name.group(1)), hex(name.group(2))));
       }
     }
+    return parts;
+  }
+
+  /** Returns the last file that begins at or before the snapshot, and all later files. */
+  private static List<Part> parts(Path directory, long snapshotIndex) throws IOException {
+    List<Part> parts = parts(directory);
     int first = parts.size() - 1;
     while (first >= 0 && parts.get(first).firstIndex > snapshotIndex) {
       first--;
@@ -235,9 +275,9 @@ final class EtcdLog implements Closeable {
       }
       case SNAPSHOT -> {
         WalSnapshot taken = decode(WalSnapshot::parse, data);
-        hasSnapshotRecord |= snapshot.equals(new LogPosition(taken.term(), taken.index()));
+        snapshotRecords.add(new LogPosition(taken.term(), taken.index()));
       }
-      case STATE -> {}
+      case STATE -> commit = decode(WalState::parse, data).commit();
       default -> throw new IOException("a record of an unknown type in the log");
     }
     return true;

@@ -179,6 +179,14 @@ final class EtcdStore {
     restore(root);
   }
 
+  /** Removes the keys, users, roles and events. The members and the cluster version remain. */
+  void dropClientData() {
+    root.childrenOrNull.keySet().retainAll(List.of(Bytes.utf8("0")));
+    events.clear();
+    expiries.clear();
+    restore(root);
+  }
+
   void setRules(Rules ofVersion) {
     rules = ofVersion;
   }

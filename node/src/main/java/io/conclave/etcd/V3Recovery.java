@@ -60,7 +60,7 @@ final class V3Recovery {
    * @throws ImportRefused if the v3 store is damaged or incomplete, or if the stores conflict
    */
   EtcdData joinedWith(EtcdData v2) throws IOException {
-    Path file = database();
+    Path file = database(directory, log.start());
     if (isMissing(file)) {
       return withoutDatabase(file, v2);
     }
@@ -77,21 +77,21 @@ final class V3Recovery {
    * Returns the path of the database. A member that crashed while it installed its leader's
    * snapshot has not renamed the received file yet.
    */
-  private Path database() {
+  static Path database(EtcdDirectory directory, LogPosition snapshot) {
     Path installed = directory.snapshots().resolve("db");
-    Path received = directory.snapshots().resolve("%016x.snap.db".formatted(log.start().index()));
+    Path received = directory.snapshots().resolve("%016x.snap.db".formatted(snapshot.index()));
     if (Files.notExists(received)) {
       return installed;
     }
     try (BoltFile database = BoltFile.open(installed)) {
-      return V3Replay.consistentIndex(database) >= log.start().index() ? installed : received;
+      return V3Replay.consistentIndex(database) >= snapshot.index() ? installed : received;
     } catch (IOException | MalformedData unusable) {
       return received;
     }
   }
 
   /** An inaccessible file is not missing: opening it reports the cause. */
-  private static boolean isMissing(Path file) throws IOException {
+  static boolean isMissing(Path file) throws IOException {
     return Files.notExists(file) || Files.size(file) == 0;
   }
 

@@ -8,9 +8,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.conclave.auth.EtcdTokens;
 import io.conclave.etcd.v3.EtcdExport;
 import io.conclave.etcd.v3.ImportOptions;
+import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.persistence.ClusterOrigin;
 import io.conclave.raft.core.LogPosition;
+import io.conclave.raft.core.MemberId;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -133,6 +136,81 @@ final class V3RecoveryTest {
     assertTrue(message.contains("--wal-dir"), message);
     var both = EtcdDirectory.at(samples.resolve("killed"), Optional.of(log)).orElseThrow();
     assertEquals(2, both.read(Samples.options(samples)).counts().keys());
+  }
+
+  @Test
+  void aWholeLogReplacesTheSnapFiles() throws IOException {
+    String fingerprint = read("keys").fingerprint();
+    dropSnapFiles("keys");
+    assertEquals(fingerprint, read("keys").fingerprint());
+  }
+
+  @Test
+  void aLostV2StoreNeedsConsent() throws IOException {
+    ImportOptions drop = Samples.options(samples).withDropV2Data(true);
+    EtcdData intact = directory("keys").read(drop);
+    dropSnapFiles("keys");
+    dropStartOfLog("keys");
+    assertNeedsConsent("keys");
+    EtcdData data = directory("keys").read(drop);
+    assertEquals(62, data.counts().keys());
+    assertEquals(intact.fingerprint(), data.fingerprint());
+    assertEquals(intact.members(), data.members());
+    assertEquals(intact.position(), data.position());
+  }
+
+  @Test
+  void etcd36NeedsNoSnapFiles() throws IOException {
+    dropSnapFiles("keys");
+    dropStartOfLog("keys");
+    String bytes = Files.readString(database("keys"), StandardCharsets.ISO_8859_1);
+    Files.writeString(
+        database("keys"),
+        bytes.replace("clusterVersion3.4", "clusterVersion3.6"),
+        StandardCharsets.ISO_8859_1);
+    assertEquals(63, read("keys").counts().keys()); // The v2 key is at the end of the log.
+  }
+
+  @Test
+  void aLogThatEndsBeforeItsSnapshotIsNotWhole() throws IOException {
+    restore();
+    dropSnapFiles("restored");
+    assertThrows(
+        IOException.class, () -> EtcdLog.read(directory("restored").log(), LogPosition.ORIGIN));
+    assertNeedsConsent("restored");
+  }
+
+  @Test
+  void aRestoredDirectoryNamesNoVersionOfEtcd() throws IOException {
+    restore();
+    ImportOptions options = Samples.options(samples);
+    assertEquals("a snapshot", EtcdImport.of(directory("restored"), options).source());
+    assertEquals("etcd 3.4.0", EtcdImport.of(directory("keys"), options).source());
+  }
+
+  private void restore() throws IOException {
+    var self = new ClusterMember(new MemberId(1), "a", List.of("http://127.0.0.1:2380"), List.of());
+    EtcdWriter.restore(
+        database("keys"),
+        0,
+        self,
+        List.of(self),
+        samples.resolve("restored"),
+        Optional.empty(),
+        unused -> {});
+  }
+
+  private void assertNeedsConsent(String sample) {
+    String message = assertThrows(IOException.class, () -> read(sample)).getMessage();
+    assertTrue(message.contains("add --drop-v2-data"), message);
+  }
+
+  private void dropSnapFiles(String sample) throws IOException {
+    for (Path file : EtcdLog.files(directory(sample).snapshots())) {
+      if (file.toString().endsWith(".snap")) {
+        Files.delete(file);
+      }
+    }
   }
 
   /** Makes the log look as if etcd had deleted its first file. */

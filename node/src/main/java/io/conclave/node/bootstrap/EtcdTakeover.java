@@ -79,7 +79,8 @@ final class EtcdTakeover {
   static ImportOptions options(NodeSettings settings, StartupLog log) {
     ImportFlags flags = settings.importFlags();
     return EtcdImport.options(
-        flags.dropV3Data(), flags.onConflict(), settings.dataDirectory(), log::info);
+            flags.dropV3Data(), flags.onConflict(), settings.dataDirectory(), log::info)
+        .withDropV2Data(flags.dropV2Data());
   }
 
   /** Returns when no etcd runs on the directory. */
@@ -103,7 +104,7 @@ final class EtcdTakeover {
   /** Logs what was imported, what was left out, and whether the store can take writes. */
   static void report(EtcdImport imported, NodeSettings settings, StartupLog log) {
     EtcdData data = imported.data();
-    log.info("took over from etcd %s, %s".formatted(data.version(), imported.summary()));
+    log.info("took over from %s, %s".formatted(imported.source(), imported.summary()));
     imported.warnings().forEach(log::warn);
     long bytes = data.tree().treeBytes();
     StorageFlags.quota(settings)

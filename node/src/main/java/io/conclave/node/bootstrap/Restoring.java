@@ -74,8 +74,8 @@ public record Restoring(
               + " --data-dir",
           flags.text(), settings.dataDirectory());
     }
-    if (given.isEmpty() && flags.dropV3Data()) {
-      log.warn("--drop-v3-data has no effect without --restore-from");
+    if (given.isEmpty() && (flags.dropV2Data() || flags.dropV3Data())) {
+      log.warn(flags.text() + " has no effect without --restore-from");
     }
     return given.isPresent() ? Optional.of(read(given.get(), settings, log)) : Optional.empty();
   }
@@ -169,10 +169,13 @@ public record Restoring(
       return EtcdTakeover.from(file, settings, log);
     }
     ImportFlags flags = settings.importFlags();
-    if (flags.dropV3Data() || flags.onConflict().isPresent()) {
+    if (flags.dropV2Data() || flags.dropV3Data() || flags.onConflict().isPresent()) {
       throw StartRefused.because(
           "%s applies only to data of etcd, and %s is a backup of Conclave: leave the flag out",
-          flags.dropV3Data() ? "--drop-v3-data" : "--on-conflict", file);
+          flags.dropV2Data()
+              ? "--drop-v2-data"
+              : flags.dropV3Data() ? "--drop-v3-data" : "--on-conflict",
+          file);
     }
     return Backup.read(file);
   }

@@ -259,6 +259,12 @@ public enum Flag {
       "",
       "A backup, or a snapshot file or data directory of etcd, from which a new cluster starts; the"
           + " same for all its members."),
+  DROP_V2_DATA(
+      Section.CLUSTERING,
+      OBEYED,
+      BOOLEAN,
+      "false",
+      "Leaves out the v2 data when a data directory of etcd is taken over."),
   DROP_V3_DATA(
       Section.CLUSTERING,
       OBEYED,
@@ -841,6 +847,7 @@ public enum Flag {
           REPORTED_VERSION,
           WATCH_HISTORY,
           RESTORE_FROM,
+          DROP_V2_DATA,
           DROP_V3_DATA,
           ON_CONFLICT,
           BUMP_REVISION ->

@@ -7,20 +7,27 @@ import java.util.Optional;
 /**
  * The flags that decide how etcd's data is imported.
  *
+ * @param dropV2Data whether the v2 keys and users are left out
  * @param dropV3Data whether the v3 keys, leases and users are left out
  * @param onConflict {@code v2} or {@code v3}: the store that wins where the two differ
  * @param bumpRevision whether revisions and indexes jump instead of continuing
  */
-public record ImportFlags(boolean dropV3Data, Optional<String> onConflict, boolean bumpRevision) {
+public record ImportFlags(
+    boolean dropV2Data, boolean dropV3Data, Optional<String> onConflict, boolean bumpRevision) {
 
   static ImportFlags of(FlagValues values) throws StartRefused {
     var flags =
         new ImportFlags(
+            values.isOn(Flag.DROP_V2_DATA),
             values.isOn(Flag.DROP_V3_DATA),
             Optional.of(values.text(Flag.ON_CONFLICT)).filter(store -> !store.equals("refuse")),
             values.isOn(Flag.BUMP_REVISION));
     if (flags.dropV3Data && flags.onConflict.isPresent()) {
       throw StartRefused.flags("--drop-v3-data leaves no conflicts for --on-conflict: choose one");
+    }
+    if (flags.dropV2Data && (flags.dropV3Data || flags.onConflict.isPresent())) {
+      throw StartRefused.flags(
+          "--drop-v2-data excludes --drop-v3-data and --on-conflict: choose one");
     }
     return flags;
   }
@@ -28,6 +35,9 @@ public record ImportFlags(boolean dropV3Data, Optional<String> onConflict, boole
   /** Returns the flags that are set, as on a command line; empty if there are none. */
   public String text() {
     List<String> words = new ArrayList<>();
+    if (dropV2Data) {
+      words.add("--drop-v2-data");
+    }
     if (dropV3Data) {
       words.add("--drop-v3-data");
     }

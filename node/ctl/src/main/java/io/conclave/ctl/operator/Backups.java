@@ -94,9 +94,16 @@ public final class Backups {
     if (drops && winner.isPresent()) {
       throw Failure.usage("--drop-v3-data leaves no conflicts for --on-conflict: choose one");
     }
-    if ((drops || winner.isPresent() || arguments.is(Option.BUMP_REVISION)) && !readsEtcd()) {
+    boolean dropsV2 = arguments.is(Option.DROP_V2_DATA);
+    if (dropsV2 && (drops || winner.isPresent())) {
+      throw Failure.usage("--drop-v2-data excludes --drop-v3-data and --on-conflict: choose one");
+    }
+    if ((dropsV2 || drops || winner.isPresent() || arguments.is(Option.BUMP_REVISION))
+        && !readsEtcd()) {
       String option =
-          drops ? "--drop-v3-data" : winner.isPresent() ? "--on-conflict" : "--bump-revision";
+          dropsV2
+              ? "--drop-v2-data"
+              : drops ? "--drop-v3-data" : winner.isPresent() ? "--on-conflict" : "--bump-revision";
       throw Failure.usage(option + " applies only to the --data-dir of an etcd, with --backup-dir");
     }
   }
@@ -139,10 +146,11 @@ public final class Backups {
       if (isOfEtcd(path(data))) {
         ImportOptions options =
             EtcdImport.options(
-                arguments.is(Option.DROP_V3_DATA),
-                arguments.text(Option.ON_CONFLICT),
-                path(copy),
-                console.err()::println);
+                    arguments.is(Option.DROP_V3_DATA),
+                    arguments.text(Option.ON_CONFLICT),
+                    path(copy),
+                    console.err()::println)
+                .withDropV2Data(arguments.is(Option.DROP_V2_DATA));
         new EtcdBackups(console)
             .ofEtcd(path(data), journal(), path(copy), options, arguments.is(Option.BUMP_REVISION));
       } else {

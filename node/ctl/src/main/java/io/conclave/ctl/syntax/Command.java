@@ -12,6 +12,7 @@ import static io.conclave.ctl.syntax.Option.DATA_DIR;
 import static io.conclave.ctl.syntax.Option.DEBUG;
 import static io.conclave.ctl.syntax.Option.DIR;
 import static io.conclave.ctl.syntax.Option.DISCOVERY_SRV;
+import static io.conclave.ctl.syntax.Option.DROP_V2_DATA;
 import static io.conclave.ctl.syntax.Option.DROP_V3_DATA;
 import static io.conclave.ctl.syntax.Option.ENDPOINT;
 import static io.conclave.ctl.syntax.Option.ENDPOINTS;
@@ -112,6 +113,7 @@ public enum Command {
       BACKUP_DIR,
       WAL_DIR,
       BACKUP_WAL_DIR,
+      DROP_V2_DATA,
       DROP_V3_DATA,
       ON_CONFLICT,
       BUMP_REVISION,

@@ -81,6 +81,8 @@ public enum Option {
       "where to write the backup, for conclave --restore-from"),
   WAL_DIR("wal-dir", Kind.TEXT, "DIRECTORY", "the member's own --wal-dir"),
   BACKUP_WAL_DIR("backup-wal-dir", Kind.TEXT, "DIRECTORY", "no effect: a backup has no journal"),
+  DROP_V2_DATA(
+      "drop-v2-data", Kind.SWITCH, "", "save an etcd without its v2 keys, users and roles"),
   DROP_V3_DATA(
       "drop-v3-data", Kind.SWITCH, "", "save an etcd without its v3 keys, users and roles"),
   ON_CONFLICT(
