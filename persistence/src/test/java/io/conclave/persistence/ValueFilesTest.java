@@ -251,6 +251,32 @@ final class ValueFilesTest {
   }
 
   @Test
+  void aHoldCoversMovedValuesAndDoesNotPassToLaterStreams() throws IOException {
+    member.upgraded().fill(200);
+    DiskValue old = (DiskValue) member.value(0);
+    Bytes bytes = old.read();
+    String firstFile = old.file();
+    Runnable release = member.values.hold();
+    for (int key = 1; key < 200; key++) {
+      member.put(key, 1);
+    }
+    member.settle();
+    assertFalse(firstFile.equals(old.file()), "the value has moved");
+    member.fill(200);
+    member.fill(200);
+    member.settle();
+    nanos += Duration.ofHours(1).toNanos();
+    member.values.closeDeleted();
+    assertEquals(bytes, old.read());
+
+    member.values.holdWhileRoom();
+    release.run();
+    member.values.closeDeleted();
+
+    assertThrows(UnreadableValue.class, old::read);
+  }
+
+  @Test
   void anOldTreeIsReadableForAWhileAndDuringAHold() throws IOException {
     member.upgraded().fill(200);
     Value old = member.value(0);

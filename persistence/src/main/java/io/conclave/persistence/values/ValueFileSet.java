@@ -36,8 +36,8 @@ final class ValueFileSet {
   /** The numbers of the files that each hold keeps open. */
   private final Map<Object, Set<Long>> holds = new ConcurrentHashMap<>();
 
-  /** Releases each of the holds that end when the disk needs the space. */
-  private final Set<Runnable> yielding = ConcurrentHashMap.newKeySet();
+  /** The start, in nanoseconds, of each of the holds that end when the disk needs the space. */
+  private final Map<Object, Long> yielding = new ConcurrentHashMap<>();
 
   private final AtomicLong highestNumber = new AtomicLong();
   private volatile Optional<IOException> syncFailure = Optional.empty();
@@ -161,14 +161,13 @@ final class ValueFileSet {
 
   /**
    * Keeps all files open until the result is run, or until deleted files take more than is free.
+   * That includes later files, because a rewrite may move the values of the reader there. It
+   * excludes files whose grace period has ended, or overlapping readers would keep them for ever.
    */
   Runnable holdWhileRoom() {
-    Runnable release = hold(openNumbers());
-    yielding.add(release);
-    return () -> {
-      yielding.remove(release);
-      release.run();
-    };
+    Object hold = new Object();
+    yielding.put(hold, nanos.getAsLong());
+    return () -> yielding.remove(hold);
   }
 
   private long deletedBytes() {
@@ -184,11 +183,12 @@ final class ValueFileSet {
     if (!yielding.isEmpty()
         && !deleted.isEmpty()
         && (graceNanos == 0 || deletedBytes() > disk.spareBytes())) {
-      yielding.forEach(Runnable::run);
+      yielding.clear();
     }
     for (Deleted each : deleted.values()) {
       long due = each.atNanos + graceNanos;
       if (nanos.getAsLong() - due >= 0
+          && yielding.values().stream().allMatch(start -> start - due >= 0)
           && holds.values().stream().noneMatch(held -> held.contains(each.file.number()))) {
         deleted.remove(each.file.number());
         each.file.release();

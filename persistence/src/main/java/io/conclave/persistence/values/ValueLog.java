@@ -290,9 +290,17 @@ public final class ValueLog implements ValueStore {
     return files.hold(numbers);
   }
 
-  /** Like {@link #hold(Set)}, for all files that exist now. */
+  /**
+   * Like {@link #hold(Set)}, for all files that exist now. The files to which their values move are
+   * held while the disk has room.
+   */
   public Runnable hold() {
-    return hold(files.openNumbers());
+    Runnable present = hold(files.openNumbers());
+    Runnable later = holdWhileRoom();
+    return () -> {
+      present.run();
+      later.run();
+    };
   }
 
   @Override
