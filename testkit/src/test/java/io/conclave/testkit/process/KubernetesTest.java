@@ -143,6 +143,21 @@ final class KubernetesTest {
     }
   }
 
+  /** This machine is no Kubernetes node, so failed checks are turned into warnings. */
+  @Test
+  void kubeadmAcceptsTheMemberAsAnExternalEtcd() throws Exception {
+    String config = configure("etcd: {external: {endpoints: ['%s'], caFile: '%s', certFile: '%s', keyFile: '%s'}}"
+        .formatted(member.clientUrl(), pki("etcd/ca.crt"), pki("apiserver-etcd-client.crt"), pki("apiserver-etcd-client.key")));
+for (boolean servesV2 : List.of(true, false)) {
+    startMember("--enable-v2=" + servesV2);
+    kubeadm("init", "phase", "preflight", "--dry-run", "--ignore-preflight-errors=all", "-v1", config);
+    String log = Files.readString(home.resolve("kubeadm.err"));
+    assertTrue(log.contains("validating the external etcd version"), log);
+    assertFalse(log.contains("WARNING ExternalEtcd"), log);
+member.kill();
+}
+  }
+
   /** Creates an object, which must have no unknown field and must cause no warning. */
   private void createStrictly(String collection, String yaml) throws Exception {
     HttpRequest post =
@@ -155,15 +170,15 @@ final class KubernetesTest {
     assertEquals(List.of(), response.headers().allValues("Warning"), collection);
   }
 
-  /** Lets kubeadm write the certificates, and returns its manifest for etcd. */
-  private String generateManifest(String moreConfig) throws Exception {
+  /** Writes the configuration of kubeadm, and returns the flag that names it. */
+  private String configure(String moreConfig) throws Exception {
     String version = kubeadm("version", "--output=short").strip().split("[-+]")[0];
     String config =
         """
         apiVersion: kubeadm.k8s.io/v1beta4
         kind: InitConfiguration
         localAPIEndpoint: {advertiseAddress: %s}
-        nodeRegistration: {name: node, criSocket: "unix://%s"}
+        nodeRegistration: {name: localhost, criSocket: "unix://%s", imagePullPolicy: Never}
         ---
         apiVersion: kubeadm.k8s.io/v1beta4
         kind: ClusterConfiguration
@@ -172,7 +187,12 @@ final class KubernetesTest {
         %s
         """
             .formatted(NODE_ADDRESS, home.resolve("absent.sock"), pki(""), version, moreConfig);
-    String flag = "--config=" + Files.writeString(home.resolve("kubeadm.yaml"), config);
+    return "--config=" + Files.writeString(home.resolve("kubeadm.yaml"), config);
+  }
+
+  /** Lets kubeadm write the certificates, and returns its manifest for etcd. */
+  private String generateManifest(String moreConfig) throws Exception {
+    String flag = configure(moreConfig);
     for (String name : List.of("etcd-ca", "etcd-server", "etcd-peer", "apiserver-etcd-client")) {
       kubeadm("init", "phase", "certs", name, flag);
     }
