@@ -41,10 +41,9 @@ final class EtcdApiTest {
           "WatchCreateRequest 8 fragment bool",
           "WatchResponse 7 fragment bool");
 
-  /** The messages of services and calls that are newer than those files, or Conclave's own. */
+  /** The messages of services and calls that are newer than those files. */
   private static final Pattern NEWER =
-      Pattern.compile(
-          "(AuthStatus|Downgrade|HealthCheck|Browse|Change|RangeStream|RevisionGet|Usage).*");
+      Pattern.compile("(AuthStatus|Downgrade|HealthCheck|RangeStream).*");
 
   private static final Pattern MESSAGE =
       Pattern.compile("message (\\w+) *\\{((?:[^{}]++|\\{[^{}]*\\})*+)\\}");
@@ -70,8 +69,10 @@ final class EtcdApiTest {
   private static List<MessageType> types() {
     Set<MessageType> types = new HashSet<>();
     for (Rpc<?, ?> call : EtcdApi.grpcCalls().values()) {
-      collect(call.request(), types);
-      collect(call.response(), types);
+      if (!call.path().startsWith("conclavepb.")) {
+        collect(call.request(), types);
+        collect(call.response(), types);
+      }
     }
     return types.stream().filter(type -> !NEWER.matcher(type.name()).matches()).toList();
   }
