@@ -146,16 +146,29 @@ final class KubernetesTest {
   /** This machine is no Kubernetes node, so failed checks are turned into warnings. */
   @Test
   void kubeadmAcceptsTheMemberAsAnExternalEtcd() throws Exception {
-    String config = configure("etcd: {external: {endpoints: ['%s'], caFile: '%s', certFile: '%s', keyFile: '%s'}}"
-        .formatted(member.clientUrl(), pki("etcd/ca.crt"), pki("apiserver-etcd-client.crt"), pki("apiserver-etcd-client.key")));
-for (boolean servesV2 : List.of(true, false)) {
-    startMember("--enable-v2=" + servesV2);
-    kubeadm("init", "phase", "preflight", "--dry-run", "--ignore-preflight-errors=all", "-v1", config);
-    String log = Files.readString(home.resolve("kubeadm.err"));
-    assertTrue(log.contains("validating the external etcd version"), log);
-    assertFalse(log.contains("WARNING ExternalEtcd"), log);
-member.kill();
-}
+    String config =
+        configure(
+            "etcd: {external: {endpoints: ['%s'], caFile: '%s', certFile: '%s', keyFile: '%s'}}"
+                .formatted(
+                    member.clientUrl(),
+                    pki("etcd/ca.crt"),
+                    pki("apiserver-etcd-client.crt"),
+                    pki("apiserver-etcd-client.key")));
+    for (boolean servesV2 : List.of(true, false)) {
+      startMember("--enable-v2=" + servesV2);
+      kubeadm(
+          "init",
+          "phase",
+          "preflight",
+          "--dry-run",
+          "--ignore-preflight-errors=all",
+          "-v1",
+          config);
+      String log = Files.readString(home.resolve("kubeadm.err"));
+      assertTrue(log.contains("validating the external etcd version"), log);
+      assertFalse(log.contains("WARNING ExternalEtcd"), log);
+      member.kill();
+    }
   }
 
   /** Creates an object, which must have no unknown field and must cause no warning. */
