@@ -8,6 +8,8 @@ import io.conclave.client.ClusterClient.Credentials;
 import io.conclave.ctl.connection.ConnectionSettings;
 import io.conclave.ctl.grpc.Client;
 import io.conclave.junit.ConclaveCluster;
+import io.conclave.net.grpc.AuthService;
+import io.conclave.net.grpc.AuthenticateRequest;
 import io.conclave.net.grpc.ClusterService;
 import io.conclave.net.grpc.MemberListRequest;
 import io.conclave.testkit.ctl.Etcdctl.Outcome;
@@ -68,6 +70,42 @@ class V3CommandLineTest {
     assertEquals(1, run("get /both", "ETCDCTL_API=4").status());
     assertTrue(run("get /both --recursiv").err().startsWith("there is no option --recursiv"));
     assertEquals(printed("/both\n"), run("ls /both --command-timeout 60s", "ETCDCTL_API=3"));
+  }
+
+  @Test
+  void aStreamPrintsWhatOneResponseWouldInSmallerMessages() throws Exception {
+    for (int key = 0; key < 5; key++) {
+      Etcdctl.ours(variables(), "v".repeat(600_000), words("put streamed/" + key));
+    }
+    String get = "get streamed/ --prefix ";
+    for (String flags :
+        List.of("--print-value-only", "--limit 4 -w json", "--count-only -w json")) {
+      Outcome streamed = run("--max-recv-bytes 2000000 " + get + flags + " --stream");
+      assertEquals(0, streamed.status(), streamed::err);
+      // The leases of other tests may expire in between.
+      String revision = "\"revision\":\\d+";
+      assertEquals(
+          run(get + flags).out().replaceFirst(revision, ""),
+          streamed.out().replaceFirst(revision, ""));
+    }
+    assertTrue(run(get + "--max-recv-bytes 2000000").err().contains("larger than max"));
+    assertTrue(run(get + "--stream --order DESCEND").err().contains("custom sort orders"));
+    assertEquals(printed("5\n"), run("del streamed/ --prefix"));
+    assertEquals(printed(""), run(get + "--stream"));
+  }
+
+  @Test
+  void aRequestAboveTheGivenLimitIsNotSent() throws Exception {
+    assertTrue(run("--max-request-bytes 9 put limit v").err().contains("(10 vs. 9)"));
+    assertEquals(printed(""), run("get limit --prefix"));
+    assertEquals(printed("OK\n"), run("--max-request-bytes 10 put limit v"));
+    assertEquals(128, run("put limit v --max-request-bytes=-1").status());
+  }
+
+  @Test
+  void endpointsReportTheFieldsOfEtcd36() throws Exception {
+    assertTrue(run("endpoint status -w fields").out().matches("(?s).*\"DBSizeQuota\" : [1-9].*"));
+    assertTrue(run("endpoint hashkv -w fields").out().matches("(?s).*\"HashRevision\" : [1-9].*"));
   }
 
   @Test
@@ -159,6 +197,16 @@ class V3CommandLineTest {
         assertEquals(
             new Outcome(1, "", "Error: etcdserver: user name is empty\n"), run("put /a 1", at));
         assertEquals(1, early.call(ClusterService.MEMBER_LIST, list).members().size());
+
+        var login = new AuthenticateRequest().name("root").password("pw");
+        String token = "--auth-jwt-token " + early.call(AuthService.AUTHENTICATE, login).token();
+        assertEquals(printed("OK\n"), run(token + " put /a 1 --user ignored", at));
+        assertEquals(printed("/a\n1\n"), run(token + " get /a --stream", at));
+        assertEquals(0, run(token + " endpoint status", at).status());
+        assertEquals(
+            new Outcome(1, "", "Error: etcdserver: invalid auth token\n"),
+            run("get /a --auth-jwt-token wrong", at));
+        assertEquals(128, run("put /a 1", at, "ETCDCTL_AUTH_JWT_TOKEN=two\nlines").status());
       }
     }
   }

@@ -142,6 +142,11 @@ class AdminCommandsBesideEtcdctlTest {
       role delete root
       """;
 
+  /** The fields that etcdctl 3.4 does not print, in the formats {@code fields} and {@code json}. */
+  private static final String NEWER_FIELDS =
+      "\"(StorageVersion|DBSizeInUse|DBSizeQuota|Downgrade\\w+|HashRevision)\" : .*\n"
+          + "|,\"(storageVersion|dbSizeQuota|downgradeInfo|hash_revision)\":(\\{}|[^,}]+)";
+
   @TempDir private static Path home;
 
   @RegisterExtension
@@ -312,6 +317,7 @@ class AdminCommandsBesideEtcdctlTest {
     String out =
         outcome
             .out()
+            .replaceAll(NEWER_FIELDS, "")
             .replaceAll("[\\d.]+[µm]?s\\b", "TIME")
             .replaceAll("^Member +\\p{XDigit}+", "Member ID")
             .replaceAll("(?<=CLUSTER=\")(etcd0=[^,]+),(.*)(?=\")", "$2,$1") // ordered by random ids

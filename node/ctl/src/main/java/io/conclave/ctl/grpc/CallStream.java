@@ -26,13 +26,16 @@ public final class CallStream<Q extends Message, R extends Message> implements A
 
   private final Connection connection;
   private final Rpc<Q, R> call;
+  private final CallOptions options;
   private final Map<String, String> headers = new HashMap<>();
   private ByteBuffer data = ByteBuffer.allocate(0);
   private boolean ended;
 
-  CallStream(Connection connection, Rpc<Q, R> call, List<String> metadata) throws CallFailure {
+  CallStream(Connection connection, Rpc<Q, R> call, List<String> metadata, CallOptions options)
+      throws CallFailure {
     this.connection = connection;
     this.call = call;
+    this.options = options;
     Address address = connection.address();
     List<String> all = new ArrayList<>(List.of(":method", "POST", ":path", "/" + call.path()));
     all.addAll(List.of(":scheme", address.usesTls() ? "https" : "http"));
@@ -58,6 +61,7 @@ public final class CallStream<Q extends Message, R extends Message> implements A
 
   synchronized void send(Q request, boolean isLast) throws CallFailure {
     Bytes body = Protobuf.encode(request);
+    options.checkRequest(body.length());
     byte[] prefix = ByteBuffer.allocate(PREFIX_BYTES).put((byte) 0).putInt(body.length()).array();
     try {
       connection.send(Bytes.adopt(prefix).concat(body), isLast);
@@ -82,6 +86,7 @@ public final class CallStream<Q extends Message, R extends Message> implements A
       byte[] prefix = read(PREFIX_BYTES);
       if (prefix.length == PREFIX_BYTES) {
         int length = ByteBuffer.wrap(prefix).getInt(1);
+        options.checkResponse(length);
         byte[] body = read(length);
         if (body.length == length) {
           return Optional.of(call.parseResponse(Bytes.adopt(body)));

@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 
 /**
  * Sends v3 calls to a cluster. Until the timeout, the endpoints are tried in turn. A call that may
@@ -52,6 +53,7 @@ public final class Client implements AutoCloseable {
 
   private final List<Address> addresses = new ArrayList<>();
   private final ConnectionSettings settings;
+  private final CallOptions options;
   private final AtomicReference<Connection> idle = new AtomicReference<>();
   private volatile int current;
 
@@ -60,7 +62,15 @@ public final class Client implements AutoCloseable {
 
   /** Creates a client. It connects at its first call. */
   public Client(List<String> endpoints, ConnectionSettings settings) throws Failure {
+    this(endpoints, settings, CallOptions.NONE);
+  }
+
+  /** Creates a client whose calls have a given token or limits. */
+  public Client(List<String> endpoints, ConnectionSettings settings, CallOptions options)
+      throws Failure {
     this.settings = settings;
+    this.options = options;
+    this.tokenOrNull = options.token().isEmpty() ? null : options.token();
     for (String endpoint : endpoints) {
       try {
         addresses.add(Address.parse(endpoint, settings.tlsByDefault()));
@@ -101,8 +111,9 @@ public final class Client implements AutoCloseable {
 
   /** Returns a new client with the same settings for one endpoint. The caller closes it. */
   public Client at(String endpoint) throws Failure {
-    var one = new Client(List.of(endpoint), settings);
-    if (settings.credentials().isPresent() && !maySendSecrets(one.addresses.getFirst())) {
+    var one = new Client(List.of(endpoint), settings, options);
+    boolean hasSecret = settings.credentials().isPresent() || !options.token().isEmpty();
+    if (hasSecret && !maySendSecrets(one.addresses.getFirst())) {
       throw new CallFailure(Code.UNAVAILABLE, NO_SECRETS_WITHOUT_TLS);
     }
     return one;
@@ -185,6 +196,31 @@ public final class Client implements AutoCloseable {
   }
 
   /**
+   * Sends a read, and passes on its responses as they arrive. Each has {@code --command-timeout}.
+   * Other endpoints are tried only until the first response, so that none is passed on twice.
+   */
+  public <Q extends Message, R extends Message> void read(
+      Rpc<Q, R> call, Q request, Consumer<R> receiver) throws CallFailure {
+    record Begun<T extends Message>(CallStream<?, T> stream, Optional<T> first) {}
+    Duration timeout = settings.commandTimeout();
+    Begun<R> begun =
+        attempt(
+            call,
+            timeout,
+            true,
+            connection -> {
+              var stream = new CallStream<>(connection, call, metadata(connection), options);
+              stream.send(request, true);
+              return new Begun<>(stream, stream.next());
+            });
+    try (var stream = begun.stream()) {
+      for (Optional<R> next = begun.first(); next.isPresent(); next = stream.next(timeout)) {
+        receiver.accept(next.get());
+      }
+    }
+  }
+
+  /**
    * Starts a streaming call with its first request. Only connecting is limited by {@code
    * --command-timeout}. The caller closes the stream, and reports its failure to {@link #recover}
    * before it opens another.
@@ -207,7 +243,7 @@ public final class Client implements AutoCloseable {
           if (isLong) {
             metadata.addAll(List.of("hasleader", "true")); // fails at a member that is cut off
           }
-          var stream = new CallStream<>(connection, call, metadata);
+          var stream = new CallStream<>(connection, call, metadata, options);
           stream.send(request, !isLong);
           return stream;
         });
@@ -351,9 +387,9 @@ public final class Client implements AutoCloseable {
         : List.of("token", token);
   }
 
-  private static <Q extends Message, R extends Message> R unary(
+  private <Q extends Message, R extends Message> R unary(
       Connection connection, Rpc<Q, R> call, Q request, List<String> metadata) throws CallFailure {
-    var stream = new CallStream<>(connection, call, metadata);
+    var stream = new CallStream<>(connection, call, metadata, options);
     stream.send(request, true);
     Optional<R> response = stream.next();
     if (response.isEmpty() || stream.next().isPresent()) {

@@ -209,7 +209,10 @@ final class EndpointGroup {
       StatusResponse status = result.response().orElseThrow();
       printer.header(status);
       printer.quotedField("Version", status.versionBytes());
+      printer.quotedField("StorageVersion", status.storageVersionBytes());
       printer.field("DBSize", status.dbSize());
+      printer.field("DBSizeInUse", status.dbSizeInUse());
+      printer.field("DBSizeQuota", status.dbSizeQuota());
       printer.field("Leader", Long.toUnsignedString(status.leader()));
       printer.field("IsLearner", status.isLearner());
       printer.field("RaftIndex", status.raftIndex());
@@ -217,6 +220,9 @@ final class EndpointGroup {
       printer.field("RaftAppliedIndex", status.raftAppliedIndex());
       printer.field("Errors", "[" + String.join(" ", status.errors()) + "]");
       printer.quotedField("Endpoint", Bytes.utf8(result.endpoint()));
+      printer.quotedField(
+          "DowngradeTargetVersion", status.downgradeInfoOrEmpty().targetVersionBytes());
+      printer.field("DowngradeEnabled", status.downgradeInfoOrEmpty().enabled());
       printer.line("");
     }
   }
@@ -251,6 +257,7 @@ final class EndpointGroup {
       printer.header(hash);
       printer.quotedField("Endpoint", Bytes.utf8(result.endpoint()));
       printer.field("Hash", hash.hash());
+      printer.field("HashRevision", hash.hashRevision());
       printer.line("");
     }
   }

@@ -2,6 +2,7 @@ package io.conclave.ctl.v3;
 
 import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
+import java.time.Duration;
 import java.util.List;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -31,6 +32,13 @@ public final class Etcdutl implements Program {
       paramLabel = "FORMAT",
       description = "simple, json, table or fields")
   String format = "simple";
+
+  @Option(
+      names = "--timeout",
+      scope = CommandLine.ScopeType.INHERIT,
+      paramLabel = "TIME",
+      description = "no effect: no command waits for the lock of a database")
+  Duration lockTimeout = Duration.ZERO;
 
   @Option(
       names = {"--help", "-h"},

@@ -3,8 +3,10 @@ package io.conclave.ctl.v3;
 import io.conclave.base.Bytes;
 import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
+import io.conclave.net.grpc.KeyValue;
 import io.conclave.net.grpc.KvService;
 import io.conclave.net.grpc.RangeRequest;
+import io.conclave.net.grpc.RangeResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -86,6 +88,11 @@ final class GetCommand extends V3Command implements Operation<RangeRequest> {
   @Option(names = "--print-value-only", description = "print no keys; needs -w simple")
   boolean valuesOnly;
 
+  @Option(
+      names = "--stream",
+      description = "receive the keys in several messages; for large ranges")
+  boolean stream;
+
   @Override
   public RangeRequest request(Console console) throws Failure {
     if (arguments.isEmpty()) {
@@ -135,6 +142,25 @@ final class GetCommand extends V3Command implements Operation<RangeRequest> {
     if (valuesOnly && format != Printer.Format.SIMPLE) {
       throw Exit.BAD_ARGUMENTS.because("print-value-only is only for `--write-out=simple`");
     }
-    new KeyPrinter(printer(), valuesOnly).print(client().call(KvService.RANGE, request));
+    var keys = new KeyPrinter(printer(), valuesOnly);
+    if (!stream) {
+      keys.print(client().call(KvService.RANGE, request));
+    } else if (format == Printer.Format.SIMPLE) {
+      client()
+          .read(KvService.RANGE_STREAM, request, part -> keys.simple(part.rangeResponseOrEmpty()));
+    } else {
+      keys.print(mergedStream(request));
+    }
+  }
+
+  /** Collects the keys for the formats that begin with the header, which arrives last. */
+  private RangeResponse mergedStream(RangeRequest request) throws Failure {
+    List<RangeResponse> parts = new ArrayList<>();
+    client().read(KvService.RANGE_STREAM, request, part -> parts.add(part.rangeResponseOrEmpty()));
+    if (parts.isEmpty()) {
+      throw Exit.ERROR.because("the server ended the stream without a response; omit --stream");
+    }
+    List<KeyValue> all = parts.stream().flatMap(part -> part.kvs().stream()).toList();
+    return parts.getLast().kvs(all);
   }
 }

@@ -5,6 +5,7 @@ import static picocli.CommandLine.ScopeType.INHERIT;
 import io.conclave.client.ClusterClient.Credentials;
 import io.conclave.client.ServiceRecords;
 import io.conclave.ctl.connection.ConnectionSettings;
+import io.conclave.ctl.grpc.CallOptions;
 import io.conclave.ctl.grpc.Client;
 import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
@@ -25,6 +26,9 @@ import picocli.CommandLine.Option;
  * long name of a flag is that of etcdctl 3; further names are those of the v2 commands.
  */
 final class GlobalFlags {
+  /** The headers of a call must fit into one HTTP/2 frame of 16 KiB. */
+  private static final int TOKEN_LENGTH_MAX = 15_000;
+
   @Option(
       names = {"--endpoints", "--endpoint", "--peers", "-C"},
       scope = INHERIT,
@@ -100,6 +104,27 @@ final class GlobalFlags {
   String password = "";
 
   @Option(
+      names = "--auth-jwt-token",
+      scope = INHERIT,
+      paramLabel = "TOKEN",
+      description = "token to authenticate with; overrides --user")
+  String token = "";
+
+  @Option(
+      names = "--max-request-bytes",
+      scope = INHERIT,
+      paramLabel = "BYTES",
+      description = "largest message to send; 0 for any size (0)")
+  long requestBytesMax;
+
+  @Option(
+      names = "--max-recv-bytes",
+      scope = INHERIT,
+      paramLabel = "BYTES",
+      description = "largest message to receive; 0 for any size (0)")
+  long responseBytesMax;
+
+  @Option(
       names = {"--dial-timeout", "--timeout"},
       scope = INHERIT,
       paramLabel = "TIME",
@@ -166,7 +191,20 @@ final class GlobalFlags {
             commandTimeout,
             keepAliveTime,
             keepAliveTimeout,
-            debug ? Optional.of(console.err()) : Optional.empty()));
+            debug ? Optional.of(console.err()) : Optional.empty()),
+        callOptions());
+  }
+
+  private CallOptions callOptions() throws Failure {
+    if (requestBytesMax < 0 || responseBytesMax < 0) {
+      throw Exit.BAD_ARGUMENTS.because(
+          "--max-request-bytes and --max-recv-bytes must not be negative; 0 allows any size");
+    }
+    if (token.length() > TOKEN_LENGTH_MAX || !token.matches("[ -~]*")) {
+      throw Exit.BAD_ARGUMENTS.because(
+          "--auth-jwt-token must be one line of at most " + TOKEN_LENGTH_MAX + " ASCII characters");
+    }
+    return new CallOptions(token, requestBytesMax, responseBytesMax);
   }
 
   private List<String> givenEndpoints() throws Failure {
@@ -217,7 +255,7 @@ final class GlobalFlags {
   }
 
   private Optional<Credentials> credentials(Console console) throws Failure {
-    if (user.isEmpty()) {
+    if (user.isEmpty() || !token.isEmpty()) {
       return Optional.empty();
     }
     int colon = user.indexOf(':');

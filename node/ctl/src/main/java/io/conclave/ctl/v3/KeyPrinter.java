@@ -34,7 +34,7 @@ record KeyPrinter(Printer printer, boolean valuesOnly) {
     return event.eventType() == Event.EventType.PUT ? "PUT" : "DELETE";
   }
 
-  private void simple(Message message) {
+  void simple(Message message) {
     switch (message) {
       case KeyValue kv -> {
         if (!valuesOnly) {

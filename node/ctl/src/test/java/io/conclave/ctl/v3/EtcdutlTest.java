@@ -99,6 +99,7 @@ final class EtcdutlTest {
   @Test
   void aFileOfEtcdHasTheHashThatEtcdReports() throws Exception {
     assertEquals("774149384, 63, -1", run("hashkv " + snapshot));
+    assertEquals("774149384, 63, -1", run("--timeout 10s hashkv " + snapshot));
     assertThrows(Failure.class, () -> run("hashkv --rev=99999 " + snapshot));
   }
 
