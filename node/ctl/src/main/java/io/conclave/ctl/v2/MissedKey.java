@@ -1,6 +1,5 @@
 package io.conclave.ctl.v2;
 
-
 import io.conclave.base.Bytes;
 import io.conclave.ctl.grpc.Client;
 import io.conclave.ctl.history.TerminalText;
