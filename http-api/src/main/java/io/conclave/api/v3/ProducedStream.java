@@ -102,6 +102,9 @@ final class ProducedStream implements StreamedCall {
   void send(Message next) throws IOException {
     awaitConnection(false);
     synchronized (this) {
+      if (end.isPresent()) {
+        throw new Ended(end.get());
+      }
       message = Optional.of(next);
     }
     wakeUp.run();
@@ -149,6 +152,16 @@ final class ProducedStream implements StreamedCall {
     setEnd(status);
     decided.complete(null);
     wakeUp.run();
+  }
+
+  /** Like {@link #finish}, but discards the waiting message, whose memory is no longer reserved. */
+  void abort(Status status) {
+    synchronized (this) {
+      setEnd(status);
+      message = Optional.empty();
+      taken = false;
+    }
+    finish(status);
   }
 
   private synchronized void setEnd(Status status) {

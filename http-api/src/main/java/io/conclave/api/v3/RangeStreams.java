@@ -29,8 +29,8 @@ import java.util.concurrent.Semaphore;
  * the value files, so a compaction does not affect it.
  */
 public final class RangeStreams {
-  /** A message ends at this size, well below the 4 MiB that gRPC's clients accept by default. */
-  private static final int MESSAGE_BYTES = 1 << 20;
+  /** A message ends at this size, so that the progress of a slow reader is visible. */
+  private static final int MESSAGE_BYTES = 256 << 10;
 
   /**
    * A message also ends when it takes this much heap. Values on disk are loaded only as it is sent.
@@ -114,7 +114,7 @@ public final class RangeStreams {
       stream.finish(EtcdError.TOO_MANY_REQUESTS.status());
       return;
     }
-    Runnable evict = () -> stream.finish(EtcdError.READ_TOO_SLOWLY.status());
+    Runnable evict = () -> stream.abort(EtcdError.READ_TOO_SLOWLY.status());
     Runnable untrack = longResponses.track(evict::run);
     Runnable releaseFiles = files.holdWhileRoom();
     try {

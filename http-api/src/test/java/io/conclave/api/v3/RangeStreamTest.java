@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.api.routes.TestServer;
 import io.conclave.base.Bytes;
+import io.conclave.net.grpc.CompactionRequest;
 import io.conclave.net.grpc.DeleteRangeRequest;
 import io.conclave.net.grpc.KvService;
 import io.conclave.net.grpc.Protobuf;
@@ -128,6 +129,33 @@ final class RangeStreamTest {
         }
       }
       assertTrue(complete >= 64);
+    }
+  }
+
+  @Test
+  void aCompactionDoesNotAffectARunningStream() throws Exception {
+    try (var server = TestServer.start("conclave.http.v3 = on");
+        var reader = new GrpcClient(server.clientPort());
+        var writer = new GrpcClient(server.clientPort())) {
+      for (int i = 0; i < 40; i++) {
+        writer.call(KvService.PUT, new PutRequest().key("k" + i).value("v".repeat(200_000)));
+      }
+      RangeRequest all = new RangeRequest().key("k").rangeEnd("l");
+      Bytes before = Protobuf.encode(writer.call(KvService.RANGE, all));
+      server.await("the budget is free", () -> server.metric("etcd_http_answer_bytes") == 0);
+      GrpcStream<RangeStreamResponse> stream = reader.open(KvService.RANGE_STREAM);
+      stream.read(false);
+      stream.send(all);
+      stream.end();
+      server.await("the stream has begun", () -> server.metric("etcd_http_answer_bytes") > 0);
+      long revision =
+          writer
+              .call(KvService.DELETE_RANGE, new DeleteRangeRequest().key("k").rangeEnd("l"))
+              .headerOrEmpty()
+              .revision();
+      writer.call(KvService.COMPACT, new CompactionRequest().revision(revision));
+      stream.read(true);
+      assertEquals(before, merged(parts(stream)));
     }
   }
 
