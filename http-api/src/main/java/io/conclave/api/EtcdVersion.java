@@ -21,7 +21,7 @@ public record EtcdVersion(String server) {
   private static final int COMMAND_VERSION_OF_3_5 = 6;
 
   /** The same for etcd 3.6 and 3.7. */
-  private static final int COMMAND_VERSION_OF_3_7 = 9;
+  private static final int COMMAND_VERSION_OF_3_7 = 10;
 
   /**
    * Returns the version of a member that serves these APIs.

@@ -40,10 +40,10 @@ final class EtcdVersionTest {
     publish(TWO, 6);
     assertEquals("3.5.0", EtcdVersion.V3.cluster(tree));
     assertEquals("2.3.0", EtcdVersion.V2.cluster(tree));
-    publish(ONE, 9);
-    publish(TWO, 8);
-    assertEquals("3.5.0", EtcdVersion.V3_ONLY.cluster(tree));
+    publish(ONE, 10);
     publish(TWO, 9);
+    assertEquals("3.5.0", EtcdVersion.V3_ONLY.cluster(tree));
+    publish(TWO, 10);
     assertEquals("3.7.0", EtcdVersion.V3_ONLY.cluster(tree));
     assertEquals("3.5.0", EtcdVersion.V3.cluster(tree));
   }
