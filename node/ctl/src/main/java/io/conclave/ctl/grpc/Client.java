@@ -353,6 +353,9 @@ public final class Client implements AutoCloseable {
   }
 
   private void authenticate(Connection connection) throws CallFailure {
+    if (!options.token().isEmpty() && !maySendSecrets(connection.address())) {
+      throw new CallFailure(Code.UNAVAILABLE, NO_SECRETS_WITHOUT_TLS);
+    }
     if (tokenOrNull != null || settings.credentials().isEmpty()) {
       return;
     }
