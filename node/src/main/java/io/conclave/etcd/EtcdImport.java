@@ -68,10 +68,10 @@ public record EtcdImport(EtcdData data, ImportOptions options) {
 
   /** Reads a {@link SourceFile#ETCD_DATABASE}. */
   public static EtcdImport ofFile(Path file, ImportOptions options) throws IOException {
-    if (options.dropV3Data()) {
+    if (options.dropV2Data() || options.dropV3Data()) {
       throw new IOException(
-          "--drop-v3-data applies only to a data directory of etcd, and %s is a snapshot of its v3 data: leave the flag out"
-              .formatted(file));
+          "%s applies only to a data directory of etcd, and %s is a snapshot of its v3 data: leave the flag out"
+              .formatted(options.dropV2Data() ? "--drop-v2-data" : "--drop-v3-data", file));
     }
     try {
       return new EtcdImport(EtcdData.ofSnapshotFile(file, options), options);
