@@ -5,15 +5,24 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import io.conclave.base.Bytes;
 import io.conclave.ctl.Conclavectl;
 import io.conclave.junit.ConclaveExtension;
+import io.conclave.testkit.wire.WireConnection;
+import io.conclave.testkit.wire.WireHeader;
+import io.conclave.testkit.wire.WireRequest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -89,6 +98,55 @@ final class LockBesideEtcdctlTest {
     assertEquals(expected, read("log"));
     assertTrue(token("ours-2") < token("ours-4"));
     assertEquals(List.of(), keys(name + "/"));
+  }
+
+  @Test
+  void aLockThatNeedsGrpcIsRefusedBehindAProxyForHttp1() throws Exception {
+    HttpServer proxy = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+    proxy.createContext("/", LockBesideEtcdctlTest::forward);
+    proxy.start();
+    try {
+      List<String> command = new ArrayList<>(conclavectl());
+      command.addAll(List.of("--timeout=60s", "--username=" + ROOT, "--no-sync"));
+      command.addAll(
+          List.of(
+              "--endpoints=http://127.0.0.1:" + proxy.getAddress().getPort(),
+              "lock",
+              "proxied",
+              "true"));
+      Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+      String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+      assertEquals(4, process.waitFor(), output);
+      assertTrue(output.contains("use '/proxied' in all clients"), output);
+      assertEquals(List.of(), keys("/proxied/"));
+    } finally {
+      proxy.stop(0);
+    }
+  }
+
+  private static void forward(HttpExchange exchange) throws IOException {
+    List<WireHeader> headers = new ArrayList<>();
+    for (String name : List.of("Authorization", "Content-Type")) {
+      exchange
+          .getRequestHeaders()
+          .getOrDefault(name, List.of())
+          .forEach(value -> headers.add(new WireHeader(name, value)));
+    }
+    var request =
+        new WireRequest(
+            exchange.getRequestMethod(),
+            exchange.getRequestURI().toString(),
+            headers,
+            Optional.of(Bytes.adopt(exchange.getRequestBody().readAllBytes())));
+    var response =
+        WireConnection.exchange(etcd.member(0).clientEndpoint(), request, Duration.ofMinutes(1));
+    response
+        .head()
+        .headers()
+        .forEach(header -> exchange.getResponseHeaders().set(header.name(), header.value()));
+    exchange.sendResponseHeaders(response.head().status(), response.body().length());
+    exchange.getResponseBody().write(response.body().unsafeArray());
+    exchange.close();
   }
 
   /** Released versions join only the v2 queue, with the key that this test creates. */

@@ -73,7 +73,8 @@ final class V3LockEntry implements LockEntry {
       if (!cluster.reportsV3()) {
         return false;
       }
-      if (!client.reachesMember()) {
+      if (!client.reachesMember()) { // a member responds, so the first failure may have been brief
+
         throw Failure.error(
             Failure.SERVER,
             ("gRPC reaches no member, so the lock '%s' cannot exclude v3 clients: name the members"
