@@ -92,7 +92,7 @@ public final class ReadThreads {
   }
 
   /** Runs a long read on {@link Pool#SCAN} if this thread is virtual, and otherwise at once. */
-  public <T> T readOffCarriers(Supplier<T> read) {
+  private <T> T readOffCarriers(Supplier<T> read) {
     return Thread.currentThread().isVirtual() ? await(read, Pool.SCAN) : read.get();
   }
 

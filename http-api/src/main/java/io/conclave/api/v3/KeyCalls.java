@@ -204,14 +204,22 @@ public final class KeyCalls implements Calls {
     return memory.beforeWrite(
         resultBytes,
         reservation ->
-            writes.write(
-                from,
-                new Command.Operate(operation),
-                outcome -> {
-                  Outcome.Operated done = (Outcome.Operated) outcome;
-                  KeyResult result = complete.apply(scheduler.resolve(done.result(), sorts));
-                  return new Reply.Done(response(done.withResult(result)), reservation);
-                }));
+            writes
+                .write(
+                    from,
+                    new Command.Operate(operation),
+                    outcome ->
+                        scheduler.afterWrite(
+                            sorts,
+                            () ->
+                                new Reply.Done(
+                                    written((Outcome.Operated) outcome, complete), reservation)),
+                    status -> Reply.now(new Reply.Failed(status)))
+                .thenCompose(reply -> reply));
+  }
+
+  private Message written(Outcome.Operated done, UnaryOperator<KeyResult> complete) {
+    return response(done.withResult(complete.apply(done.result().resolved())));
   }
 
   private Message response(Outcome.Operated outcome) {

@@ -2,7 +2,6 @@ package io.conclave.api.v3;
 
 import io.conclave.api.keys.KeyGateway;
 import io.conclave.keyspace.command.KeyOperation;
-import io.conclave.keyspace.command.KeyResult;
 import io.conclave.keyspace.history.OldKeys;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.state.ComparedValues;
@@ -13,6 +12,7 @@ import io.conclave.net.grpc.Reply;
 import io.conclave.reading.ReadThreads.Pool;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -66,9 +66,14 @@ final class ReadScheduler {
         () -> old.light(tree, past).map(read).orElseGet(() -> runOn(Pool.OLD_LARGE, heavy)));
   }
 
-  /** Builds the deferred parts of a write's result. Sorting them by value may read the disk. */
-  KeyResult resolve(KeyResult result, boolean maySort) {
-    return maySort ? keys.threads().readOffCarriers(result::resolved) : result.resolved();
+  /**
+   * Builds the reply to an applied write, however late that is. Sorting its result by value may
+   * read the disk, and the caller may still be on its event loop if the write was quick.
+   */
+  CompletionStage<Reply> afterWrite(boolean maySort, Supplier<Reply> reply) {
+    return maySort
+        ? CompletableFuture.supplyAsync(reply, keys.threads().pool(Pool.SCAN))
+        : Reply.now(reply.get());
   }
 
   private CompletionStage<Reply> runOn(Pool pool, Supplier<CompletionStage<Reply>> read) {
