@@ -104,7 +104,7 @@ public final class HistoryCalls {
         (tree, caller, readable) ->
             readOn(
                 threads.of(caller, readable),
-                () -> changes(tree, query(request, range, readable))));
+                () -> changes(tree, query(request, range, readable), request.txnLimits())));
   }
 
   private CompletionStage<Reply> readOn(Executor executor, Supplier<Reply> read) {
@@ -127,7 +127,7 @@ public final class HistoryCalls {
         request.values());
   }
 
-  private Reply changes(ClientView tree, ChangeSearch.Query query) {
+  private Reply changes(ClientView tree, ChangeSearch.Query query, boolean withLimits) {
     if (!(tree.changes() instanceof PagedHistory history)) {
       return EtcdError.REFUSED_PLAIN.reply(
           tree.unsupportedVersionMessage(KeySpaceBatch.VALUE_FILES_VERSION));
@@ -150,8 +150,8 @@ public final class HistoryCalls {
               .header(header.at(tree.revision()))
               .changes(changes)
               .firstRevision(history.first())
-              .maxTxnOps(settings.txnOperationsMax())
-              .maxRequestBytes(settings.requestBytesMax())
+              .maxTxnOps(withLimits ? settings.txnOperationsMax() : 0)
+              .maxRequestBytes(withLimits ? settings.requestBytesMax() : 0)
               .more(found.next().isPresent());
       found.next().ifPresent(next -> response.nextRevision(next.revision()).nextSkip(next.skip()));
       return new Reply.Done(response, reservation);

@@ -84,7 +84,9 @@ public final class Store {
 
   Extent extent(KeyRange keys) throws StoreFailure {
     ChangeListResponse response =
-        call(HistoryService.CHANGE_LIST, changesOf(keys).newestFirst(true).maxRevision(1));
+        call(
+            HistoryService.CHANGE_LIST,
+            changesOf(keys).txnLimits(true).newestFirst(true).maxRevision(1));
     return new Extent(response);
   }
 
@@ -109,7 +111,7 @@ public final class Store {
     if (request.limit() == 0) {
       request.limit(CHANGES_PER_RESPONSE);
     }
-    ChangeListResponse response = call(HistoryService.CHANGE_LIST, request);
+    ChangeListResponse response = call(HistoryService.CHANGE_LIST, request.txnLimits(true));
     Extent extent = new Extent(response);
     long last = request.maxRevision();
     long end = last > 0 ? Math.min(last, extent.current) : extent.current;
