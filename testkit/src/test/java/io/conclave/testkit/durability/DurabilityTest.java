@@ -86,12 +86,16 @@ class DurabilityTest {
       String place = "round " + round + ", -Dconclave.seed=" + seed;
       writeUntilKilled();
       member.start(SMALL_SNAPSHOTS);
-      assertTrue(member.awaitReady() >= index + ACKNOWLEDGED_MIN, place);
+      long recovered = member.awaitReady();
       StoredTree tree = StoredTree.read(member.clientUrl(), ROOT);
       List<String> problems = new ArrayList<>();
       tree.checkIndexes(problems);
       clients.forEach(client -> client.check(tree, problems));
       assertEquals(List.of(), problems, () -> place + member.logTail());
+      assertTrue(
+          recovered >= index + ACKNOWLEDGED_MIN,
+          "%s: index %d after %d, then %d%s"
+              .formatted(place, recovered, index, tree.index(), member.logTail()));
       index = tree.index();
     }
   }
