@@ -69,6 +69,14 @@ class FullDiskClusterTest {
     cluster.awaitFact("its refusal", () -> full.log().contains(NEARLY_FULL));
     assertTrue(says(tryPut(full, "refused"), "no space"));
     assertEquals(200, get(full, "before?quorum=true").head().status());
+    MemberProcess leader = leader();
+    // Raft learns of the measurement at its next tick, and stores entries until then.
+    cluster.awaitFact(
+        "an entry that it does not store",
+        () -> {
+          tryPut(leader, "probe");
+          return says(get(full, "probe?quorum=true"), "no space");
+        });
     put(leader(), "elsewhere");
     assertTrue(says(get(full, "elsewhere?quorum=true"), "no space"));
     assertEquals(404, get(full, "elsewhere").head().status());
