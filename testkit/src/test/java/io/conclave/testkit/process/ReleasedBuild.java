@@ -10,8 +10,8 @@ import java.util.concurrent.TimeUnit;
 
 /** Builds the member of the previous release from this repository's history. */
 final class ReleasedBuild {
-  /** Release 1.0.0. A clone need not have tags. */
-  private static final String COMMIT = "800897b72165899a9f9aa63f9f45d7ba43c70e3b";
+  /** Release 1.1.0. A clone need not have tags. */
+  private static final String COMMIT = "e5d787d4a39d337121f283e65893fc48247b5052";
 
   private static final String JDK = System.getProperty("java.home");
 
