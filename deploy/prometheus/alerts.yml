@@ -121,6 +121,13 @@ groups:
           severity: critical
         annotations:
           summary: "The data of {{ $labels.instance }} differs, or recently differed, from that of other members"
+      - alert: ConclaveMemberWaits
+        expr: conclave_waiting > 0
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} is in the state {{ $labels.state }}; conclavectl doctor names the remedy"
       - alert: ConclaveSlowWatchers
         expr: increase(etcd_watch_slow_consumers_total[15m]) > 0
         labels:

@@ -70,6 +70,8 @@ public record MemberStatus(
     DIFFERS("differs"),
     /** 1 while the members have different data and no majority agrees; otherwise absent. */
     NO_MAJORITY("noMajority"),
+    /** The waiting states of the member, one bit for each; absent if it has none. */
+    WAITS("waits"),
     REQUESTS("requests"),
     WRITES("writes"),
     PROPOSALS("proposals"),

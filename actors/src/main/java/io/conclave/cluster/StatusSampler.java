@@ -4,6 +4,7 @@ import io.conclave.cluster.MemberStatus.Figure;
 import io.conclave.cluster.MemberStatus.Role;
 import io.conclave.member.MemberView;
 import io.conclave.member.Publications;
+import io.conclave.member.recovery.Wait;
 import io.conclave.metrics.Metrics;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.PeerProgress;
@@ -58,6 +59,9 @@ public final class StatusSampler implements Supplier<MemberStatus> {
       case DIFFERS -> figures.put(Figure.DIFFERS, 1L);
       case NO_MAJORITY -> figures.put(Figure.NO_MAJORITY, 1L);
       case UNCHECKED, AGREES -> {}
+    }
+    if (!raft.waits().isEmpty()) {
+      figures.put(Figure.WAITS, Wait.toBits(raft.waits()));
     }
     figures.put(Figure.WRITES, metrics.storeWrites.current().sum());
     figures.put(

@@ -4,6 +4,7 @@ import io.conclave.keyspace.Published;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.agreement.Agreement;
 import io.conclave.member.loop.ClusterNow;
+import io.conclave.member.recovery.Wait;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.PeerProgress;
 import io.conclave.raft.core.Role;
@@ -14,6 +15,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * The state that the Raft subtree publishes for readers in the same process. These values outlive
@@ -29,6 +31,7 @@ import java.util.concurrent.CompletableFuture;
  *     only just learned of is neither reachable nor silent
  * @param agreement the result of the latest comparison with the other members
  * @param stall why this member makes no progress, if one of its disks is the cause
+ * @param waits the states in which this member waits for an operator or a peer; thread-safe
  * @param replication replication statistics
  * @param caughtUp completes once the tree holds everything that was known to be committed when the
  *     member started, or when it was added if it joins; before that, the tree lacks acknowledged
@@ -45,6 +48,7 @@ public record Publications(
     Published<Set<MemberId>> silent,
     Published<Agreement> agreement,
     Published<Optional<Stall>> stall,
+    Set<Wait> waits,
     ReplicationStats replication,
     CompletableFuture<Void> caughtUp,
     CompletableFuture<Void> founded) {
@@ -62,6 +66,7 @@ public record Publications(
         new Published<>(Set.of()),
         new Published<>(Agreement.UNCHECKED),
         new Published<>(Optional.empty()),
+        ConcurrentHashMap.newKeySet(),
         new ReplicationStats(),
         new CompletableFuture<>(),
         new CompletableFuture<>());

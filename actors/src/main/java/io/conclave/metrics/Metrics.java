@@ -218,6 +218,12 @@ public final class Metrics extends Declarations implements Extension {
       gauge(
           "etcd_server_state_corrupt",
           "1 while this member differs from the majority, or no majority agrees (alarm CORRUPT).");
+  public final Value waiting =
+      gauge(
+          "conclave_waiting",
+          "1 while this member is in a state that it cannot end; conclavectl doctor names the"
+              + " remedy.",
+          "state");
   public final LongAdder stateMismatches =
       adder(
           "etcd_server_state_mismatches_total",

@@ -4,6 +4,7 @@ import io.conclave.cluster.MemberStatus;
 import io.conclave.cluster.MemberStatus.Figure;
 import io.conclave.cluster.MemberStatus.Role;
 import io.conclave.cluster.StatusGap;
+import io.conclave.member.recovery.Wait;
 import io.conclave.raft.core.MemberId;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -213,6 +214,9 @@ public record Diagnosis(State state, String headline, List<String> findings, Lis
   }
 
   private static void checkStatus(String name, MemberStatus status, List<String> findings) {
+    for (Wait wait : Wait.fromBits(status.get(Figure.WAITS).orElse(0))) {
+      findings.add(name + " " + wait.advice() + ".");
+    }
     if (status.role() == Role.NO_LEADER) {
       findings.add(
           "%s knows no leader: check that it can reach a quorum of the members at their peer URLs."

@@ -12,6 +12,7 @@ import io.conclave.keyspace.state.StoreStats;
 import io.conclave.keyspace.state.StoreStats.Counter;
 import io.conclave.member.MemberView;
 import io.conclave.member.agreement.Agreement;
+import io.conclave.member.recovery.Wait;
 import io.conclave.metrics.Metrics;
 import io.conclave.net.http.RequestBodies;
 import io.conclave.net.http.Responses;
@@ -129,6 +130,9 @@ public final class MetricsRoutes {
     Supplier<Agreement> agreement = gateways.published().agreement()::get;
     metrics.stateCheckIndex.read(() -> agreement.get().index());
     metrics.stateCorrupt.read(() -> agreement.get().problem().isPresent() ? 1 : 0);
+    for (Wait wait : Wait.values()) {
+      metrics.waiting.read(wait.label(), () -> gateways.published().waits().contains(wait) ? 1 : 0);
+    }
     metrics.historyBytes.read(() -> tree.get().history().bytes());
     Supplier<WatchStats> watches = gateways.watchStats()::get;
     metrics.watchers.read(() -> watches.get().watchers());

@@ -1,0 +1,58 @@
+package io.conclave.member.recovery;
+
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+
+/** A state that a member cannot end by itself. {@code doctor} and a metric show it. */
+public enum Wait {
+  REFUSED_BY_PEER(
+      0,
+      "does not vote, because a peer has refused its data directory: check its volume, and start it"
+          + " on its latest directory. Otherwise replace it, or remove that peer if it is lost."
+          + " Without a leader, follow \"Quorum lost for good\" in docs/recovery.md"),
+  REFUSES_PEER(
+      1,
+      "has refused a peer that started on another data directory or an old copy: check the volume"
+          + " of that peer, which the log names. If its latest directory is lost, keep its files"
+          + " and replace it, or without a leader follow \"Quorum lost for good\" in"
+          + " docs/recovery.md"),
+  OVERRULED_PEER(
+      2,
+      "has overruled a stale peer that refused it, because the majority was restored or set up anew"
+          + " without that peer. The peer, which the log names, may have writes that the cluster"
+          + " lacks: follow \"A member was overruled\" in docs/recovery.md"),
+  KEEPS_DISPUTED_DATA(
+      3,
+      "cannot catch up, because a snapshot would replace data that may be right: follow \"No"
+          + " majority agrees\" in docs/recovery.md");
+
+  private final long mask;
+  private final String advice;
+
+  /** The {@code bit} stands for the state in a member's status, so it must never change. */
+  Wait(int bit, String advice) {
+    this.mask = 1L << bit;
+    this.advice = advice;
+  }
+
+  /** Returns the cause and the remedy, as the rest of a sentence whose subject is the member. */
+  public String advice() {
+    return advice;
+  }
+
+  /** Returns the label in the metric. */
+  public String label() {
+    return name().toLowerCase(Locale.ROOT);
+  }
+
+  public static long toBits(Set<Wait> waits) {
+    return waits.stream().mapToLong(wait -> wait.mask).sum();
+  }
+
+  /** Reads the result of {@link #toBits}, without the states of later versions. */
+  public static List<Wait> fromBits(long bits) {
+    return Arrays.stream(values()).filter(wait -> (bits & wait.mask) != 0).toList();
+  }
+}
