@@ -72,6 +72,13 @@ public record MemberStatus(
     NO_MAJORITY("noMajority"),
     /** The waiting states of the member, one bit for each; absent if it has none. */
     WAITS("waits"),
+    /** 1 if the member runs with {@code --hold-version}, and otherwise 0. */
+    HOLDS_VERSION("holdsVersion"),
+    /**
+     * 1 if the release before the member's cannot read the cluster's data, and otherwise 0. It is
+     * absent until the member has caught up.
+     */
+    NEW_FORMATS("newFormats"),
     REQUESTS("requests"),
     WRITES("writes"),
     PROPOSALS("proposals"),

@@ -2,6 +2,7 @@ package io.conclave.cluster;
 
 import io.conclave.cluster.MemberStatus.Figure;
 import io.conclave.cluster.MemberStatus.Role;
+import io.conclave.keyspace.VersionPolicy;
 import io.conclave.member.MemberView;
 import io.conclave.member.Publications;
 import io.conclave.member.recovery.Wait;
@@ -24,9 +25,11 @@ public final class StatusSampler implements Supplier<MemberStatus> {
   private final Publications raft;
   private final Metrics metrics;
   private final String version;
+  private final VersionPolicy versions;
   private final long startNanos = System.nanoTime();
 
-  public StatusSampler(Publications raft, Metrics metrics, String version) {
+  public StatusSampler(Publications raft, Metrics metrics, String version, VersionPolicy versions) {
+    this.versions = versions;
     this.raft = raft;
     this.metrics = metrics;
     this.version = version;
@@ -62,6 +65,10 @@ public final class StatusSampler implements Supplier<MemberStatus> {
     }
     if (!raft.waits().isEmpty()) {
       figures.put(Figure.WAITS, Wait.toBits(raft.waits()));
+    }
+    figures.put(Figure.HOLDS_VERSION, versions.isHeld() ? 1L : 0L);
+    if (view.ready()) {
+      figures.put(Figure.NEW_FORMATS, versions.usesNewFormats(raft.tree().get()) ? 1L : 0L);
     }
     figures.put(Figure.WRITES, metrics.storeWrites.current().sum());
     figures.put(

@@ -42,6 +42,9 @@ public final class CommandCodec {
    */
   public static final int VERSION = 10;
 
+  /** The {@link #VERSION} of the previous release, 1.1.0; see {@link VersionPolicy}. */
+  public static final int PREVIOUS_RELEASE_VERSION = 10;
+
   /** The version of all kinds for which {@link #encode} names no later one. */
   private static final int FIRST_VERSION = 1;
 
@@ -264,7 +267,7 @@ public final class CommandCodec {
 
   /** Whether a command is too new only because a quorum of founding members has yet to start. */
   public static boolean awaitsFounders(Bytes command, KeySpace tree) {
-    return versionOf(command) > tree.commandVersion() && tree.isFounding(VERSION);
+    return versionOf(command) > tree.commandVersion() && VersionPolicy.DEFAULT.isFounding(tree);
   }
 
   /**

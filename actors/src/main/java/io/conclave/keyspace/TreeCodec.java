@@ -164,7 +164,8 @@ public final class TreeCodec {
   /**
    * Writes format 2 with a choice of the nodes.
    *
-   * @param isWhole whether users, leases and the v3 history are included
+   * @param isWhole whether users, leases and the v3 history are included. Without them, the result
+   *     is a {@link TreeOutline}, which the previous release must be able to read
    */
   static void writePartly(
       KeySpace tree,
@@ -182,7 +183,8 @@ public final class TreeCodec {
   private static void write(
       KeySpace tree, Iterator<StoredNode> nodes, boolean isWhole, Blocks blocks, int version) {
     blocks.records.writeByte(HEADER).writeByte(version);
-    StoredParts.write(blocks.records, tree.storedHeader());
+    int versionMax = isWhole ? Integer.MAX_VALUE : CommandCodec.PREVIOUS_RELEASE_VERSION;
+    StoredParts.write(blocks.records, tree.storedHeader().limitedTo(versionMax));
     if (version > INLINE_VERSION) {
       blocks.close(); // an older program must see the version before the first large value
     }

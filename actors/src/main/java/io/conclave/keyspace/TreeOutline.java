@@ -18,6 +18,8 @@ public final class TreeOutline {
    * Writes what a key space has beyond its v3 store: directories, TTLs, indexes and v2 events.
    * {@link TreeCodec.Reader} reads it as a key space with empty values. Keys whose indexes equal
    * their revisions, and that have no TTL, are left out. Only the values of v2 events are read.
+   *
+   * <p>The outline has the format of the previous release, so that it can restore a snapshot file.
    */
   public static void write(KeySpace tree, Consumer<Bytes> chunks) {
     Iterator<StoredNode> all = tree.storedNodes();

@@ -1,6 +1,7 @@
 package io.conclave.member;
 
 import com.typesafe.config.Config;
+import io.conclave.keyspace.VersionPolicy;
 import io.conclave.member.agreement.CheckSchedule;
 import io.conclave.member.loop.MemberLoop;
 import io.conclave.raft.core.Membership;
@@ -17,6 +18,7 @@ import java.time.Duration;
  * @param pending limits on pending requests at this member
  * @param noteInterval interval between two writes of the commit index to the witness note
  * @param checks when the members compare their states
+ * @param versions which command version the member lets the cluster use
  */
 public record RaftSettings(
     Duration tick,
@@ -24,7 +26,8 @@ public record RaftSettings(
     MemberAccess.Limits pending,
     Restarts restarts,
     Duration noteInterval,
-    CheckSchedule checks) {
+    CheckSchedule checks,
+    VersionPolicy versions) {
   private static final Duration TICK_MIN = Duration.ofMillis(10);
 
   /** Upper limit of a tick. Ticks are most of the work of an idle member. */
@@ -134,6 +137,7 @@ public record RaftSettings(
     Duration noteInterval =
         reader.duration("note-interval", Duration.ofMillis(100), Duration.ofMinutes(1));
     CheckSchedule checks = checks(reader);
+    VersionPolicy versions = VersionPolicy.of(reader.flag("hold-version"));
     reader.finish();
     return new RaftSettings(
         tick,
@@ -141,7 +145,8 @@ public record RaftSettings(
         pending,
         restarts,
         noteInterval,
-        checks);
+        checks,
+        versions);
   }
 
   private static RaftOptions.Timing timing(

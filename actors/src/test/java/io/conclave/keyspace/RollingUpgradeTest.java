@@ -257,7 +257,8 @@ final class RollingUpgradeTest {
     assertFalse(treeAfterAll().isFounding(version));
     String refusal = CommandCodec.refusal(command, treeAfterAll()).orElseThrow();
     assertTrue(
-        refusal.contains("but m3 last started with an older version, 4 has never started;"),
+        refusal.contains(
+            "but m3 last started with an older version or --hold-version, 4 has never started;"),
         refusal);
     starts(new MemberId(3), empty(), version);
     assertFalse(treeAfterAll().isFounding(version), "the learner is no founder");

@@ -205,6 +205,9 @@ public record Diagnosis(State state, String headline, List<String> findings, Lis
                             name,
                             ahead.abs().toSeconds(),
                             ahead.isNegative() ? "behind" : "ahead of")));
+    if (Rollback.isHeldTooLate(member)) {
+      findings.add(Rollback.lateHold(name));
+    }
     member.current().ifPresent(status -> checkStatus(name, status, findings));
   }
 

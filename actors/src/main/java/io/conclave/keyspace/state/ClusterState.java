@@ -100,7 +100,7 @@ public record ClusterState(
       if (attributes == null) {
         below.add(name + " has never started");
       } else if (attributes.commandVersion() < wanted) {
-        below.add(name + " last started with an older version");
+        below.add(name + " last started with an older version or --hold-version");
       }
     }
     return below;
@@ -109,6 +109,15 @@ public record ClusterState(
   ClusterState withCommandVersion(int raised) {
     return new ClusterState(
         membership, published, version, Math.max(commandVersion, raised), storage);
+  }
+
+  /** Returns this state without any command version above {@code max}. */
+  ClusterState limitedTo(int max) {
+    NavigableMap<MemberId, Attributes> limited = new TreeMap<>(published);
+    limited.replaceAll(
+        (id, own) ->
+            new Attributes(own.name(), own.clientUrls(), Math.min(own.commandVersion(), max)));
+    return new ClusterState(membership, limited, version, Math.min(commandVersion, max), storage);
   }
 
   ClusterState withMembership(Membership changed) {

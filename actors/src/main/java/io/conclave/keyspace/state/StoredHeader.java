@@ -26,4 +26,9 @@ public record StoredHeader(
         historyMax,
         index);
   }
+
+  /** Returns the header for a program that reads command versions up to {@code max}. */
+  public StoredHeader limitedTo(int max) {
+    return new StoredHeader(index, stamp, historyMax, historySize, stats, cluster.limitedTo(max));
+  }
 }

@@ -1,6 +1,7 @@
 package io.conclave.member.loop;
 
 import io.conclave.keyspace.CommandCodec;
+import io.conclave.keyspace.VersionPolicy;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.raft.core.Input;
@@ -21,6 +22,7 @@ final class LeaderTerm implements LeaseKeeper.Leader {
   private final Consumer<Input> step;
   private final Consumer<Request.Reader> reads;
   private final long term;
+  private final VersionPolicy versions;
   private final LeaseKeeper leases;
   private LogPosition applied = LogPosition.ORIGIN;
   private long appendedIndex;
@@ -31,7 +33,12 @@ final class LeaderTerm implements LeaseKeeper.Leader {
    * @param reads starts a linearizable read
    */
   LeaderTerm(
-      RaftCore core, Consumer<Input> step, Consumer<Request.Reader> reads, LeaseTiming timing) {
+      RaftCore core,
+      Consumer<Input> step,
+      Consumer<Request.Reader> reads,
+      LeaseTiming timing,
+      VersionPolicy versions) {
+    this.versions = versions;
     this.core = core;
     this.step = step;
     this.reads = reads;
@@ -51,8 +58,8 @@ final class LeaderTerm implements LeaseKeeper.Leader {
   /** Appends what is due. Call it at each tick and after entries were applied. */
   void advance(MemberLoop.Applied now) {
     applied = now.position();
-    if (hasAppliedOwnEntries() && now.tree().wantsVersion(CommandCodec.VERSION)) {
-      append(new Command.RaiseVersion(CommandCodec.VERSION));
+    if (hasAppliedOwnEntries()) {
+      versions.dueRaise(now.tree()).ifPresent(version -> append(new Command.RaiseVersion(version)));
     }
     leases.advance(now.tree());
   }

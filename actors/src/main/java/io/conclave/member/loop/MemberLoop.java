@@ -229,7 +229,9 @@ public final class MemberLoop {
     leaderTerm = leaderTerm.filter(LeaderTerm::isCurrent);
     if (leaderTerm.isEmpty() && leads()) {
       leaderTerm =
-          Optional.of(new LeaderTerm(core, this::stepCore, this::readAsLeader, leaseTiming));
+          Optional.of(
+              new LeaderTerm(
+                  core, this::stepCore, this::readAsLeader, leaseTiming, own.versions()));
     }
     return leaderTerm;
   }
@@ -621,7 +623,7 @@ public final class MemberLoop {
 
   /** The cluster is new, and waits for a quorum of its founders before it takes v3 commands. */
   public boolean isFounding() {
-    return applied.tree().isFounding(CommandCodec.VERSION);
+    return own.versions().isFounding(applied.tree());
   }
 
   /** Whether clients still wait for this member's first comparison with the others. */

@@ -2,6 +2,7 @@ package io.conclave.member.loop;
 
 import io.conclave.keyspace.CommandCodec;
 import io.conclave.keyspace.Proposer;
+import io.conclave.keyspace.VersionPolicy;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.state.KeySpace;
@@ -67,6 +68,10 @@ final class OwnProposals {
     this.timeoutNanos = timeoutNanos;
   }
 
+  VersionPolicy versions() {
+    return identity.versions();
+  }
+
   /** Returns the next startup proposal, if one is needed and none is pending. */
   Optional<Request.Propose> introduce(MemberLoop.Applied now, boolean leads, long nowNanos) {
     if (isIntroduced(now.tree()) || introduction.isUnderWay(now)) {
@@ -81,7 +86,7 @@ final class OwnProposals {
         published
             ? new Command.SetClusterVersion(CLUSTER_VERSION)
             : new Command.Publish(
-                identity.self(), identity.name(), identity.clientUrls(), CommandCodec.VERSION);
+                identity.self(), identity.name(), identity.clientUrls(), versions().published());
     return Optional.of(propose(next, introduction, nowNanos));
   }
 

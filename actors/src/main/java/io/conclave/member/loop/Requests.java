@@ -3,6 +3,7 @@ package io.conclave.member.loop;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.CommandCodec;
 import io.conclave.keyspace.Proposer;
+import io.conclave.keyspace.VersionPolicy;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.member.peer.Origin;
@@ -94,7 +95,7 @@ final class Requests {
 
   /** Proposes what waited for the founders, if {@code tree} shows that the wait is over. */
   void applied(KeySpace tree) {
-    if (!awaitingFounders.isEmpty() && !tree.isFounding(CommandCodec.VERSION)) {
+    if (!awaitingFounders.isEmpty() && !VersionPolicy.DEFAULT.isFounding(tree)) {
       for (Request.Propose request : takeAwaitingFounders(any -> true)) {
         if (request.proposer().isAbandoned()) {
           request.failed(new Failure.NotTaken(false, false));

@@ -8,6 +8,7 @@ import io.conclave.keyspace.AppliedTree;
 import io.conclave.keyspace.CommandCodec;
 import io.conclave.keyspace.CompactionPolicy;
 import io.conclave.keyspace.Proposer;
+import io.conclave.keyspace.VersionPolicy;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.HistoryLimits;
 import io.conclave.keyspace.command.Outcome;
@@ -52,7 +53,7 @@ final class MemberLoopTest {
   private final Deque<Runnable> news = new ArrayDeque<>();
   private final AtomicLong nanos = new AtomicLong();
   private final QuickPort port = new QuickPort();
-  private final MemberLoop loop = start();
+  private MemberLoop loop = start(VersionPolicy.DEFAULT);
 
   @Test
   void whileMoreKeysAreDueTheNextSyncFollowsAtOnce() {
@@ -85,6 +86,13 @@ final class MemberLoopTest {
     assertEquals(new Failure.Stopped(), proposer.failure);
   }
 
+  @Test
+  void aHeldMemberBecomesReadyAtThePreviousVersion() {
+    loop = start(new VersionPolicy(CommandCodec.VERSION, CommandCodec.VERSION - 1, true));
+    passUntilReady();
+    assertEquals(CommandCodec.VERSION - 1, loop.applied().tree().commandVersion());
+  }
+
   private void passUntilReady() {
     for (int ticks = 0; !loop.isReady(); ticks++) {
       assertTrue(ticks < 1_000, "it is never ready");
@@ -102,7 +110,7 @@ final class MemberLoopTest {
     }
   }
 
-  private MemberLoop start() {
+  private MemberLoop start(VersionPolicy versions) {
     Membership founders =
         Membership.of(List.of(new Membership.Member(SELF, "one", List.of("http://a:2380"), false)));
     JournalEvent.Appended first = BootstrapEntry.event(founders.members().values());
@@ -110,7 +118,7 @@ final class MemberLoopTest {
     port.applied = new AppliedTree(empty, LogPosition.ORIGIN);
     return new MemberLoop(
         new MemberLoop.Settings(
-            new MemberIdentity(SELF, 7, "one", List.of("http://a:2379")),
+            new MemberIdentity(SELF, 7, "one", List.of("http://a:2379"), versions),
             RaftOptions.DEFAULT,
             1 << 30,
             HistoryLimits.ofEvents(100),

@@ -16,6 +16,7 @@ import io.conclave.auth.Scope;
 import io.conclave.auth.User;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.CommandCodec;
+import io.conclave.keyspace.VersionPolicy;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.state.KeySpace;
@@ -418,7 +419,7 @@ public final class AuthCalls implements Calls {
         };
     return needsMark
             || tree.commandVersion() >= KeySpaceBatch.V3_MARKS_VERSION
-            || tree.isFounding(CommandCodec.VERSION)
+            || VersionPolicy.DEFAULT.isFounding(tree)
         ? new AuthChange.ThroughV3(change)
         : change;
   }

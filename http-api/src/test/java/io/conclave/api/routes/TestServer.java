@@ -12,6 +12,7 @@ import io.conclave.keyspace.KeySpaceSettings;
 import io.conclave.keyspace.Published;
 import io.conclave.keyspace.SpaceAlarm;
 import io.conclave.keyspace.ValueStore;
+import io.conclave.keyspace.VersionPolicy;
 import io.conclave.keyspace.key.ValueKeeper;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.ApplyingMember;
@@ -109,7 +110,8 @@ public final class TestServer implements AutoCloseable {
             gateways,
             new StatusBoard(
                 published,
-                new StatusSampler(published, Metrics.of(kit.system()), "test"),
+                new StatusSampler(
+                    published, Metrics.of(kit.system()), "test", VersionPolicy.DEFAULT),
                 false,
                 nanoTime),
             nanoTime);

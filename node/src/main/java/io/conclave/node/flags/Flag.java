@@ -283,6 +283,12 @@ public enum Flag {
       BOOLEAN,
       "false",
       "Lets revisions jump on import, for data that is older than what clients have seen."),
+  HOLD_VERSION(
+      Section.CLUSTERING,
+      OBEYED,
+      BOOLEAN,
+      "false",
+      "Writes only what the previous release can read, so that an upgrade can be rolled back."),
   STRICT_RECONFIG_CHECK(
       Section.CLUSTERING,
       OBEYED,
@@ -846,6 +852,7 @@ public enum Flag {
           V3,
           REPORTED_VERSION,
           WATCH_HISTORY,
+          HOLD_VERSION,
           RESTORE_FROM,
           DROP_V2_DATA,
           DROP_V3_DATA,

@@ -27,6 +27,9 @@ public final class V3Flags {
     Map<String, Object> settings = new HashMap<>(AccessFlags.settings(values, log));
     settings.putAll(StorageFlags.settings(values, log));
     settings.putAll(CorruptionFlags.settings(values, log));
+    if (values.isGiven(Flag.HOLD_VERSION)) {
+      settings.put("conclave.raft.hold-version", values.isOn(Flag.HOLD_VERSION));
+    }
     if (values.isGiven(Flag.MAX_TXN_OPS)) {
       settings.put("conclave.http.txn-operations-max", txnOperationsMax(values, log));
     }

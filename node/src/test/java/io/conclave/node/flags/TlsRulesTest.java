@@ -22,6 +22,7 @@ final class TlsRulesTest {
   @ParameterizedTest
   @CsvSource({
     "--debug, false, false, false, ADMIT, false",
+    "--hold-version, false, false, false, ADMIT, false",
     "--ui=off, false, false, false, ADMIT, false",
     "--peer-client-cert-auth, false, false, true, ADMIT, false",
     "--debug, true, false, true, REFUSE, true",

@@ -211,12 +211,19 @@ final class CommandLineTest {
         () -> {
           Outcome well = ask(member, "doctor");
           return well.output().contains("\nthe disk of ") // it may really be slow
-              || well.equals(new Outcome(0, "Healthy: 3 of 3 members reachable, 1 may fail.\n"));
+              || (well.status() == 0
+                  && well.output()
+                      .matches(
+                          "Healthy: 3 of 3 members reachable, 1 may fail.\n"
+                              + "note: the way back .*\n"));
         });
     Outcome dead = ask(member + "," + nobody, "doctor");
     assertEquals(5, dead.status());
     List<String> said =
-        dead.output().lines().filter(line -> !line.startsWith("the disk of ")).toList();
+        dead.output()
+            .lines()
+            .filter(line -> !line.matches("(the disk of|note: the way back) .*"))
+            .toList();
     assertEquals(2, said.size(), dead::output);
     assertTrue(said.getFirst().startsWith("Needs attention: 3 of 3"), dead::output);
     assertTrue(said.getLast().startsWith("the endpoint " + nobody), dead::output);

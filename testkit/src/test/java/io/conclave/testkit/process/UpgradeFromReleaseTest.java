@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.conclave.base.Bytes;
 import io.conclave.testkit.wire.WireConnection;
+import io.conclave.testkit.wire.WireHeader;
 import io.conclave.testkit.wire.WireRequest;
 import io.conclave.testkit.wire.WireResponse;
 import java.io.IOException;
@@ -23,21 +24,35 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 
-/** Upgrades three members of the last release one by one, while a client writes to each of them. */
+/**
+ * Upgrades three members of the last release and takes the upgrade back in both ways, with TLS and
+ * users, while a client writes to each member.
+ */
 @Tag("campaign")
+@Isolated("It sets the default TLS context.")
 final class UpgradeFromReleaseTest {
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);
-  private static final int WRITES_PER_STEP = 30;
+  private static final int WRITES_PER_STEP = 20;
   private static final String ALL_KEYS = "{'key':'AA==','range_end':'AA=='}";
 
+  private static final List<String> NAMES = List.of("a", "b", "c");
+  private static final Map<String, String> HOLD = Map.of("ETCD_HOLD_VERSION", "true");
+  private static final int TTL_SECONDS = 9000;
+  private static final String ROOT = "{'name':'root','password':'secret'}";
+
   @TempDir private Path home;
+  private Certificates certificates;
+  private final List<FreePorts> ports = new ArrayList<>();
+  private final Map<URI, String> tokens = new ConcurrentHashMap<>();
   private final List<MemberProcess> members = new ArrayList<>();
   private final List<Writer> writers = new ArrayList<>();
   private volatile boolean isWriting = true;
@@ -48,56 +63,172 @@ final class UpgradeFromReleaseTest {
   }
 
   @Test
-  void noAcknowledgedWriteIsLostAndAllMembersAgree(@TempDir Path build) throws Exception {
-    LaunchCommand released = ReleasedBuild.member(build);
-    List<MemberProcess> upgraded = new ArrayList<>();
-    for (String name : List.of("a", "b", "c")) {
-      Path files = Files.createDirectory(home.resolve(name));
-      FreePorts ports = FreePorts.take();
-      members.add(MemberProcess.prepare(released, Map.of(), name, files, ports));
-      upgraded.add(MemberProcess.prepare(LaunchCommand.member(), Map.of(), name, files, ports));
-      writers.add(new Writer(name, ports.clientUrl()));
-    }
-    List<String> flags =
-        List.of("--initial-cluster", ProcessCluster.initialCluster(members), "--snapshot-count=50");
-    for (MemberProcess member : members) {
-      member.start(flags);
-    }
-    for (MemberProcess member : members) {
-      member.awaitReady();
-    }
-    call(members.getFirst(), "lease/grant", "{'ID':1,'TTL':9000}");
-
+  void bothWaysBackKeepEveryAcknowledgedWrite(@TempDir Path build) throws Exception {
+    certificates = Certificates.generate(home.resolve("certificates"));
+    certificates.use();
+    LaunchCommand released = ReleasedBuild.member(build).secured(certificates);
+    LaunchCommand current = LaunchCommand.member().secured(certificates);
+    found(released);
+    Path file = home.resolve("saved.db");
+    Map<String, String> saved;
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
       try {
         for (var writer : writers) {
           var unused = threads.submit(writer::write);
         }
         awaitWritesOnEachMember();
+        upgradeWithHold(current);
         for (int i = 0; i < members.size(); i++) {
-          members.get(i).terminate();
-          members.set(i, upgraded.get(i));
-          members.get(i).start(flags);
-          awaitWritesOnEachMember();
-          changeUsersThrough(members.get(i));
-          requireAgreement("auth/role/get", "{'role':'%s'}".formatted(members.get(i).name()));
-          // Each version leads the other one at least once.
-          makeLeader(members.get(i == 0 ? 2 : i));
+          restart(i, released, HOLD); // The variable may stay set, unlike the flag.
           awaitWritesOnEachMember();
         }
+        requireData(acknowledged());
+        for (int i = 0; i < members.size(); i++) {
+          restart(i, current, Map.of());
+        }
+        awaitWritesOnEachMember();
+        saved = acknowledged();
+        ctl("snapshot", "save", file.toString());
       } finally {
         isWriting = false;
       }
     }
-
-    Map<String, String> stored = new HashMap<>();
-    for (JsonNode pair : requireAgreement("kv/range", ALL_KEYS).required("kvs")) {
-      stored.put(decoded(pair.path("key")), decoded(pair.path("value")));
-    }
-    for (Writer writer : writers) {
-      writer.acknowledged.forEach((key, value) -> assertEquals(value, stored.get(key), key));
-    }
+    requireData(acknowledged());
+    requireAgreement("kv/range", ALL_KEYS);
     requireAgreement("history/changes", "{'key':'AA==','range_end':'AA==','limit':10000}");
+    requireKeysEndWithTheirLease();
+
+    stopMembers();
+    members.clear();
+    members.add(
+        MemberProcess.prepare(
+            released, "restored", Files.createDirectory(home.resolve("restored"))));
+    members.getFirst().start(List.of("--restore-from=" + file));
+    awaitReadiness();
+    requireData(saved);
+    requireKeysEndWithTheirLease();
+  }
+
+  private void found(LaunchCommand released) throws Exception {
+    for (String name : NAMES) {
+      Path files = Files.createDirectory(home.resolve(name));
+      ports.add(FreePorts.take());
+      members.add(MemberProcess.prepare(released, Map.of(), name, files, ports.getLast()));
+      writers.add(new Writer(name, members.getLast().clientUrl()));
+    }
+    for (MemberProcess member : members) {
+      member.start(flags());
+    }
+    awaitReadiness();
+    MemberProcess first = members.getFirst();
+    call(first, "lease/grant", "{'ID':1,'TTL':%d}".formatted(TTL_SECONDS));
+    call(first, "auth/user/add", ROOT);
+    call(first, "auth/user/grant", "{'user':'root','role':'root'}");
+    call(first, "auth/enable", "{}");
+  }
+
+  private void upgradeWithHold(LaunchCommand current) throws Exception {
+    for (int i = 0; i < members.size(); i++) {
+      restart(i, current, HOLD);
+      awaitWritesOnEachMember();
+      changeUsersThrough(members.get(i));
+      requireAgreement("auth/role/get", "{'role':'%s'}".formatted(members.get(i).name()));
+      // Each version leads the other one at least once.
+      makeLeader(members.get(i == 0 ? 2 : i));
+      awaitWritesOnEachMember();
+    }
+    String diagnosis = ctl("doctor");
+    assertTrue(diagnosis.contains("--hold-version on a, b, c keeps it open"), diagnosis);
+  }
+
+  private List<String> flags() {
+    return List.of(
+        "--initial-cluster", ProcessCluster.initialCluster(members), "--snapshot-count=50");
+  }
+
+  private void restart(int i, LaunchCommand command, Map<String, String> variables)
+      throws Exception {
+    String name = NAMES.get(i);
+    members.get(i).terminate();
+    members.set(
+        i, MemberProcess.prepare(command, variables, name, home.resolve(name), ports.get(i)));
+    members.get(i).start(flags());
+  }
+
+  private void awaitReadiness() throws Exception {
+    for (MemberProcess member : members) {
+      Polling.await(
+          () -> "readiness" + member.logTail(),
+          () -> {
+            member.requireAlive();
+            return succeeds(member.clientUrl(), WireRequest.get("/readyz"));
+          });
+    }
+  }
+
+  /** Returns the output of a command. A slow disk makes {@code doctor} fail, so it may do so. */
+  private String ctl(String... arguments) throws Exception {
+    List<String> words = new ArrayList<>(List.of(LaunchCommand.conclavectl().toString()));
+    words.addAll(certificates.clientFlags());
+    words.addAll(
+        List.of(
+            "--user=root:secret",
+            "--dial-timeout=30s",
+            "--command-timeout=60s",
+            "--endpoints=" + members.getFirst().clientUrl()));
+    words.addAll(List.of(arguments));
+    Path log = home.resolve("ctl.log");
+    Process process =
+        new ProcessBuilder(words).redirectErrorStream(true).redirectOutput(log.toFile()).start();
+    try {
+      assertTrue(process.waitFor(3, TimeUnit.MINUTES), words + " has not ended");
+    } finally {
+      process.destroyForcibly();
+    }
+    String output = Files.readString(log);
+    assertTrue(process.exitValue() == 0 || words.contains("doctor"), output);
+    return output;
+  }
+
+  private Map<String, String> acknowledged() {
+    Map<String, String> all = new HashMap<>();
+    writers.forEach(writer -> all.putAll(writer.acknowledged));
+    return all;
+  }
+
+  /** Checks the keys, their TTLs, the lease and the users on each member. */
+  private void requireData(Map<String, String> expected) throws IOException {
+    for (MemberProcess member : members) {
+      Map<String, String> stored = new HashMap<>();
+      for (JsonNode pair : call(member, "kv/range", ALL_KEYS).required("kvs")) {
+        stored.put(decoded(pair.path("key")), decoded(pair.path("value")));
+      }
+      expected.forEach((key, value) -> assertEquals(value, stored.get(key), key));
+      String listing = asRoot(member.clientUrl(), WireRequest.get("/v2/keys/v2")).body().utf8();
+      for (JsonNode node : JSON.readTree(listing).requiredAt("/node/nodes")) {
+        assertEquals(TTL_SECONDS, node.path("ttl").asDouble(), 1800, node.path("key").asText());
+      }
+      assertEquals(
+          TTL_SECONDS, call(member, "lease/timetolive", "{'ID':1}").path("grantedTTL").asInt());
+      WireResponse anonymous =
+          WireConnection.exchange(
+              member.clientUrl(), WireRequest.get("/v2/keys/v2"), REQUEST_TIMEOUT);
+      assertEquals(401, anonymous.head().status());
+      assertTrue(call(member, "maintenance/alarm", "{}").path("alarms").isEmpty());
+    }
+    for (String name : NAMES) {
+      call(
+          members.getFirst(),
+          "auth/authenticate",
+          "{'name':'%s','password':'pass'}".formatted(name));
+      JsonNode user = requireAgreement("auth/user/get", "{'name':'%s'}".formatted(name));
+      assertEquals(name, user.at("/roles/0").asText());
+      JsonNode role = requireAgreement("auth/role/get", "{'role':'%s'}".formatted(name));
+      assertEquals("/a", decoded(role.at("/perm/0/key")));
+    }
+  }
+
+  private void requireKeysEndWithTheirLease() throws IOException {
     call(members.getFirst(), "lease/revoke", "{'ID':1}");
     for (JsonNode pair : requireAgreement("kv/range", ALL_KEYS).required("kvs")) {
       assertTrue(decoded(pair.path("key")).startsWith("/v2/"), "a key has outlived its lease");
@@ -117,7 +248,7 @@ final class UpgradeFromReleaseTest {
   }
 
   /** An upgraded member must propose these changes in a form that the others can read. */
-  private static void changeUsersThrough(MemberProcess member) throws IOException {
+  private void changeUsersThrough(MemberProcess member) throws IOException {
     String name = member.name();
     call(member, "auth/role/add", "{'name':'%s'}".formatted(name));
     call(member, "auth/role/grant", "{'name':'%s','perm':{'key':'L2E='}}".formatted(name));
@@ -143,20 +274,44 @@ final class UpgradeFromReleaseTest {
     return responses.getFirst();
   }
 
-  private static JsonNode call(MemberProcess member, String path, String body) throws IOException {
-    WireResponse response =
-        WireConnection.exchange(member.clientUrl(), v3(path, body), REQUEST_TIMEOUT);
+  private JsonNode call(MemberProcess member, String path, String body) throws IOException {
+    WireResponse response = asRoot(member.clientUrl(), v3(path, body));
     assertEquals(
         200, response.head().status(), () -> path + response.body().utf8() + member.logTail());
     return JSON.readTree(response.body().utf8());
   }
 
-  private static boolean succeeds(URI member, WireRequest request) {
+  private boolean succeeds(URI member, WireRequest request) {
     try {
-      return WireConnection.exchange(member, request, REQUEST_TIMEOUT).head().status() / 100 == 2;
+      return asRoot(member, request).head().status() / 100 == 2;
     } catch (IOException stopped) {
       return false;
     }
+  }
+
+  /** Sends a request, and logs in again if a restart or a change of users has ended the token. */
+  private WireResponse asRoot(URI member, WireRequest request) throws IOException {
+    if (!request.target().startsWith("/v3/")) {
+      return send(member, request, "Basic " + encoded("root:secret"));
+    }
+    WireResponse response = send(member, request, tokens.getOrDefault(member, ""));
+    if (response.head().status() != 400 && response.head().status() != 401) {
+      return response;
+    }
+    WireResponse login = send(member, v3("auth/authenticate", ROOT), "");
+    String token = JSON.readTree(login.body().utf8()).path("token").asText();
+    tokens.put(member, token);
+    return send(member, request, token);
+  }
+
+  private static WireResponse send(URI member, WireRequest request, String authorization)
+      throws IOException {
+    List<WireHeader> headers = new ArrayList<>(request.headers());
+    if (!authorization.isEmpty()) {
+      headers.add(new WireHeader("Authorization", authorization));
+    }
+    var authorized = new WireRequest(request.method(), request.target(), headers, request.body());
+    return WireConnection.exchange(member, authorized, REQUEST_TIMEOUT);
   }
 
   private static WireRequest v3(String path, String body) {
@@ -172,7 +327,10 @@ final class UpgradeFromReleaseTest {
     return new String(text.binaryValue(), UTF_8);
   }
 
-  /** Alternates between v2 writes and v3 transactions with a lease. Every fifth value is large. */
+  /**
+   * Alternates between v2 writes with a TTL and v3 transactions with a lease. Every fifth value is
+   * large.
+   */
   private final class Writer {
     private final Map<String, String> acknowledged = new ConcurrentHashMap<>();
     private final String name;
@@ -191,7 +349,8 @@ final class UpgradeFromReleaseTest {
         String value = (name + number).repeat(number % 5 == 0 ? 600 : 1);
         WireRequest request =
             usesV2
-                ? WireRequest.form("PUT", "/v2/keys" + key, "value=" + value)
+                ? WireRequest.form(
+                    "PUT", "/v2/keys" + key, "ttl=" + TTL_SECONDS + "&value=" + value)
                 : v3(
                     "kv/txn",
                     "{'success':[{'request_put':{'key':'%s','value':'%s','lease':1}}]}"
@@ -199,7 +358,7 @@ final class UpgradeFromReleaseTest {
         if (succeeds(member, request)) {
           acknowledged.put(key, value);
         }
-        Thread.sleep(10); // leaves processor time to the member that is starting
+        Thread.sleep(50); // leaves processor time to the member that is starting
       }
       return null;
     }

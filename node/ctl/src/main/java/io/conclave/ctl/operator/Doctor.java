@@ -12,6 +12,7 @@ import io.conclave.ctl.syntax.Arguments;
 import io.conclave.ctl.v2.MemberCommands;
 import io.conclave.diagnosis.Diagnosis;
 import io.conclave.diagnosis.MemberReport;
+import io.conclave.diagnosis.Rollback;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -94,6 +95,7 @@ public final class Doctor {
           .println(findings.isEmpty() ? diagnosis.headline() : diagnosis.headlineOfFailedCheck());
       notes.addAll(diagnosis.notes());
       notes.addAll(Checklist.notes(listed, members));
+      Rollback.note(members).ifPresent(notes::add);
     }
     findings.forEach(finding -> console.out().println(TerminalText.line(finding)));
     notes.forEach(note -> console.out().println("note: " + TerminalText.line(note)));

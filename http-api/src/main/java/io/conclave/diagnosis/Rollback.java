@@ -1,0 +1,70 @@
+package io.conclave.diagnosis;
+
+import io.conclave.cluster.MemberStatus.Figure;
+import io.conclave.cluster.MemberStatus.Role;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/** Tells operators how a cluster can return to the previous release. */
+public final class Rollback {
+  private static final String BY_RESTORE =
+      " A file from 'snapshot save' restores in that release (docs/upgrade.md).";
+
+  private Rollback() {}
+
+  /** Says which ways back are open; empty if no member reports the necessary figures. */
+  public static Optional<String> note(List<MemberReport> members) {
+    if (members.stream().allMatch(member -> member.current(Figure.HOLDS_VERSION).isEmpty())) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        "the way back to the previous release, member by member, " + rolling(members) + BY_RESTORE);
+  }
+
+  /** Returns the warning for a member whose hold began after the cluster's version had risen. */
+  public static String lateHold(String member) {
+    return "--hold-version came too late on "
+        + member
+        + ", because the cluster already uses formats that the previous release cannot read:"
+        + " remove the flag."
+        + BY_RESTORE;
+  }
+
+  static boolean isHeldTooLate(MemberReport member) {
+    return reports(member, Figure.HOLDS_VERSION, 1) && reports(member, Figure.NEW_FORMATS, 1);
+  }
+
+  private static String rolling(List<MemberReport> members) {
+    if (members.stream().noneMatch(member -> confirmsOldFormats(member, members))) {
+      return members.stream().anyMatch(member -> reports(member, Figure.NEW_FORMATS, 1))
+          ? "is closed, because the cluster uses newer formats."
+          : "is unknown until an upgraded member has caught up with a leader.";
+    }
+    List<String> held =
+        members.stream()
+            .filter(member -> reports(member, Figure.HOLDS_VERSION, 1))
+            .map(MemberReport::title)
+            .sorted()
+            .toList();
+    return held.isEmpty()
+        ? "is open, because the cluster uses no newer format, but no member reports --hold-version."
+        : "is open, and --hold-version on %s keeps it open.".formatted(String.join(", ", held));
+  }
+
+  /**
+   * A member that lags or has no leader may have missed the end of the upgrade. Only members of the
+   * same release can contradict it, because the others have another previous release.
+   */
+  private static boolean confirmsOldFormats(MemberReport member, List<MemberReport> members) {
+    return reports(member, Figure.NEW_FORMATS, 0)
+        && member.current().filter(status -> status.role() != Role.NO_LEADER).isPresent()
+        && members.stream()
+            .filter(other -> other.version().equals(member.version()))
+            .noneMatch(other -> reports(other, Figure.NEW_FORMATS, 1));
+  }
+
+  private static boolean reports(MemberReport member, Figure figure, long value) {
+    return member.current(figure).equals(OptionalLong.of(value));
+  }
+}

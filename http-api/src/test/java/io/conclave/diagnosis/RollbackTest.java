@@ -1,0 +1,58 @@
+package io.conclave.diagnosis;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.conclave.cluster.KnownStatus;
+import io.conclave.cluster.MemberStatus;
+import io.conclave.cluster.MemberStatus.Figure;
+import io.conclave.cluster.MemberStatus.Role;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+final class RollbackTest {
+  private static final MemberReport OLD = member("a", Role.FOLLOWER, Map.of());
+
+  private static MemberReport member(String name, Role role, Map<Figure, Long> figures) {
+    var status = new KnownStatus(new MemberStatus(role, "", figures, Map.of()), Duration.ZERO);
+    return new MemberReport(
+        name,
+        name,
+        false,
+        true,
+        Optional.of(status),
+        Optional.empty(),
+        MemberReport.Contact.NONE,
+        Optional.empty());
+  }
+
+  private static MemberReport upgraded(Role role, long holds, long newFormats) {
+    return member("b", role, Map.of(Figure.HOLDS_VERSION, holds, Figure.NEW_FORMATS, newFormats));
+  }
+
+  private static void assertNote(String part, MemberReport... members) {
+    String note = Rollback.note(List.of(members)).orElseThrow();
+    assertTrue(note.contains(part) && note.contains("snapshot save"), note);
+  }
+
+  @Test
+  void theNoteFollowsWhatTheMembersReport() {
+    assertEquals(Optional.empty(), Rollback.note(List.of(OLD)));
+    assertNote("--hold-version on b keeps it open", OLD, upgraded(Role.LEADER, 1, 0));
+    assertNote("no member reports --hold-version", OLD, upgraded(Role.LEADER, 0, 0));
+    assertNote("is unknown", upgraded(Role.NO_LEADER, 1, 0));
+    assertNote("is closed", upgraded(Role.FOLLOWER, 1, 0), upgraded(Role.LEADER, 0, 1));
+  }
+
+  @Test
+  void onlyALateHoldIsAFinding() {
+    assertEquals(
+        List.of(Rollback.lateHold("b")),
+        Diagnosis.of(List.of(upgraded(Role.LEADER, 1, 1))).findings());
+    assertEquals(List.of(), Diagnosis.of(List.of(upgraded(Role.LEADER, 1, 0))).findings());
+    assertEquals(List.of(), Diagnosis.of(List.of(upgraded(Role.LEADER, 0, 1))).findings());
+  }
+}
