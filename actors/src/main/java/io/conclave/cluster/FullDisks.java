@@ -6,8 +6,8 @@ import io.conclave.raft.core.Membership;
 import java.util.List;
 
 /**
- * Finds out from the statuses whether other members' disks are full. A minority may fill up and
- * fall behind. Members that the quorum needs must not, because no delete could be committed then.
+ * Finds out whether other members' disks are full. A minority may fill up and fall behind. Members
+ * that the quorum needs must not, because no delete could be committed then.
  */
 public final class FullDisks {
   private FullDisks() {}
@@ -20,8 +20,7 @@ public final class FullDisks {
     long full =
         running.stream()
             .filter(id -> !id.equals(statuses.self()))
-            .flatMap(id -> statuses.of(id).stream())
-            .filter(known -> known.isCurrent() && known.status().isDiskFull())
+            .filter(id -> PeerAlarms.of(id, raft, statuses).diskFull())
             .count();
     return full > 0 && running.size() - full < membership.quorum();
   }

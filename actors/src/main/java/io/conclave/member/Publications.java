@@ -4,12 +4,14 @@ import io.conclave.keyspace.Published;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.agreement.Agreement;
 import io.conclave.member.loop.ClusterNow;
+import io.conclave.member.peer.PeerMessage.AlarmReport;
 import io.conclave.member.recovery.Wait;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.PeerProgress;
 import io.conclave.raft.core.Role;
 import io.conclave.raft.core.Stall;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
@@ -29,6 +31,8 @@ import java.util.concurrent.ConcurrentHashMap;
  * @param reachable the members that sent messages within the last seconds, and this one
  * @param silent the members that have sent nothing for several seconds. A member that this one has
  *     only just learned of is neither reachable nor silent
+ * @param ownAlarms the alarms that the subtree is to report; its owner measures and sets them
+ * @param peerAlarms the latest report of each peer that has sent one lately
  * @param agreement the result of the latest comparison with the other members
  * @param stall why this member makes no progress, if one of its disks is the cause
  * @param waits the states in which this member waits for an operator or a peer; thread-safe
@@ -46,6 +50,8 @@ public record Publications(
     Published<List<PeerProgress>> progress,
     Published<NavigableSet<MemberId>> reachable,
     Published<Set<MemberId>> silent,
+    Published<Optional<AlarmReport>> ownAlarms,
+    Published<Map<MemberId, AlarmReport>> peerAlarms,
     Published<Agreement> agreement,
     Published<Optional<Stall>> stall,
     Set<Wait> waits,
@@ -64,6 +70,8 @@ public record Publications(
         new Published<>(List.of()),
         new Published<>(new TreeSet<>()),
         new Published<>(Set.of()),
+        new Published<>(Optional.empty()),
+        new Published<>(Map.of()),
         new Published<>(Agreement.UNCHECKED),
         new Published<>(Optional.empty()),
         ConcurrentHashMap.newKeySet(),

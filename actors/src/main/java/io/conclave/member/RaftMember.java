@@ -15,6 +15,7 @@ import io.conclave.member.peer.PeerDirectory;
 import io.conclave.member.peer.PeerEnvelope;
 import io.conclave.member.peer.PeerHandshakes;
 import io.conclave.member.peer.PeerLane;
+import io.conclave.member.peer.PeerMessage.AlarmReport;
 import io.conclave.member.peer.PeerMessage.SnapshotOffer;
 import io.conclave.member.peer.TreeNotLoaded;
 import io.conclave.metrics.Metrics;
@@ -30,6 +31,7 @@ import io.conclave.raft.core.RaftMessage;
 import io.conclave.raft.core.SnapshotMeta;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -306,6 +308,16 @@ final class RaftMember implements MemberPort {
   @Override
   public long diskSpareBytes() {
     return environment.journals().spareBytes();
+  }
+
+  @Override
+  public Optional<AlarmReport> ownAlarms() {
+    return setup.published().ownAlarms().get();
+  }
+
+  @Override
+  public void peerAlarms(Map<MemberId, AlarmReport> reports) {
+    setup.published().peerAlarms().set(reports);
   }
 
   @Override

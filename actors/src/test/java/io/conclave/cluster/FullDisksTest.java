@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.cluster.MemberStatus.Figure;
 import io.conclave.member.Publications;
+import io.conclave.member.peer.PeerMessage.AlarmReport;
 import io.conclave.raft.core.MemberId;
 import java.time.Duration;
 import java.util.Map;
@@ -62,6 +63,23 @@ final class FullDisksTest {
     publish(SECOND, FULL);
     nanos += Duration.ofMinutes(1).toNanos();
     publish(THIRD, FULL);
+    assertFalse(FullDisks.blockQuorum(raft, board));
+  }
+
+  @Test
+  void reportsBlockWithoutGossip() {
+    var full = new AlarmReport(true, true, false);
+    raft.peerAlarms().set(Map.of(SECOND, full, THIRD, full));
+    assertTrue(FullDisks.blockQuorum(raft, new StatusBoard(raft, () -> ROOMY, false, () -> nanos)));
+  }
+
+  @Test
+  void aStatusCountsOnlyForAMemberWithoutAReport() {
+    var full = new AlarmReport(true, true, false);
+    publish(THIRD, FULL);
+    raft.peerAlarms().set(Map.of(SECOND, full));
+    assertTrue(FullDisks.blockQuorum(raft, board));
+    raft.peerAlarms().set(Map.of(SECOND, full, THIRD, AlarmReport.NONE));
     assertFalse(FullDisks.blockQuorum(raft, board));
   }
 

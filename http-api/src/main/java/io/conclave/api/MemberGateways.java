@@ -8,6 +8,7 @@ import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.MemberAccess;
 import io.conclave.member.Publications;
 import io.conclave.member.agreement.Agreement;
+import io.conclave.member.peer.PeerMessage.AlarmReport;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.watch.WatchRequest;
 import io.conclave.watch.WatchStats;
@@ -72,6 +73,28 @@ public record MemberGateways(
     return space
         .exceeded(published.tree().get())
         .map(use -> "there is still no space for more keys: " + use.kind().remedy());
+  }
+
+  /** Returns the cause and the remedy while the alarm CORRUPT is raised on this member. */
+  public Optional<String> dataProblem() {
+    return agreement().problem().or(this::damageProblem);
+  }
+
+  private Optional<String> damageProblem() {
+    return Optional.of(values.usage().damagedValues())
+        .filter(damaged -> damaged > 0)
+        .map(
+            damaged ->
+                "damaged values on disk: "
+                    + damaged
+                    + "; unless a peer repairs them, write or delete the keys in"
+                    + " member/damaged-keys and then compact to the current revision, or"
+                    + " restore a backup");
+  }
+
+  /** Measures the alarms that this member reports to the others. */
+  public AlarmReport alarms() {
+    return new AlarmReport(disk.isReached(), spaceProblem().isPresent(), dataProblem().isPresent());
   }
 
   /** Returns the result of this member's latest comparison with the others. */

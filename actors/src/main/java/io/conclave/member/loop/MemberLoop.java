@@ -64,6 +64,7 @@ public final class MemberLoop {
   private final AgreementCheck agreement;
   private final HistoryLimits history;
   private final MemberCompactions compactions;
+  private final AlarmExchange alarms;
   private final PeerHandshakes handshakes;
   private final BulkIntake bulk = new BulkIntake();
   private final Interval heartbeats;
@@ -182,6 +183,7 @@ public final class MemberLoop {
         new Interval(settings.core().timing().heartbeatTicks() * intervals.tick(), clock.nanos());
     var quorum = new CompactionQuorum(core.self(), heartbeats.nanos, clock.nanos(), this::send);
     this.compactions = new MemberCompactions(settings.compaction(), quorum, port);
+    this.alarms = new AlarmExchange(directory, port);
     this.greetings = new Interval(intervals.greeting(), clock.nanos());
     this.notes = new Interval(intervals.note(), clock.nanos());
     updatePeers();
@@ -313,6 +315,7 @@ public final class MemberLoop {
     if (!directory.accept(PeerLane.BULK, envelope)) {
       return false;
     }
+    alarms.received(envelope);
     Optional<RaftMessage> whole = bulk.add(envelope);
     whole.ifPresent(message -> deliver(envelope.origin().member(), message));
     return whole.isPresent();
@@ -437,6 +440,7 @@ public final class MemberLoop {
       compact(now);
     }
     if (greetings.isOver(now)) {
+      alarms.tick(inForce);
       handshakes.tick(core.leader());
     }
     if (heartbeats.isOver(now)) {

@@ -4,6 +4,7 @@ import io.conclave.keyspace.CompactionPolicy;
 import io.conclave.keyspace.Proposer;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.agreement.AgreementPort;
+import io.conclave.member.peer.PeerMessage.AlarmReport;
 import io.conclave.raft.core.Effect;
 import io.conclave.raft.core.Input;
 import io.conclave.raft.core.JournalEvent;
@@ -14,6 +15,8 @@ import io.conclave.raft.core.RaftCore;
 import io.conclave.raft.core.RaftMessage;
 import io.conclave.raft.core.SnapshotMeta;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 
 /**
  * The interface through which a {@link MemberLoop} reaches its disk, its key space and its peers.
@@ -105,6 +108,14 @@ public interface MemberPort {
   default boolean backlogHasRoom(KeySpace tree) {
     return true;
   }
+
+  /** Returns this member's alarms, or empty until they are measured. */
+  default Optional<AlarmReport> ownAlarms() {
+    return Optional.empty();
+  }
+
+  /** Publishes the latest report of each peer that has sent one lately. */
+  default void peerAlarms(Map<MemberId, AlarmReport> reports) {}
 
   /** Observes a compaction that this member is about to propose. */
   void compacting(CompactionPolicy.Due due);

@@ -4,6 +4,7 @@ import io.conclave.base.BinaryReader;
 import io.conclave.base.BinaryWriter;
 import io.conclave.base.Bytes;
 import io.conclave.base.MalformedData;
+import io.conclave.member.peer.PeerMessage.AlarmReport;
 import io.conclave.member.peer.PeerMessage.Chunk;
 import io.conclave.member.peer.PeerMessage.CompactionNeed;
 import io.conclave.member.peer.PeerMessage.FetchChunk;
@@ -49,6 +50,7 @@ public final class PeerEnvelopeCodec {
   private static final int VALUE_REQUEST = 12;
   private static final int VALUE_RESPONSE = 13;
   private static final int COMPACTION_NEED = 20;
+  private static final int ALARM_REPORT = 21;
 
   private static final int KNOWN_PEER_BYTES_MIN = 35;
   private static final int KNOWN_PEER_BYTES_MAX = 62;
@@ -104,6 +106,7 @@ public final class PeerEnvelopeCodec {
       case SnapshotGone gone -> SNAPSHOT_GONE;
       case LeaseRequest request -> LEASE_REQUEST;
       case LeaseResponse response -> LEASE_RESPONSE;
+      case AlarmReport report -> ALARM_REPORT;
       case CompactionNeed need -> COMPACTION_NEED;
       case ValueRequest request -> VALUE_REQUEST;
       case ValueResponse response -> VALUE_RESPONSE;
@@ -119,6 +122,7 @@ public final class PeerEnvelopeCodec {
       case Piece piece -> piece.bytes().length() + 32;
       case Chunk chunk -> chunk.bytes().length() + 40;
       case LeaseRequest request -> Long.BYTES * request.leases().size() + 32;
+      case AlarmReport report -> SMALL_MESSAGE_BYTES;
       case CompactionNeed need -> SMALL_MESSAGE_BYTES;
       case LeaseResponse response -> Long.BYTES * response.seconds().size() + 32;
       case ValueRequest request ->
@@ -167,6 +171,10 @@ public final class PeerEnvelopeCodec {
             .writeVarint(request.leases().size());
         request.leases().forEach(out::writeLong);
       }
+      case AlarmReport report ->
+          out.writeBoolean(report.diskFull())
+              .writeBoolean(report.noSpace())
+              .writeBoolean(report.corrupt());
       case CompactionNeed need -> out.writeBoolean(need.asks()).writeVarint(need.revision());
       case LeaseResponse response -> {
         out.writeVarint(response.id()).writeVarint(response.seconds().size());
@@ -191,6 +199,7 @@ public final class PeerEnvelopeCodec {
       case FETCH_CHUNK -> new FetchChunk(EntryCodec.readPosition(in), in.readNatural());
       case CHUNK -> new Chunk(EntryCodec.readPosition(in), in.readNatural(), in.readBytes());
       case SNAPSHOT_GONE -> new SnapshotGone(EntryCodec.readPosition(in));
+      case ALARM_REPORT -> new AlarmReport(in.readBoolean(), in.readBoolean(), in.readBoolean());
       case COMPACTION_NEED -> new CompactionNeed(in.readBoolean(), in.readNatural());
       case LEASE_REQUEST ->
           new LeaseRequest(

@@ -127,6 +127,18 @@ public sealed interface PeerMessage {
   record CompactionNeed(boolean asks, long revision) implements PeerMessage {}
 
   /**
+   * The alarms of the sender. Releases up to 1.1.0 cannot decode it, so it is sent only on {@link
+   * PeerStreams}, where they drop it without a warning.
+   *
+   * @param diskFull whether the disk has less free space than its reserve
+   * @param noSpace whether the alarm NOSPACE is raised, for the disk, the quota or the heap
+   * @param corrupt whether the alarm CORRUPT is raised
+   */
+  record AlarmReport(boolean diskFull, boolean noSpace, boolean corrupt) implements PeerMessage {
+    public static final AlarmReport NONE = new AlarmReport(false, false, false);
+  }
+
+  /**
    * Asks for values that are damaged at the sender. Members send it only when all of them read
    * command version 7.
    *

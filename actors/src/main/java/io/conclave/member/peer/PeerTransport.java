@@ -132,7 +132,9 @@ public final class PeerTransport implements PeerHandshakes.Effects {
     Traffic traffic = metrics.of(member.toString());
     streams.connect(address, boot, traffic);
     return (lane, envelope) -> {
-      if (mayReach.test(address) && !streams.send(address, lane, envelope)) {
+      if (mayReach.test(address)
+          && !streams.send(address, lane, envelope)
+          && suitsArtery(envelope)) {
         targets.get(lane).tell(envelope);
         if (isReachable.test(member)) {
           traffic.sentBytes().add(PeerEnvelopeCodec.encode(envelope).length());
@@ -141,6 +143,11 @@ public final class PeerTransport implements PeerHandshakes.Effects {
         }
       }
     };
+  }
+
+  /** Artery logs a warning for each message that the receiver's release cannot decode. */
+  private static boolean suitsArtery(PeerEnvelope envelope) {
+    return !(envelope.message() instanceof PeerMessage.AlarmReport);
   }
 
   @Override

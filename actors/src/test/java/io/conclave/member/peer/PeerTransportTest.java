@@ -56,7 +56,14 @@ final class PeerTransportTest {
 
     RaftMessage message = new RaftMessage.HeartbeatResponse(3, 4);
     PeerEnvelope envelope =
-        (PeerEnvelope) PeerSystem.await(two.received, () -> toTwo.send(message, List.of()));
+        (PeerEnvelope)
+            PeerSystem.await(
+                two.received,
+                () -> {
+                  // Artery must not carry the report, which would arrive first.
+                  toTwo.send(PeerLane.MEMBER, PeerMessage.AlarmReport.NONE);
+                  toTwo.send(message, List.of());
+                });
     assertTrue(two.directory.accept(PeerLane.MEMBER, envelope));
     assertEquals(new PeerMessage.Raft(message, List.of()), envelope.message());
   }

@@ -1,9 +1,9 @@
 package io.conclave.api.v3;
 
 import io.conclave.api.MemberGateways;
-import io.conclave.cluster.KnownStatus;
-import io.conclave.cluster.MemberStatus.Figure;
+import io.conclave.cluster.PeerAlarms;
 import io.conclave.cluster.StatusBoard;
+import io.conclave.member.peer.PeerMessage.AlarmReport;
 import io.conclave.net.grpc.AlarmMember;
 import io.conclave.net.grpc.AlarmRequest;
 import io.conclave.net.grpc.AlarmResponse;
@@ -20,7 +20,8 @@ import java.util.function.Supplier;
 
 /**
  * Implements the v3 call {@code Alarm}. An alarm is not stored, as it is in etcd, but follows the
- * state of a member and ends with its cause. The alarms of other members come from their statuses.
+ * state of a member and ends with its cause. The alarms of other members come from {@link
+ * PeerAlarms}.
  */
 final class Alarms {
 
@@ -29,17 +30,15 @@ final class Alarms {
   private final MemberId self;
   private final StatusBoard statuses;
 
-  /** The values of AlarmType, with the figures of a status that raise the alarm if positive. */
+  /** The values of AlarmType that a member can raise. */
   private enum Type {
-    NOSPACE(AlarmType.NOSPACE, Figure.NO_SPACE),
-    CORRUPT(AlarmType.CORRUPT, Figure.DAMAGED_VALUES, Figure.DIFFERS, Figure.NO_MAJORITY);
+    NOSPACE(AlarmType.NOSPACE),
+    CORRUPT(AlarmType.CORRUPT);
 
     private final AlarmType alarmType;
-    private final List<Figure> figures;
 
-    Type(AlarmType alarmType, Figure... figures) {
+    Type(AlarmType alarmType) {
       this.alarmType = alarmType;
-      this.figures = List.of(figures);
     }
 
     private boolean isNamedBy(AlarmRequest request) {
@@ -137,32 +136,18 @@ final class Alarms {
   }
 
   private boolean isReported(MemberId member, Type type) {
-    return statuses
-        .of(member)
-        .filter(KnownStatus::isCurrent)
-        .filter(
-            known ->
-                type.figures.stream().anyMatch(figure -> known.status().get(figure).orElse(0) > 0))
-        .isPresent();
+    AlarmReport report = PeerAlarms.of(member, gateways.published(), statuses);
+    return switch (type) {
+      case NOSPACE -> report.noSpace();
+      case CORRUPT -> report.corrupt();
+    };
   }
 
   /** Returns the cause and the remedy if this member has the alarm. */
   private Optional<String> ownProblem(Type type) {
     return switch (type) {
       case NOSPACE -> gateways.spaceProblem();
-      case CORRUPT -> gateways.agreement().problem().or(this::damageProblem);
+      case CORRUPT -> gateways.dataProblem();
     };
-  }
-
-  private Optional<String> damageProblem() {
-    return Optional.of(gateways.values().usage().damagedValues())
-        .filter(damaged -> damaged > 0)
-        .map(
-            damaged ->
-                "damaged values on disk: "
-                    + damaged
-                    + "; unless a peer repairs them, write or delete the keys in"
-                    + " member/damaged-keys and then compact to the current revision, or"
-                    + " restore a backup");
   }
 }

@@ -2,6 +2,7 @@ package io.conclave.testkit.sim;
 
 import io.conclave.base.Bytes;
 import io.conclave.member.peer.IdentityRefusal;
+import io.conclave.member.peer.PeerMessage.AlarmReport;
 import io.conclave.raft.codec.EntryCodec;
 import io.conclave.raft.core.BootstrapEntry;
 import io.conclave.raft.core.JournalDamage;
@@ -55,6 +56,9 @@ final class SimHost {
   private boolean diskHasSpace = true;
   private boolean damageExpected;
   private Set<IdentityRefusal> refusalsExpected = Set.of();
+
+  /** The alarms that the member measures; {@link AlarmTrial} sets them. */
+  Optional<AlarmReport> alarms = Optional.empty();
 
   /**
    * Whether a falsified data directory has had its one start. Each further start would raise its

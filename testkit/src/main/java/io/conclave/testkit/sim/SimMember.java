@@ -15,6 +15,7 @@ import io.conclave.member.peer.Boot;
 import io.conclave.member.peer.Origin;
 import io.conclave.member.peer.PeerDirectory;
 import io.conclave.member.peer.PeerEnvelope;
+import io.conclave.member.peer.PeerMessage.AlarmReport;
 import io.conclave.member.peer.PeerMessage.SnapshotOffer;
 import io.conclave.raft.core.Effect;
 import io.conclave.raft.core.Input;
@@ -32,6 +33,7 @@ import io.conclave.raft.core.Role;
 import io.conclave.raft.core.SnapshotMeta;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -64,6 +66,7 @@ final class SimMember implements MemberPort {
   /** Index of the last entry that was handed to the journal. */
   private long lastWritten;
 
+  private Map<MemberId, AlarmReport> knownAlarms = Map.of();
   private long ticks;
   private long reportedCommit;
   private int readsWaiting;
@@ -371,6 +374,20 @@ final class SimMember implements MemberPort {
     return host.volume
         .map(SimVolume::spareBytes)
         .orElseGet(() -> cluster.compaction.diskSpareBytesOf(host.id));
+  }
+
+  @Override
+  public Optional<AlarmReport> ownAlarms() {
+    return host.alarms;
+  }
+
+  @Override
+  public void peerAlarms(Map<MemberId, AlarmReport> reports) {
+    knownAlarms = reports;
+  }
+
+  Map<MemberId, AlarmReport> knownAlarms() {
+    return knownAlarms;
   }
 
   @Override

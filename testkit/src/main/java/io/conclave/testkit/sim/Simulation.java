@@ -32,6 +32,7 @@ public final class Simulation {
   private static final int CLIENTS_BESIDE_HOLDERS = 2;
   private static final int WATCHERS = 4;
   private static final int ENDS_WITHOUT_SPACE = 4;
+  private static final int ENDS_WITH_ALARMS = 6;
   private static final int EPOCH_ELECTIONS = 6;
   private static final int QUIET_BEATS = 10;
 
@@ -132,6 +133,8 @@ public final class Simulation {
     expectWatchersUpToDate(cluster.clock.nowMicros() + pace.recoveryMicros());
     if (random.nextInt(ENDS_WITHOUT_SPACE) == 0) {
       expectReadsWithoutSpace(cluster.clock.nowMicros() + pace.recoveryMicros());
+    } else if (random.nextInt(ENDS_WITH_ALARMS) == 0) {
+      new AlarmTrial(cluster, members(), random).run();
     }
     expectLinearizable();
     return new Result(

@@ -69,7 +69,9 @@ class DifferingMemberTest {
 
   @Test
   void anotherMemberListsTheAlarmUntilAMajorityDecides() throws Exception {
-    var command = LaunchCommand.member(List.of("-Dconclave.raft.snapshot.growth-max=0"));
+    var command =
+        LaunchCommand.member(
+            List.of("-Dconclave.cluster=off", "-Dconclave.raft.snapshot.growth-max=0"));
     cluster = ProcessCluster.prepare(command, 3, home);
     try (ProcessCluster running = cluster) {
       running.form(SNAPSHOTS, "--corrupt-check-time=1s");
