@@ -247,9 +247,10 @@ final class V3Recovery {
         throw new ImportRefused(unwritten.getCause().getMessage());
       } catch (IOException | MalformedData unknown) {
         throw new ImportRefused(
-            "entry %d of the log in %s can't be applied (%s): start etcd, and use etcdctl snapshot"
-                    .formatted(index, directory.log(), unknown.getMessage())
-                + " save");
+            ("entry %d of the log in %s can't be applied (%s): start etcd, write any key, stop etcd"
+                    + " with SIGTERM and try again, or use etcdctl snapshot save. If a majority has"
+                    + " moved already, replace this member")
+                .formatted(index, directory.log(), unknown.getMessage()));
       }
       progress.add(entry.length());
     }

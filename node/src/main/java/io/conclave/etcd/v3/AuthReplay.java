@@ -22,6 +22,7 @@ import io.conclave.net.grpc.AuthUserDeleteRequest;
 import io.conclave.net.grpc.AuthUserGrantRoleRequest;
 import io.conclave.net.grpc.AuthUserRevokeRoleRequest;
 import io.conclave.net.grpc.LoggedHeader;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -42,6 +43,7 @@ final class AuthReplay {
 
   private final AuthRecords records;
   private final boolean isBefore35;
+  private final int minor;
   private final long storedRevision;
   private final boolean wasEnabled;
 
@@ -51,7 +53,8 @@ final class AuthReplay {
    */
   private boolean mayRepeat;
 
-  AuthReplay(AuthRecords records, boolean isBefore35) {
+  AuthReplay(AuthRecords records, boolean isBefore35, int minor) {
+    this.minor = minor;
     this.records = records;
     this.isBefore35 = isBefore35;
     this.storedRevision = records.revision;
@@ -64,11 +67,13 @@ final class AuthReplay {
     mayRepeat = false;
   }
 
+  /** Returns whether the sender of a request may change users and roles. */
+  boolean allows(LoggedHeader header) {
+    return !records.isEnabled || hasRootRole(header.user());
+  }
+
   /** Applies a request, and returns whether users, roles or the switch changed. */
-  boolean apply(AuthService.Request request, LoggedHeader header) {
-    if (records.isEnabled && !hasRootRole(header.user())) {
-      return false;
-    }
+  boolean apply(AuthService.Request request, LoggedHeader header) throws IOException {
     if (request instanceof AuthEnableRequest) {
       return enable();
     }
@@ -192,12 +197,15 @@ final class AuthReplay {
   }
 
   /** Only the first permission that starts at the same key is replaced, as in etcd. */
-  private boolean grantPermission(Bytes name, Permission granted) {
+  private boolean grantPermission(Bytes name, Permission granted) throws IOException {
     RoleRecord role = records.roles.get(name);
     Bytes key = granted.keys().key();
     boolean coversKeys = !key.isEmpty() && new KeyRange(key, granted.keys().end()).contains(key);
-    if (role == null || !coversKeys && !isBefore35) {
+    if (role == null || (!coversKeys && AddedCheck.PERMISSION_RANGE.isCertainIn(minor))) {
       return false;
+    }
+    if (!coversKeys) {
+      AddedCheck.PERMISSION_RANGE.requireAbsentIn(minor);
     }
     List<Permission> all = new ArrayList<>(role.permissions());
     int first = (int) all.stream().filter(each -> each.keys().key().compareTo(key) < 0).count();

@@ -28,6 +28,8 @@ import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * Imports the v3 store of etcd, and joins it with a v2 store. Large values stay in the database
@@ -157,12 +159,18 @@ public final class V3Import {
    * @param isBefore35 whether the cluster's version is below 3.5
    */
   public V3Replay replay(boolean isBefore35) {
-    return new V3Replay(store, auth, alarms, isBefore35, warnings::add);
+    return new V3Replay(store, auth, alarms, isBefore35, minorVersion());
+  }
+
+  /** Returns the minor version of the cluster at the database's last commit; 0 if it names none. */
+  private int minorVersion() {
+    Matcher version = Pattern.compile("3\\.(\\d{1,2})\\..*").matcher(clusterVersion);
+    return version.matches() ? Integer.parseInt(version.group(1)) : 0;
   }
 
   /** Whether the database names such a version. etcd 3.6 may record its version nowhere else. */
   public boolean isOf35OrLater() {
-    return clusterVersion.matches("3\\.([5-9]|\\d\\d)\\..*");
+    return minorVersion() >= 5;
   }
 
   /** Whether the v3 API was ever used for a key, or there are leases, users or roles. */

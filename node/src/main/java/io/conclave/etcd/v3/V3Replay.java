@@ -34,13 +34,12 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
  * Applies the log entries that etcd's database lacks. etcd logs a request before it checks it, so
  * the replay repeats those checks: permissions, alarms and the revisions that a transaction reads.
- * Each request gets the outcome that its client saw.
+ * Each request gets the outcome that its client saw. If that outcome is unknown, the replay fails.
  *
  * @see "etcd 3.4 etcdserver/apply.go, apply_auth.go, etcdserverpb/raft_internal.proto"
  */
@@ -53,8 +52,7 @@ public final class V3Replay {
   private final AuthRecords records;
   private final Set<Alarm> alarms;
   private final AuthReplay auth;
-  private final Consumer<String> warnings;
-  private boolean hasWarned;
+  private final int minor;
 
   /** Whether {@link #store} has the current users and roles, for checking permissions. */
   private boolean storeHasAuth;
@@ -66,19 +64,15 @@ public final class V3Replay {
    * @param records the users and roles of the database; the replay changes them
    * @param alarms the alarms of the database; the replay changes them
    * @param isBefore35 whether the cluster's version is below 3.5
-   * @param warnings receives a sentence if the outcome of an entry is uncertain
+   * @param minor the minor version of the cluster when the entries were logged; 0 if unknown
    */
   V3Replay(
-      KeySpaceImport store,
-      AuthRecords records,
-      Set<Alarm> alarms,
-      boolean isBefore35,
-      Consumer<String> warnings) {
-    this.warnings = warnings;
+      KeySpaceImport store, AuthRecords records, Set<Alarm> alarms, boolean isBefore35, int minor) {
+    this.minor = minor;
     this.store = store;
     this.records = records;
     this.alarms = alarms;
-    this.auth = new AuthReplay(records, isBefore35);
+    this.auth = new AuthReplay(records, isBefore35, minor);
   }
 
   /** Returns the index of the last log entry that a database includes; 0 if it names none. */
@@ -147,12 +141,33 @@ public final class V3Replay {
     if (request.get() instanceof AlarmRequest alarm) {
       alarm(alarm);
     } else if (request.get() instanceof AuthService.Request change) {
-      storeHasAuth &= !auth.apply(change, logged.headerOrEmpty());
+      changeAuth(change, logged.headerOrEmpty());
     } else if (!isCorrupt(alarms)) {
       applyToKeys(request.get(), logged.headerOrEmpty());
     }
     if (store.revision() > before) {
       auth.keysChanged();
+    }
+  }
+
+  private void changeAuth(AuthService.Request change, LoggedHeader header) throws IOException {
+    boolean isAllowed = auth.allows(header);
+    if ((isAllowed || maySkipPermissions()) && auth.apply(change, header)) {
+      storeHasAuth = false;
+      requireAllowed(isAllowed);
+    }
+  }
+
+  /** Before 3.6, etcd checks no permissions during an alarm, unless it has restarted since. */
+  private boolean maySkipPermissions() {
+    return minor < 6 && !alarms.isEmpty();
+  }
+
+  /** Fails for a change that only {@link #maySkipPermissions} has admitted. */
+  private static void requireAllowed(boolean isAllowed) throws IOException {
+    if (!isAllowed) {
+      throw new IOException(
+          "it exceeds its user's permissions, which etcd does not always check during an alarm");
     }
   }
 
@@ -187,33 +202,39 @@ public final class V3Replay {
   }
 
   /** etcd checks only the keys of the lease, so anyone may revoke a lease without keys. */
-  private void revoke(long id, LoggedHeader header) {
+  private void revoke(long id, LoggedHeader header) throws IOException {
     Command revoke = new Command.Revoke(id);
-    if (store.current().lease(id).filter(lease -> !lease.lazyKeys().isEmpty()).isEmpty()
-        || allows(header, revoke)) {
+    boolean isAllowed =
+        store.current().lease(id).filter(lease -> !lease.lazyKeys().isEmpty()).isEmpty()
+            || allows(header, revoke);
+    if (isAllowed || maySkipPermissions()) {
+      requireAllowed(isAllowed);
       store.apply(revoke);
     }
   }
 
   private void operate(KeyOperation operation, LoggedHeader header) throws IOException {
+    boolean isAllowed = allows(header, operation);
     boolean isRejected =
         has(alarms, AlarmType.NOSPACE) && outermost(operation).anyMatch(Put.class::isInstance)
-            || !allows(header, operation)
+            || !(isAllowed || maySkipPermissions())
             || readsMissingRevision(operation);
     if (isRejected) {
       return;
     }
-    boolean isDoubtful =
+    boolean exceedsPermissions =
         operation instanceof Txn && !allows(header, new Command.Operate(operation));
+    if (exceedsPermissions && AddedCheck.TRANSACTION_PERMISSIONS.isCertainIn(minor)) {
+      return;
+    }
     long before = store.revision();
     requireDecided(store.apply(new Command.Operate(withoutReads(operation))));
-    if (isDoubtful && store.revision() > before && !hasWarned) {
-      hasWarned = true;
-      warnings.accept(
-          ("revision %d is a transaction from etcd's log that exceeds its user's permissions, which"
-               + " only etcd's newer patch releases reject: if yours does, start etcd and move with"
-               + " etcdctl snapshot save")
-              .formatted(store.revision()));
+    if (store.revision() == before) {
+      return;
+    }
+    requireAllowed(isAllowed);
+    if (exceedsPermissions) {
+      AddedCheck.TRANSACTION_PERMISSIONS.requireAbsentIn(minor);
     }
   }
 
@@ -225,8 +246,8 @@ public final class V3Replay {
   }
 
   /**
-   * Unlike us, etcd does not check nested transactions, nor the lease and the previous value of a
-   * put within a transaction. Its newer patch releases do, but the log does not name the release.
+   * Makes the checks that all releases of etcd have, without {@link
+   * AddedCheck#TRANSACTION_PERMISSIONS}.
    */
   private boolean allows(LoggedHeader header, KeyOperation operation) {
     if (!(operation instanceof Txn txn)) {

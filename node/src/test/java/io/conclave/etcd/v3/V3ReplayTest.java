@@ -13,7 +13,6 @@ import io.conclave.etcd.v3.AuthRecords.UserRecord;
 import io.conclave.keyspace.state.KeySpaceImport;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Collections;
 import java.util.HashSet;
@@ -29,7 +28,7 @@ final class V3ReplayTest {
   private static final Bytes DELETE_ROLE = field(1201, text(1, "one"));
 
   private final AuthRecords auth = new AuthRecords();
-  private final List<String> warnings = new ArrayList<>();
+  private int minor;
   private KeySpaceImport store;
 
   @BeforeEach
@@ -90,14 +89,45 @@ final class V3ReplayTest {
   }
 
   @Test
-  void aTransactionThatOnlyNewerReleasesRejectIsReported() throws IOException {
-    auth.users.put(Bytes.utf8("ann"), new UserRecord(Bytes.EMPTY, List.of(), false, Bytes.EMPTY));
-    Bytes nested = field(6, field(2, field(4, field(2, field(2, text(1, "key"))))));
-    Bytes byAnn = nested.concat(field(100, text(2, "ann"), number(3, 10)));
-    replay(false, byRoot(10, nested), byAnn, byAnn);
-    assertEquals(4, store.revision());
-    assertEquals(1, warnings.size());
-    assertTrue(warnings.getFirst().startsWith("revision 3 "), warnings::toString);
+  void theVersionDecidesOnANestedWriteWithoutPermission() throws IOException {
+    minor = 7;
+    replay(false, byAnn(nestedPut(1)), byRoot(10, nestedPut(1)));
+    assertEquals(2, store.revision());
+    minor = 3;
+    replay(true, byAnn(nestedPut(1)));
+    assertEquals(3, store.revision());
+  }
+
+  @Test
+  void aWriteWhoseOutcomeDependsOnThePatchReleaseIsAnError() throws IOException {
+    Bytes deletesNothing = field(6, field(2, field(4, field(2, field(3, text(1, "absent"))))));
+    for (int undecided : List.of(0, 4, 5, 6)) {
+      minor = undecided;
+      replay(false, byAnn(deletesNothing), byAnn(PUT));
+      assertThrows(IOException.class, () -> replay(false, byAnn(nestedPut(1))));
+    }
+  }
+
+  @Test
+  void aChangeWithoutPermissionDuringAnAlarmIsNotGuessed() throws IOException {
+    Bytes noSpace = field(10, number(1, 1), number(2, 7), number(3, 1));
+    Bytes delete = byAnn(field(5, text(1, "key")));
+    minor = 6;
+    replay(false, byRoot(10, PUT), noSpace, delete, byAnn(ADD_ROLE));
+    assertEquals(2, store.revision());
+    minor = 5;
+    assertThrows(IOException.class, () -> replay(false, noSpace, delete));
+    assertThrows(IOException.class, () -> replay(false, noSpace, byAnn(ADD_ROLE)));
+  }
+
+  @Test
+  void aPermissionForAnInvalidRangeIsNotGuessed() throws IOException {
+    Bytes grant = byRoot(11, field(1203, text(1, "one"), field(2, text(3, "z"))));
+    minor = 6;
+    replay(false, byRoot(10, ADD_ROLE), grant);
+    assertEquals(11, auth.revision);
+    minor = 4;
+    assertThrows(IOException.class, () -> replay(true, grant));
   }
 
   @Test
@@ -131,10 +161,15 @@ final class V3ReplayTest {
   }
 
   private void replay(boolean isBefore35, Bytes... entries) throws IOException {
-    var replay = new V3Replay(store, auth, new HashSet<>(), isBefore35, warnings::add);
+    var replay = new V3Replay(store, auth, new HashSet<>(), isBefore35, minor);
     for (Bytes entry : entries) {
       replay.apply(entry);
     }
+  }
+
+  private Bytes byAnn(Bytes request) {
+    auth.users.put(Bytes.utf8("ann"), new UserRecord(Bytes.EMPTY, List.of(), false, Bytes.EMPTY));
+    return request.concat(field(100, text(2, "ann"), number(3, 10)));
   }
 
   private static Bytes byRoot(long authRevision, Bytes request) {

@@ -105,7 +105,7 @@ final class RandomEtcdClient {
     switch ((Integer) random.nextInt(100)) {
       case Integer n when n < 25 -> call(user, "kv/put", put());
       case Integer n when n < 31 -> call(user, "kv/deleterange", delete());
-      case Integer n when n < 63 -> call(user, "kv/txn", txn(0));
+      case Integer n when n < 63 -> transact(user, txn(0));
       case Integer n when n < 70 ->
           call(user, "lease/grant", "{'ID':%d,'TTL':%d}".formatted(lease(), 900 + n));
       case Integer n when n < 74 -> call(user, "kv/lease/revoke", "{'ID':%d}".formatted(lease()));
@@ -113,6 +113,12 @@ final class RandomEtcdClient {
       case Integer n when n < 78 -> alarm(random.nextInt(4) == 0 ? "ACTIVATE" : "DEACTIVATE");
       default -> changeAuth(random.nextInt(5) == 0 ? user : "root");
     }
+  }
+
+  /** Root sends what only some releases check, because an import refuses to guess the outcome. */
+  private void transact(String user, String txn) throws IOException, InterruptedException {
+    boolean dependsOnRelease = txn.matches(".*(request_txn|request_put':[^}]*(lease|prev_kv)).*");
+    call(dependsOnRelease ? "root" : user, "kv/txn", txn);
   }
 
   private void compact(long to) throws IOException, InterruptedException {
