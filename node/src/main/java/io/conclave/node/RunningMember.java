@@ -535,23 +535,9 @@ public final class RunningMember implements AutoCloseable {
     return route.route();
   }
 
-  /** The tree and the cluster time of this member, for tests that wait for an expiry. */
+  /** Returns the state that the member publishes. A {@link #restart} replaces it. */
   CompletionStage<Publications> publications(Duration timeout) {
     return AskPattern.ask(system, NodeGuardian.GetPublications::new, timeout, system.scheduler());
-  }
-
-  /** Returns whether a member has published itself; empty until the journal has been applied. */
-  Optional<Boolean> hasClusterFormed() throws InterruptedException {
-    try {
-      Publications published = publications(STOP_MARGIN).toCompletableFuture().get();
-      return !published.caughtUp().isDone()
-          ? Optional.empty()
-          : Optional.of(
-              published.tree().get().members().stream()
-                  .anyMatch(one -> !one.clientUrls().isEmpty()));
-    } catch (ExecutionException notRunning) {
-      return Optional.empty();
-    }
   }
 
   boolean isClosing() {

@@ -1,5 +1,9 @@
 package io.conclave.node;
 
+import io.conclave.member.MemberView;
+import io.conclave.member.Publications;
+import io.conclave.member.loop.ClusterNow;
+import io.conclave.member.recovery.Wait;
 import io.conclave.node.bootstrap.Succession;
 import io.conclave.node.directory.DataDirectory;
 import io.conclave.node.directory.KeptEtcdFiles;
@@ -11,12 +15,14 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ExecutionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Runs {@link Succession} for a member that has taken over etcd's directory in place, until its
- * cluster has formed. The other members may start much later than this one.
+ * cluster has formed. The other members may start much later than this one, and the member that
+ * this one follows may itself follow another. The watch also publishes what the member waits for.
  */
 final class SuccessionWatch implements Runnable {
   private static final Logger LOG = LoggerFactory.getLogger(SuccessionWatch.class);
@@ -39,15 +45,10 @@ final class SuccessionWatch implements Runnable {
   public void run() {
     try {
       while (!member.isClosing()) {
-        Optional<Boolean> formed = member.hasClusterFormed();
-        if (formed.orElse(false)) {
-          deleteRestoredFiles();
+        Optional<Publications> recovered =
+            publications().filter(SuccessionWatch::hasAppliedJournal);
+        if (recovered.isPresent() && step(recovered.get())) {
           return;
-        }
-        if (formed.isPresent()) {
-          Duration waited = Duration.ofNanos(System.nanoTime() - startNanos);
-          Succession.find(settings, directory, hasEntries, waited, this::warnOnce)
-              .ifPresent(source -> member.restart(() -> follow(source)));
         }
         Thread.sleep(INTERVAL);
       }
@@ -58,6 +59,56 @@ final class SuccessionWatch implements Runnable {
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();
     }
+  }
+
+  private Optional<Publications> publications() throws InterruptedException {
+    try {
+      return Optional.of(member.publications(INTERVAL).toCompletableFuture().get());
+    } catch (ExecutionException notRunning) {
+      return Optional.empty();
+    }
+  }
+
+  /** A member that follows another catches up only with a leader, which may never come. */
+  private static boolean hasAppliedJournal(Publications published) {
+    boolean isRecovered = !published.now().get().equals(ClusterNow.UNKNOWN);
+    MemberView view = published.view().get();
+    return published.caughtUp().isDone()
+        || (isRecovered && view.appliedIndex() >= view.commitIndex());
+  }
+
+  private static boolean hasFormed(Publications published) {
+    return published.tree().get().members().stream().anyMatch(one -> !one.clientUrls().isEmpty());
+  }
+
+  /** Asks the other members if necessary, and returns whether the move has ended. */
+  private boolean step(Publications published) throws IOException, StartRefused {
+    if (!hasFormed(published)) {
+      Set<String> conflicts = new HashSet<>();
+      Duration waited = Duration.ofNanos(System.nanoTime() - startNanos);
+      Optional<Succession.Source> source =
+          Succession.find(settings, directory, hasEntries, waited, conflicts::add);
+      conflicts.forEach(this::warnOnce);
+      show(published, !conflicts.isEmpty());
+      source.ifPresent(better -> member.restart(() -> follow(better, published)));
+    } else if (published.caughtUp().isDone()) {
+      published.waits().removeIf(Wait::isOfMove);
+      deleteRestoredFiles();
+      return true;
+    } else if (published.waits().stream().anyMatch(Wait::isOfMove)) {
+      show(published, false);
+    }
+    return false;
+  }
+
+  private static void show(Publications published, boolean hasConflict) {
+    Wait lack =
+        published.tree().get().members().isEmpty()
+            ? Wait.MOVE_LACKS_DATA
+            : Wait.MOVE_LACKS_MAJORITY;
+    Wait current = hasConflict ? Wait.MOVE_CONFLICT : lack;
+    published.waits().add(current);
+    published.waits().removeIf(wait -> wait.isOfMove() && wait != current);
   }
 
   private void deleteRestoredFiles() {
@@ -74,7 +125,10 @@ final class SuccessionWatch implements Runnable {
     }
   }
 
-  private void follow(Succession.Source source) throws StartRefused {
+  private void follow(Succession.Source source, Publications stopped) throws StartRefused {
+    if (hasFormed(stopped)) {
+      return; // The member's own cluster has formed while the others were asked.
+    }
     try {
       Optional<String> followed =
           Succession.follow(source, settings, directory, new SecureRandom());

@@ -3,6 +3,7 @@ package io.conclave.member.recovery;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Set;
 
 /** A state that a member cannot end by itself. {@code doctor} and a metric show it. */
@@ -26,7 +27,24 @@ public enum Wait {
   KEEPS_DISPUTED_DATA(
       3,
       "cannot catch up, because a snapshot would replace data that may be right: follow \"No"
-          + " majority agrees\" in docs/recovery.md");
+          + " majority agrees\" in docs/recovery.md"),
+  MOVE_LACKS_MAJORITY(
+      4,
+      "waits for a majority to move from etcd: start Conclave on the other members. If they"
+          + " are lost, stop all, and start the one with the newest data with --force-new-cluster"),
+  MOVE_LACKS_DATA(
+      5,
+      "waits for the etcd data of another member, which its log names: start all other"
+          + " members. If that one is lost and no member has served clients, stop all, run"
+          + " 'conclavectl revert-move' on each, and start Conclave again"),
+  MOVE_CONFLICT(
+      6,
+      "cannot finish the move from etcd, because another member has conflicting data or import"
+          + " flags, which its log names: start all other members, or follow \"A move that"
+          + " waits\" in docs/migrate-reference.md");
+
+  /** The response header with the label of a moving member, which no cluster reports yet. */
+  public static final String HEADER = "x-conclave-waiting";
 
   private final long mask;
   private final String advice;
@@ -45,6 +63,16 @@ public enum Wait {
   /** Returns the label in the metric. */
   public String label() {
     return name().toLowerCase(Locale.ROOT);
+  }
+
+  /** Returns the state with this {@link #label}, if this version knows it. */
+  public static Optional<Wait> ofLabel(String label) {
+    return Arrays.stream(values()).filter(wait -> wait.label().equals(label)).findFirst();
+  }
+
+  /** Returns whether this is a state of a move in place. A member is in at most one of them. */
+  public boolean isOfMove() {
+    return this == MOVE_LACKS_MAJORITY || this == MOVE_LACKS_DATA || this == MOVE_CONFLICT;
   }
 
   public static long toBits(Set<Wait> waits) {

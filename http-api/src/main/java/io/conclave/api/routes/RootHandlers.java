@@ -134,11 +134,14 @@ public final class RootHandlers {
 
   private RequestHandler afterRecovery(RequestHandler handler) {
     RequestHandler gate =
-        new RecoveryGate(
+        new WaitingMove(
+            gateways.published(),
             handler,
-            gateways.published().caughtUp(),
-            gateways.requestTimeout(),
-            system.executionContext());
+            new RecoveryGate(
+                handler,
+                gateways.published().caughtUp(),
+                gateways.requestTimeout(),
+                system.executionContext()));
     if (!settings.v3Api().etcd3Conventions()) {
       return gate;
     }

@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -18,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Replaces three members of a real etcd, whose logs end at different entries. */
+/** Replaces the members of a real etcd, whose logs end at different entries. */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("campaign")
 class TakeOverInPlaceTest {
@@ -59,6 +61,46 @@ class TakeOverInPlaceTest {
         behind.awaitReady();
         assertEquals(keys(ahead), keys(behind));
       }
+    }
+  }
+
+  @Test
+  void aMemberWhoseSourceIsLostSaysSoAndFollowsAnother() throws Exception {
+    assumeTrue(Files.isExecutable(ETCD) && Files.isExecutable(ETCDCTL), "etcd is missing");
+    // Two of five members elect no leader, so the first one cannot receive the data of the second.
+    try (var etcd = ProcessCluster.prepare(LaunchCommand.installed(ETCD), 5, home)) {
+      etcd.form("--enable-v2");
+      for (int i = 1; i <= 2; i++) {
+        etcd.member(i).terminate();
+        etcdctl(etcd.member(i + 1), "put", "after", "member " + i);
+      }
+      String expected = keys(etcd.member(3));
+      for (int i = 3; i <= 5; i++) {
+        etcd.member(i).kill();
+      }
+
+      try (MemberProcess behind = successor(etcd.member(1));
+          MemberProcess lost = successor(etcd.member(2));
+          MemberProcess third = successor(etcd.member(3));
+          MemberProcess fourth = successor(etcd.member(4))) {
+        behind.start(List.of());
+        lost.start(List.of());
+        etcd.awaitFact("the metric of the wait", () -> lacksData(behind));
+        lost.kill();
+        third.start(List.of());
+        fourth.start(List.of());
+        behind.awaitReady();
+        assertEquals(expected, keys(behind));
+        etcd.awaitFact("the end of the wait", () -> !lacksData(behind));
+      }
+    }
+  }
+
+  private static boolean lacksData(MemberProcess member) {
+    try (InputStream metrics = member.clientUrl().resolve("/metrics").toURL().openStream()) {
+      return new String(metrics.readAllBytes(), UTF_8).contains("move_lacks_data\"} 1");
+    } catch (IOException starting) {
+      return false;
     }
   }
 

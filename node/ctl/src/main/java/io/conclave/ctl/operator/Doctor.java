@@ -13,6 +13,7 @@ import io.conclave.ctl.v2.MemberCommands;
 import io.conclave.diagnosis.Diagnosis;
 import io.conclave.diagnosis.MemberReport;
 import io.conclave.diagnosis.Rollback;
+import io.conclave.member.recovery.Wait;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -129,6 +130,10 @@ public final class Doctor {
       try {
         Response version = cluster.sendTo(url, Request.get("/version"));
         responded.add(host);
+        Wait.ofLabel(version.headers().getOrDefault(Wait.HEADER, ""))
+            .ifPresent(
+                wait ->
+                    failed.add(new FailedEndpoint(url, url + " " + wait.advice() + ".", false)));
         if (!version.body().utf8().contains("\"etcdserver\"")) {
           String problem =
               TlsAdvice.of(url, version)
