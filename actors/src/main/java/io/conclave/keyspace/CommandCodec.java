@@ -283,6 +283,12 @@ public final class CommandCodec {
     return command.length() > 1 && command.at(1) >= CHECK_STATE && command.at(1) <= FETCH_STATE;
   }
 
+  /** Whether an encoded command comes from a client, and may change keys, leases or users. */
+  public static boolean isClientWrite(Bytes command) {
+    int kind = command.length() > 1 ? command.at(1) : 0;
+    return (kind >= SET && kind <= COMPARE_AND_DELETE) || (kind >= CHANGE_AUTH && kind <= REVOKE);
+  }
+
   private static int versionOf(Bytes command) {
     return Byte.toUnsignedInt(command.at(0));
   }

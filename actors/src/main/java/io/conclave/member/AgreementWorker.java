@@ -2,6 +2,7 @@ package io.conclave.member;
 
 import io.conclave.keyspace.Published;
 import io.conclave.keyspace.state.KeySpace;
+import io.conclave.member.DifferenceRecord.Mark;
 import io.conclave.member.agreement.Agreement;
 import io.conclave.member.agreement.AgreementPort;
 import io.conclave.member.agreement.CheckSchedule;
@@ -46,10 +47,28 @@ final class AgreementWorker implements AgreementPort {
     this.metrics = metrics;
     this.loop = loop;
     this.endWatches = endWatches;
-    if (published.get().equals(Agreement.UNCHECKED)
-        && record.filter(DifferenceRecord::wasMarked).isPresent()) {
-      publish(new Agreement(Agreement.Verdict.DIFFERS, 0));
+    if (published.get().equals(Agreement.UNCHECKED) && (has(Mark.DIFFERS) || has(Mark.DISPUTED))) {
+      publish(
+          new Agreement(
+              has(Mark.DIFFERS) ? Agreement.Verdict.DIFFERS : Agreement.Verdict.NO_MAJORITY, 0));
     }
+  }
+
+  private boolean has(Mark mark) {
+    return record.filter(files -> files.has(mark)).isPresent();
+  }
+
+  @Override
+  public boolean isCopy() {
+    return has(Mark.COPIED);
+  }
+
+  @Override
+  public void recordCopy(boolean isCopy, Consumer<Boolean> done) {
+    onRecord(
+        "could not record whether the data is a copy",
+        files -> files.set(Mark.COPIED, isCopy),
+        done);
   }
 
   @Override
@@ -86,13 +105,13 @@ final class AgreementWorker implements AgreementPort {
   }
 
   @Override
-  public void keepFiles(Runnable done) {
+  public void keepFiles(Consumer<Boolean> done) {
     onRecord(
         "could not keep the differing data for inspection",
         files ->
             LOG.warn(
-                "kept the differing data in {}: delete it after inspection", files.keepFiles()));
-    enqueue(() -> loop.execute(done));
+                "kept the differing data in {}: delete it after inspection", files.keepFiles()),
+        done);
   }
 
   @Override
@@ -118,23 +137,29 @@ final class AgreementWorker implements AgreementPort {
     }
     if (result.differs()) {
       endWatches.run();
-      onRecord("could not record that this member differs", DifferenceRecord::mark);
-    } else if (before.differs()) {
-      onRecord("could not record that this member agrees", DifferenceRecord::unmark);
     }
+    onRecord(
+        "could not record the result of the comparison",
+        files -> {
+          files.set(Mark.DIFFERS, result.differs());
+          files.set(Mark.DISPUTED, result.lacksMajority());
+        },
+        unused -> {});
   }
 
-  private void onRecord(String failureMessage, RecordTask task) {
-    if (record.isPresent()) {
-      enqueue(
-          () -> {
-            try {
+  private void onRecord(String failureMessage, RecordTask task, Consumer<Boolean> done) {
+    enqueue(
+        () -> {
+          try {
+            if (record.isPresent()) {
               task.run(record.get());
-            } catch (IOException failed) {
-              LOG.atWarn().addKeyValue("reason", failed.toString()).log(failureMessage);
             }
-          });
-    }
+            loop.execute(() -> done.accept(true));
+          } catch (IOException failed) {
+            LOG.atWarn().addKeyValue("reason", failed.toString()).log(failureMessage);
+            loop.execute(() -> done.accept(false));
+          }
+        });
   }
 
   private void enqueue(Runnable task) {

@@ -4,6 +4,7 @@ import io.conclave.keyspace.Published;
 import io.conclave.member.loop.MemberLoop;
 import io.conclave.member.peer.PeerDirectory;
 import io.conclave.member.peer.PeerLink;
+import io.conclave.member.recovery.Wait;
 import io.conclave.raft.core.Effect;
 import io.conclave.raft.core.Input;
 import io.conclave.raft.core.MemberId;
@@ -15,6 +16,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,6 +34,8 @@ final class ViewPublisher {
   private final ReplicationStats stats;
   private final long recoveredCommit;
   private final boolean joins;
+  private final Supplier<Set<Wait>> waits;
+  private Set<Wait> publishedWaits = Set.of();
 
   /**
    * @param loop the member loop, just after its start
@@ -39,6 +43,7 @@ final class ViewPublisher {
   ViewPublisher(MemberSetup setup, PeerDirectory directory, MemberLoop loop) {
     this.setup = setup;
     this.directory = directory;
+    this.waits = loop::waits;
     this.reachability =
         new ReachabilityMonitor(setup.identity().self(), setup.raft().electionTimeout(), nanos());
     this.published = setup.published().view();
@@ -55,10 +60,21 @@ final class ViewPublisher {
     if (input instanceof Input.Tick && reachability.isCheckDue(nanos())) {
       setup.published().reachable().set(reachability.check(known(core), nanos()));
       setup.published().silent().set(reachability.silent());
+      publishWaits(waits.get());
     }
     if (input instanceof Input.Tick) {
       publishStall(core);
     }
+  }
+
+  /** Leaves the states that other parts of the member have published. */
+  private void publishWaits(Set<Wait> current) {
+    setup
+        .published()
+        .waits()
+        .removeIf(wait -> publishedWaits.contains(wait) && !current.contains(wait));
+    setup.published().waits().addAll(current);
+    publishedWaits = current;
   }
 
   private void publishStall(RaftCore core) {
@@ -149,6 +165,7 @@ final class ViewPublisher {
 
   /** Publishes the view of a stopped member, which has no leader and no reachable peers. */
   void stopped() {
+    publishWaits(Set.of());
     setup.published().progress().set(List.of());
     setup.published().reachable().set(new TreeSet<>());
     setup.published().silent().set(Set.of());

@@ -60,6 +60,12 @@ public record Diagnosis(State state, String headline, List<String> findings, Lis
     List<MemberReport> voters = started.stream().filter(member -> !member.isLearner()).toList();
     long running = voters.stream().filter(MemberReport::runs).count();
     long mayFail = running - (voters.size() / 2 + 1);
+    // These findings come first, because they may explain why a member is down.
+    for (MemberReport member : members) {
+      for (Wait wait : Wait.fromBits(member.current(Figure.WAITS).orElse(0))) {
+        findings.add(member.title() + " " + wait.advice() + ".");
+      }
+    }
     voters.stream().filter(member -> !member.runs()).map(Diagnosis::down).forEach(findings::add);
     if (mayFail < 0) {
       findings.add(
@@ -217,9 +223,6 @@ public record Diagnosis(State state, String headline, List<String> findings, Lis
   }
 
   private static void checkStatus(String name, MemberStatus status, List<String> findings) {
-    for (Wait wait : Wait.fromBits(status.get(Figure.WAITS).orElse(0))) {
-      findings.add(name + " " + wait.advice() + ".");
-    }
     if (status.role() == Role.NO_LEADER) {
       findings.add(
           "%s knows no leader: check that it can reach a quorum of the members at their peer URLs."

@@ -6,47 +6,50 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.Locale;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 
 /**
- * Stores the {@link DifferenceRecord}: the mark is the file {@code differs}, and the kept files are
- * the data directory {@code inspection}. Snapshots and value files are hard links. The journal is
+ * Stores the {@link DifferenceRecord}: each mark is a file of its name, and the kept files are the
+ * data directory {@code inspection}. Snapshots and value files are hard links. The journal is
  * copied, because its newest segment is still being written.
  */
 public final class DifferenceFiles implements DifferenceRecord {
   private final PersistenceSettings settings;
-  private final Path mark;
   private final Path kept;
-  private final boolean wasMarked;
+  private final Set<Mark> marks = ConcurrentHashMap.newKeySet();
 
   public DifferenceFiles(PersistenceSettings settings) {
     this.settings = settings;
-    this.mark = settings.directory().resolve("differs");
     this.kept = settings.directory().resolve("inspection");
-    this.wasMarked = Files.exists(mark);
+    Stream.of(Mark.values()).filter(mark -> Files.exists(fileOf(mark))).forEach(marks::add);
   }
 
   @Override
-  public boolean wasMarked() {
-    return wasMarked;
+  public boolean has(Mark mark) {
+    return marks.contains(mark);
   }
 
   @Override
-  public synchronized void mark() throws IOException {
-    if (Files.notExists(mark)) {
+  public synchronized void set(Mark mark, boolean isSet) throws IOException {
+    if (isSet && !has(mark)) {
       DurableFiles.write(
-          mark, Bytes.utf8("The data of this member differs from the majority's.\n"));
-      delete(kept); // the files of an earlier difference
+          fileOf(mark), Bytes.utf8("See \"Members that differ\" in docs/storage.md.\n"));
+      marks.add(mark);
+    } else if (!isSet && marks.remove(mark)) {
+      Files.deleteIfExists(fileOf(mark));
     }
   }
 
-  @Override
-  public synchronized void unmark() throws IOException {
-    Files.deleteIfExists(mark);
+  private Path fileOf(Mark mark) {
+    return settings.directory().resolve(mark.name().toLowerCase(Locale.ROOT));
   }
 
   @Override
   public synchronized Path keepFiles() throws IOException {
-    if (Files.exists(kept)) {
+    if (Files.exists(kept) && has(Mark.COPIED)) {
       return kept;
     }
     Path unfinished = kept.resolveSibling(kept.getFileName() + SnapshotName.TEMPORARY);
@@ -63,6 +66,7 @@ public final class DifferenceFiles implements DifferenceRecord {
       keep(snapshots, member.resolve(snapshots.getFileName()), true);
       keep(values, member.resolve(values.getFileName()), true);
       keep(settings.journalDirectory(), member.resolve("journal"), false);
+      delete(kept);
       Files.move(unfinished, kept);
       DurableFiles.forceDirectory(settings.directory());
     } finally {

@@ -68,7 +68,7 @@ public final class EventHistory {
   }
 
   /** Whether all slots are silent. */
-  boolean isSilent() {
+  public boolean isSilent() {
     long index = newestIndex();
     while (index >= oldestIndex() && events.at(index) == null) {
       index--;

@@ -1,5 +1,6 @@
 package io.conclave.member.agreement;
 
+import io.conclave.member.recovery.StateRules.Finding;
 import java.util.Optional;
 
 /**
@@ -20,7 +21,9 @@ public record Agreement(Verdict verdict, long index) {
     UNCHECKED,
     /** A majority of the voters has this member's hash. */
     AGREES,
-    /** The hashes are not all equal, and none has a majority. The member keeps serving. */
+    /**
+     * The hashes are not all equal, and none has an independent majority. The member keeps serving.
+     */
     NO_MAJORITY,
     /** A majority of the voters has one other hash. The member serves no keys. */
     DIFFERS
@@ -32,6 +35,14 @@ public record Agreement(Verdict verdict, long index) {
 
   public boolean lacksMajority() {
     return verdict == Verdict.NO_MAJORITY;
+  }
+
+  Finding alarm() {
+    return switch (verdict) {
+      case UNCHECKED, AGREES -> Finding.NOTHING;
+      case DIFFERS -> Finding.DIFFERS;
+      case NO_MAJORITY -> Finding.NO_MAJORITY;
+    };
   }
 
   /** Returns the cause and the remedy if this result raises the alarm CORRUPT. */

@@ -7,7 +7,11 @@ import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.member.agreement.Agreement.Verdict;
 import io.conclave.member.agreement.CheckSchedule.AtStart;
+import io.conclave.member.recovery.StateRules.Finding;
+import io.conclave.member.recovery.StateRules.Vote;
+import io.conclave.raft.core.Input;
 import io.conclave.raft.core.LogEntry;
+import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.RaftCore;
 import io.conclave.raft.core.RaftMessage;
 import io.conclave.raft.core.Role;
@@ -34,6 +38,7 @@ public final class AgreementCheck {
 
   // These times are in election timeouts.
   private static final int PROPOSAL_RETRY = 5;
+  private static final int HAND_OVER_RETRY = 2;
   private static final int CHECK_RETRY = 30;
   private static final int REPORT_WAIT = 10;
   private static final int START_WAIT = 10;
@@ -43,6 +48,7 @@ public final class AgreementCheck {
   private final LoopActions loop;
   private final AgreementPort port;
   private final CheckSchedule schedule;
+  private final SnapshotGate gate;
   private final long electionNanos;
   private final long startNanos;
 
@@ -67,6 +73,7 @@ public final class AgreementCheck {
   private long checkedCompaction;
   private long retryNanos;
   private long nextProposalNanos;
+  private long nextHandOverNanos;
 
   private record Logged(long index, Command.OfAgreement command) {}
 
@@ -90,6 +97,8 @@ public final class AgreementCheck {
     this.checkedNanos = nowNanos;
     this.retryNanos = nowNanos;
     this.nextProposalNanos = nowNanos;
+    this.nextHandOverNanos = nowNanos;
+    this.gate = new SnapshotGate(core, loop, port, electionNanos);
   }
 
   /**
@@ -128,9 +137,8 @@ public final class AgreementCheck {
           }
         }
         case Command.ReportState report -> {
-          // A report under this member's id may be from an earlier process.
-          if (rounds.containsKey(report.index()) && !report.member().equals(core.self())) {
-            rounds.get(report.index()).reported(report.member(), report.hash());
+          if (rounds.containsKey(report.index())) {
+            rounds.get(report.index()).reported(report);
           }
         }
         case Command.FetchState request -> {
@@ -145,7 +153,7 @@ public final class AgreementCheck {
   private void begin(KeySpace tree, long index) {
     checkedCompaction = tree.changes().compacted();
     nextProposalNanos = nowNanos;
-    rounds.put(index, new Round(tree.membership()));
+    rounds.put(index, new Round(core.self(), tree.membership()));
     if (rounds.size() > OPEN_ROUNDS_MAX) {
       rounds.pollFirstEntry();
     }
@@ -170,11 +178,21 @@ public final class AgreementCheck {
       retryNanos = after(CHECK_RETRY);
       hash.ifPresent(
           own -> {
-            rounds.get(index).hashed(core.self(), own, after(REPORT_WAIT));
-            loop.propose(new Command.ReportState(core.self(), index, own));
+            var vote = new Vote(own, gate.isCopy());
+            loop.propose(rounds.get(index).hashed(index, vote, after(REPORT_WAIT)));
           });
     }
     hashNext();
+  }
+
+  /** Passes a snapshot of another member to the core, as soon as it may replace this state. */
+  public void snapshotReceived(Input.SnapshotReceived snapshot) {
+    gate.arrived(snapshot, result.alarm(), nowNanos);
+  }
+
+  /** Whether this member keeps its disputed state, although it needs a snapshot to catch up. */
+  public boolean holdsSnapshot() {
+    return gate.isHeld();
   }
 
   /** Reports that a snapshot replaces the tree, so that the open checks no longer describe it. */
@@ -183,7 +201,7 @@ public final class AgreementCheck {
     rounds.clear();
     waiting = Optional.empty();
     fetch = Optional.empty();
-    needsResult |= result.problem().isPresent();
+    needsResult |= result.problem().isPresent() || schedule.atStart() != AtStart.OFF;
     retryNanos = nowNanos;
   }
 
@@ -195,6 +213,11 @@ public final class AgreementCheck {
   public void tick(KeySpace tree, boolean isReady, long nanos) {
     nowNanos = nanos;
     judge();
+    gate.advance(result.alarm(), nanos);
+    if (differs() && core.role() == Role.LEADER && nanos - nextHandOverNanos >= 0) {
+      nextHandOverNanos = after(HAND_OVER_RETRY);
+      loop.step(new Input.TransferLeadership(MemberId.NONE));
+    }
     fetch = fetch.filter(attempt -> attempt.advance(nanos));
     if (isReady && isPossible(tree) && isDue(tree)) {
       nextProposalNanos = after(PROPOSAL_RETRY);
@@ -226,18 +249,33 @@ public final class AgreementCheck {
    */
   private void judge() {
     for (Map.Entry<Long, Round> round : rounds.descendingMap().entrySet()) {
-      Agreement next = new Agreement(round.getValue().verdict(nowNanos), round.getKey());
-      if (next.verdict() != Verdict.UNCHECKED) {
-        rounds.headMap(next.index(), !next.lacksMajority()).clear();
-        adopt(next);
+      Finding finding =
+          round
+              .getValue()
+              .finding(
+                  result.alarm(), loop.doesAnyPeerDispute(core.leader()).orElse(false), nowNanos);
+      long index = round.getKey();
+      Verdict verdict =
+          switch (finding) {
+            case NOTHING -> Verdict.UNCHECKED;
+            case CONFIRMED, UNOPPOSED -> Verdict.AGREES;
+            case DIFFERS -> Verdict.DIFFERS;
+            case NO_MAJORITY -> Verdict.NO_MAJORITY;
+          };
+      if (verdict != Verdict.UNCHECKED) {
+        rounds.headMap(index, finding == Finding.CONFIRMED || finding == Finding.DIFFERS).clear();
+        adopt(new Agreement(verdict, index));
+        if (finding == Finding.CONFIRMED) {
+          gate.confirmed(index);
+        }
         return;
       }
     }
   }
 
   private void adopt(Agreement next) {
-    if (next.equals(result) || (differs() && next.lacksMajority())) {
-      return; // only a majority can revoke the verdict of a majority
+    if (next.equals(result)) {
+      return;
     }
     result = next;
     needsResult = next.problem().isPresent();
@@ -246,18 +284,29 @@ public final class AgreementCheck {
       fetch = Optional.empty();
     } else if (fetch.isEmpty()) {
       fetch = Optional.of(new StateFetch(core, loop, electionNanos, nowNanos));
-      port.keepFiles(fetch.get()::filesKept);
+      StateFetch attempt = fetch.get();
+      port.keepFiles(unused -> attempt.filesKept()); // wrong data need not be kept
     }
   }
 
   /** Whether the core may receive this message of a peer. */
   public boolean admits(RaftMessage message) {
+    if (differs() && message instanceof RaftMessage.TimeoutNow) {
+      return false;
+    }
     return fetch.isEmpty() || fetch.get().admits(message);
   }
 
   /** Whether this member's state is known to be wrong, so that it must not be passed on. */
   public boolean differs() {
     return result.differs();
+  }
+
+  /**
+   * Whether peers should share this alarm. A member that cannot catch up may have missed its end.
+   */
+  public boolean reportsDispute() {
+    return result.lacksMajority() && !gate.isHeld();
   }
 
   /** Whether clients wait for the first check. As in etcd, missing peers do not prevent a start. */

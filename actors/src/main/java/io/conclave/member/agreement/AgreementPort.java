@@ -26,7 +26,15 @@ public interface AgreementPort {
         public void hash(KeySpace tree, Consumer<OptionalLong> done) {}
 
         @Override
-        public void keepFiles(Runnable done) {}
+        public boolean isCopy() {
+          return false;
+        }
+
+        @Override
+        public void recordCopy(boolean isCopy, Consumer<Boolean> done) {}
+
+        @Override
+        public void keepFiles(Consumer<Boolean> done) {}
 
         @Override
         public void publish(Agreement result) {}
@@ -34,14 +42,22 @@ public interface AgreementPort {
 
   CheckSchedule schedule();
 
-  /** Returns the result to start with. A member that differed still does so after a restart. */
+  /** Returns the result to start with. An alarm outlasts a restart. */
   Agreement initial();
 
   /** Computes the {@link StateHash}; the result is empty if that failed. */
   void hash(KeySpace tree, Consumer<OptionalLong> done);
 
-  /** Keeps the member's files for inspection. {@code done} also runs if that failed. */
-  void keepFiles(Runnable done);
+  /** Whether the state that the member starts with is an unconfirmed copy of another member's. */
+  boolean isCopy();
+
+  /**
+   * Makes the next result of {@link #isCopy} durable. {@code done} learns whether that succeeded.
+   */
+  void recordCopy(boolean isCopy, Consumer<Boolean> done);
+
+  /** Keeps the member's files for inspection. {@code done} learns whether that succeeded. */
+  void keepFiles(Consumer<Boolean> done);
 
   void publish(Agreement result);
 }

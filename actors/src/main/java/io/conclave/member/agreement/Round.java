@@ -1,55 +1,76 @@
 package io.conclave.member.agreement;
 
-import io.conclave.member.agreement.Agreement.Verdict;
+import io.conclave.keyspace.command.Command;
+import io.conclave.member.recovery.StateRules;
+import io.conclave.member.recovery.StateRules.Finding;
+import io.conclave.member.recovery.StateRules.Vote;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
-import java.util.Collections;
-import java.util.HashMap;
 import java.util.Map;
-import java.util.OptionalLong;
+import java.util.Optional;
+import java.util.TreeMap;
 
-/** The hashes that the voters have reported for one log index, and this member's own. */
+/**
+ * The hashes that the voters have reported for one log index, and this member's own.
+ *
+ * <p>A copy is reported under the complement of its member's id. That needs no new command, and
+ * release 1.1.0, which knows no such voter, does not count the copy either.
+ */
 final class Round {
+  private final MemberId self;
   private final Membership membership;
-  private final Map<MemberId, Long> votes = new HashMap<>();
-  private OptionalLong own = OptionalLong.empty();
+  private final Map<MemberId, Vote> votes = new TreeMap<>();
+  private Optional<Vote> own = Optional.empty();
   private long deadlineNanos;
 
-  /**
-   * @param membership the configuration at the index of the check
-   */
-  Round(Membership membership) {
+  /** Begins a round with the configuration at the index of the check. */
+  Round(MemberId self, Membership membership) {
+    this.self = self;
     this.membership = membership;
   }
 
-  void reported(MemberId member, long hash) {
-    if (membership.isVoter(member)) {
-      votes.put(member, hash);
+  /** Counts the report of a peer. One under this member's id may be from an earlier process. */
+  void reported(Command.ReportState report) {
+    boolean isCopy = membership.member(report.member()).isEmpty();
+    MemberId member = isCopy ? complement(report.member()) : report.member();
+    if (!member.equals(self)) {
+      count(member, new Vote(report.hash(), isCopy));
     }
   }
 
   /**
+   * Counts this member's hash, and returns its report.
+   *
    * @param untilNanos until then, a missing report is awaited that could still form a majority
    */
-  void hashed(MemberId self, long hash, long untilNanos) {
-    own = OptionalLong.of(hash);
+  Command.ReportState hashed(long index, Vote vote, long untilNanos) {
+    own = Optional.of(vote);
     deadlineNanos = untilNanos;
-    reported(self, hash);
+    count(self, vote);
+    return new Command.ReportState(vote.isCopy() ? complement(self) : self, index, vote.hash());
   }
 
-  /** Judges this member. Missing reports alone never raise an alarm. */
-  Verdict verdict(long nowNanos) {
-    if (own.isEmpty()) {
-      return Verdict.UNCHECKED;
+  Finding finding(Finding alarm, boolean peerHasAlarm, long nowNanos) {
+    boolean isOverdue = nowNanos - deadlineNanos >= 0;
+    return own.map(
+            vote ->
+                StateRules.judge(
+                    vote,
+                    votes.values(),
+                    membership.voters().size(),
+                    alarm,
+                    peerHasAlarm,
+                    isOverdue))
+        .orElse(Finding.NOTHING);
+  }
+
+  private void count(MemberId member, Vote vote) {
+    if (membership.isVoter(member)) {
+      votes.put(member, vote);
     }
-    boolean areEqual = true;
-    for (long hash : votes.values()) {
-      if (Collections.frequency(votes.values(), hash) >= membership.quorum()) {
-        return hash == own.getAsLong() ? Verdict.AGREES : Verdict.DIFFERS;
-      }
-      areEqual &= hash == own.getAsLong();
-    }
-    boolean isOver = votes.size() == membership.voters().size() || nowNanos - deadlineNanos >= 0;
-    return isOver && !areEqual ? Verdict.NO_MAJORITY : Verdict.UNCHECKED;
+  }
+
+  private static MemberId complement(MemberId member) {
+    return new MemberId(~member.value());
   }
 }

@@ -2,7 +2,6 @@ package io.conclave.member.agreement;
 
 import io.conclave.keyspace.command.Command;
 import io.conclave.raft.core.Input;
-import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.RaftCore;
 import io.conclave.raft.core.RaftMessage;
 import io.conclave.raft.core.Role;
@@ -10,9 +9,9 @@ import io.conclave.raft.core.Role;
 /**
  * One attempt of a member that differs to get the majority's state.
  *
- * <p>The member hands over if it leads, ignores new entries, and asks the leader for a snapshot
- * beyond the end of its log. For Raft it is then a follower that has lost messages and installs a
- * snapshot, so it keeps its vote and all that it has acknowledged.
+ * <p>The member ignores new entries, and asks the leader for a snapshot beyond the end of its log.
+ * For Raft it is then a follower that has lost messages and installs a snapshot, so it keeps its
+ * vote and all that it has acknowledged.
  *
  * <p>The requests are log entries. If the others stop committing them, they need this member for
  * their quorum, and the attempt ends.
@@ -70,20 +69,15 @@ final class StateFetch {
 
   /** Takes the next step if it is due. Returns false if the attempt has failed. */
   boolean advance(long nowNanos) {
-    boolean leads = core.role() == Role.LEADER;
-    if (nowNanos - nextNanos < 0 || (!leads && !areFilesKept)) {
+    if (nowNanos - nextNanos < 0 || !areFilesKept || core.role() == Role.LEADER) {
       return true;
     }
     nextNanos = nowNanos + intervalNanos;
     if (uncommittedRequests++ == UNCOMMITTED_REQUESTS_MAX) {
       return false;
     }
-    if (leads) {
-      loop.step(new Input.TransferLeadership(MemberId.NONE));
-    } else {
-      loop.propose(new Command.FetchState(core.self(), core.lastPosition().index()));
-      loop.askForCommitIndex();
-    }
+    loop.propose(new Command.FetchState(core.self(), core.lastPosition().index()));
+    loop.askForCommitIndex();
     return true;
   }
 }

@@ -11,6 +11,7 @@ import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.ProposalTracker.Failure;
 import io.conclave.raft.core.SnapshotMeta;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /** Turns the actions of the comparison between members into requests whose results are ignored. */
@@ -18,6 +19,7 @@ record AgreementActions(
     Consumer<Request> requests,
     Consumer<Input> core,
     MemberSnapshots snapshots,
+    AlarmExchange alarms,
     MemberClock clock,
     long timeoutNanos)
     implements LoopActions {
@@ -45,6 +47,11 @@ record AgreementActions(
   @Override
   public void askForCommitIndex() {
     requests.accept(new Request.Read(clock.nanos() + timeoutNanos, Ignored.RESULT));
+  }
+
+  @Override
+  public Optional<Boolean> doesAnyPeerDispute(MemberId leader) {
+    return alarms.doesAnyPeerDispute(leader);
   }
 
   @Override

@@ -8,6 +8,7 @@ import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * Sends this member's alarms to all other members, and collects theirs. Unlike a log entry, a
@@ -33,11 +34,13 @@ final class AlarmExchange {
   }
 
   /** Starts the next round. The loop calls this once per greeting interval. */
-  void tick(Membership membership) {
+  void tick(Membership membership, boolean isDisputed) {
     round++;
     arrivals.values().removeIf(arrival -> round - arrival.round > VALID_ROUNDS);
     publish();
-    port.ownAlarms().ifPresent(report -> send(report, membership));
+    port.ownAlarms()
+        .map(own -> new AlarmReport(own.diskFull(), own.noSpace(), own.corrupt(), isDisputed))
+        .ifPresent(report -> send(report, membership));
   }
 
   /** Records the report in an accepted envelope, and ignores any other message. */
@@ -52,6 +55,14 @@ final class AlarmExchange {
     for (MemberId member : membership.members().keySet()) {
       directory.peer(member).ifPresent(peer -> peer.send(PeerLane.BULK, report));
     }
+  }
+
+  /**
+   * Returns empty if no peer reports that no majority agrees, but the leader's report is missing.
+   */
+  Optional<Boolean> doesAnyPeerDispute(MemberId leader) {
+    boolean any = arrivals.values().stream().anyMatch(arrival -> arrival.report.disputed());
+    return any || arrivals.containsKey(leader) ? Optional.of(any) : Optional.empty();
   }
 
   private void publish() {

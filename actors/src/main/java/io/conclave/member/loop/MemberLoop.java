@@ -18,6 +18,8 @@ import io.conclave.member.peer.PeerMessage.LeaseRequest;
 import io.conclave.member.peer.PeerMessage.LeaseResponse;
 import io.conclave.member.peer.PeerMessage.SnapshotOffer;
 import io.conclave.member.peer.Pins;
+import io.conclave.member.recovery.ClientWrites;
+import io.conclave.member.recovery.Wait;
 import io.conclave.raft.core.Effect;
 import io.conclave.raft.core.Input;
 import io.conclave.raft.core.JournalEvent;
@@ -65,6 +67,7 @@ public final class MemberLoop {
   private final HistoryLimits history;
   private final MemberCompactions compactions;
   private final AlarmExchange alarms;
+  private final ClientWrites writes;
   private final PeerHandshakes handshakes;
   private final BulkIntake bulk = new BulkIntake();
   private final Interval heartbeats;
@@ -161,11 +164,13 @@ public final class MemberLoop {
     this.leaseTiming = LeaseTiming.of(settings.core().timing(), intervals.tick());
     this.leases = new LeaseRequests(requests, this::sendLeaseRequest, leaseTiming, clock.nanos());
     this.snapshots = new MemberSnapshots(port, core, directory);
+    this.alarms = new AlarmExchange(directory, port);
+    this.writes = new ClientWrites(start.log(), start.tree());
     this.agreement =
         new AgreementCheck(
             core,
             new AgreementActions(
-                this::take, this::step, snapshots, clock, intervals.ownProposalTimeout()),
+                this::take, this::step, snapshots, alarms, clock, intervals.ownProposalTimeout()),
             port.agreement(),
             electionTicks * intervals.tick(),
             clock.nanos());
@@ -178,12 +183,11 @@ public final class MemberLoop {
             start.address());
     this.handshakes =
         new PeerHandshakes(
-            directory, start.pins(), introduction, handshakeEffects, this::probePeer);
+            directory, start.pins(), introduction, writes, handshakeEffects, this::probePeer);
     this.heartbeats =
         new Interval(settings.core().timing().heartbeatTicks() * intervals.tick(), clock.nanos());
     var quorum = new CompactionQuorum(core.self(), heartbeats.nanos, clock.nanos(), this::send);
     this.compactions = new MemberCompactions(settings.compaction(), quorum, port);
-    this.alarms = new AlarmExchange(directory, port);
     this.greetings = new Interval(intervals.greeting(), clock.nanos());
     this.notes = new Interval(intervals.note(), clock.nanos());
     updatePeers();
@@ -298,9 +302,7 @@ public final class MemberLoop {
       if (!raft.knownPeers().isEmpty()) {
         handshakes.mergeKnownPeers(raft.knownPeers());
       }
-      if (handshakes.admits(raft.message())) {
-        deliver(envelope.origin().member(), raft.message());
-      }
+      deliver(envelope.origin().member(), raft.message());
     }
   }
 
@@ -322,7 +324,7 @@ public final class MemberLoop {
   }
 
   private void deliver(MemberId from, RaftMessage message) {
-    if (agreement.admits(message)) {
+    if (handshakes.admits(message) && agreement.admits(message)) {
       step(new Input.PeerMessage(from, message));
     }
   }
@@ -356,7 +358,8 @@ public final class MemberLoop {
 
   /** A snapshot from another member is on disk and checked. */
   public void snapshotReceived(SnapshotOffer offer) {
-    step(new Input.SnapshotReceived(offer.meta(), offer.sizeBytes(), offer.term()));
+    agreement.snapshotReceived(
+        new Input.SnapshotReceived(offer.meta(), offer.sizeBytes(), offer.term()));
   }
 
   /** Reports a result of {@link MemberPort#backlog}. */
@@ -387,6 +390,7 @@ public final class MemberLoop {
     step(new Input.Applied(position.index()));
     updatePeers();
     requests.applied(tree);
+    writes.applied(tree, position.index());
     agreement.applied(tree, position.index());
     introduce();
     expire(); // one Sync expires a limited number of keys; the rest follow at once
@@ -440,7 +444,7 @@ public final class MemberLoop {
       compact(now);
     }
     if (greetings.isOver(now)) {
-      alarms.tick(inForce);
+      alarms.tick(inForce, agreement.reportsDispute());
       handshakes.tick(core.leader());
     }
     if (heartbeats.isOver(now)) {
@@ -558,7 +562,10 @@ public final class MemberLoop {
 
   private void carryOut(Effect effect) {
     switch (effect) {
-      case Effect.Persist(JournalEvent event) -> port.append(event);
+      case Effect.Persist(JournalEvent event) -> {
+        writes.persisting(event);
+        port.append(event);
+      }
       case Effect.Send(MemberId to, RaftMessage message) -> port.send(to, message);
       case Effect.Apply(List<LogEntry> entries) ->
           agreement.applying(entries).forEach(part -> port.apply(requests.attachReplies(part)));
@@ -633,6 +640,15 @@ public final class MemberLoop {
   /** Whether clients still wait for this member's first comparison with the others. */
   public boolean awaitsFirstCheck() {
     return agreement.delaysStart(applied.tree());
+  }
+
+  /** Returns the states that this member cannot end by itself. */
+  public Set<Wait> waits() {
+    Set<Wait> waits = handshakes.waits();
+    if (agreement.holdsSnapshot()) {
+      waits.add(Wait.KEEPS_DISPUTED_DATA);
+    }
+    return waits;
   }
 
   /** Cluster time as far as this member knows. */

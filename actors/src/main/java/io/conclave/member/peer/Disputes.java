@@ -1,7 +1,17 @@
 package io.conclave.member.peer;
 
+import io.conclave.member.recovery.DirectoryRules;
+import io.conclave.member.recovery.DirectoryRules.Action;
+import io.conclave.member.recovery.DirectoryRules.Claim;
+import io.conclave.member.recovery.DirectoryRules.Evidence;
+import io.conclave.member.recovery.DirectoryRules.Objection;
+import io.conclave.member.recovery.DirectoryRules.Sides;
+import io.conclave.member.recovery.NewestWrite;
+import io.conclave.member.recovery.Wait;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
+import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -9,11 +19,12 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
- * Decides who has to stop when one member refuses another (architecture, "Peers"). A refusal only
- * shows that two data directories don't belong together. The refusing member may be the stale one,
- * so the side with a quorum continues.
+ * Tracks which members accept and refuse each other, and applies the {@link DirectoryRules} to
+ * that.
  *
  * <p>Time is counted in ticks of {@link PeerHandshakes}. Not thread-safe.
  */
@@ -21,80 +32,143 @@ final class Disputes {
   /** How long a message counts as a sign that its sender runs. */
   private static final int RECENT_TICKS = 3;
 
-  /** How long refused peers must keep running to show that they accept each other. */
-  private static final int OUTLAST_TICKS = 5;
+  private static final long NEVER = Long.MIN_VALUE;
 
   private final MemberId self;
+  private final Supplier<Evidence> own;
 
   /** The last tick in which each peer showed that it and this member accept each other. */
   private final Map<MemberId, Long> agreedAt = new TreeMap<>();
 
   private final Map<MemberId, RefusedBoot> refused = new TreeMap<>();
+  private final Map<MemberId, Witness> witnesses = new TreeMap<>();
 
-  /** The witnesses: the peers that refuse this member. */
-  private final Map<MemberId, IdentityRefusal> refusing = new TreeMap<>();
+  /** The peers that have reported that they are refused, and have no writes of their own. */
+  private final Set<MemberId> behind = new TreeSet<>();
 
-  /** For each witness, the last tick in which each peer reported that it is refused too. */
-  private final Map<MemberId, Map<MemberId, Long>> sharedAt = new TreeMap<>();
-
-  /** The witnesses that have turned out to be stale. */
-  private final Set<MemberId> overruled = new TreeSet<>();
-
-  /** The witnesses that have refused this boot. A stored refusal alone never ends a process. */
-  private final Set<MemberId> heard = new TreeSet<>();
-
-  private boolean hadLeader;
+  private Optional<Stop> expelled = Optional.empty();
   private Membership membership = Membership.EMPTY;
+  private long overruledAt = NEVER;
   private long now;
 
   /** A boot that this member refuses, with the ticks of the first and the last refusal. */
   private record RefusedBoot(Boot boot, long first, long last) {}
 
-  Disputes(MemberId self, Map<MemberId, IdentityRefusal> stored) {
-    refusing.putAll(stored);
+  /** A peer that refuses this member. */
+  private final class Witness {
+    private final MemberId id;
+
+    /** The last tick in which each peer reported that this witness refuses it too. */
+    private final Map<MemberId, Long> sharedAt = new TreeMap<>();
+
+    private Testimony testimony;
+    private long heardAt = NEVER;
+    private boolean isOverruled;
+    private boolean hasYielded;
+
+    private Witness(MemberId id, Testimony testimony) {
+      this.id = id;
+      this.testimony = testimony;
+    }
+
+    private Objection objection() {
+      return testimony.why().objection();
+    }
+
+    /** A witness with an unknown id has responded at the address of a member, and stands for it. */
+    private boolean isStranger() {
+      return membership.member(id).isEmpty();
+    }
+
+    private Action action() {
+      if (hasYielded) {
+        return Action.YIELD;
+      }
+      Claim claim = claim(testimony);
+      boolean quorumIsRefused =
+          isOverruled
+              || isQuorum(
+                  voter -> voter.equals(self) || isRecent(sharedAt.getOrDefault(voter, NEVER)));
+      return DirectoryRules.action(
+          objection(),
+          claim,
+          new Sides(isRecent(heardAt), quorumIsRefused, othersMayHaveWritten()));
+    }
+
+    /** A stored refusal alone never ends a process. */
+    private boolean expels() {
+      return heardAt != NEVER
+          && testimony.why().endsProcess()
+          && DirectoryRules.mayExpel(objection(), claim(testimony));
+    }
+
+    private Stop stop() {
+      return own.get().newest().exists() || objection() == Objection.OLDER_STATE
+          ? Stop.refused(id, testimony)
+          : Stop.beganEmpty(id, testimony);
+    }
+  }
+
+  Disputes(MemberId self, Map<MemberId, IdentityRefusal> stored, Supplier<Evidence> own) {
     this.self = self;
+    this.own = own;
+    stored.forEach(
+        (id, why) -> witnesses.put(id, new Witness(id, new Testimony(why, "", Optional.empty()))));
   }
 
   void configured(Membership inForce) {
     membership = inForce;
-    agreedAt.keySet().removeAll(inForce.removed());
-    inForce.removed().forEach(this::withdraw);
+    inForce.removed().forEach(this::removed);
+  }
+
+  void removed(MemberId member) {
+    agreedAt.remove(member);
+    witnesses.remove(member);
+    behind.remove(member);
   }
 
   void tick() {
     now++;
-    refusing.forEach(
-        (witness, why) -> {
-          if (refusesQuorum(witness) && (hadLeader || !why.provesLoss())) {
-            overruled.add(witness);
-          }
-        });
-  }
-
-  /** Records that this boot has known a leader, so its side may have writes of its own. */
-  void sawLeader() {
-    hadLeader = true;
+    witnesses
+        .values()
+        .forEach(witness -> witness.isOverruled = witness.action() == Action.OVERRULE);
+    if (membership.voters().stream().allMatch(this::agreesWith)) {
+      // A member of another cluster has another id, so its successor cannot withdraw its refusal.
+      witnesses
+          .values()
+          .removeIf(
+              witness -> !witness.testimony.why().endsProcess() && !isRecent(witness.heardAt));
+    }
   }
 
   /** Records that {@code witness} also refuses {@code peer}, which this member trusts. */
   void shared(MemberId witness, MemberId peer) {
-    if (refusing.containsKey(witness)) {
-      sharedAt.computeIfAbsent(witness, unused -> new TreeMap<>()).put(peer, now);
+    behind.remove(peer);
+    if (witnesses.containsKey(witness) && !witnesses.containsKey(peer)) {
+      witnesses.get(witness).sharedAt.put(peer, now);
+    }
+  }
+
+  void reportedBehind(MemberId peer) {
+    behind.add(peer);
+    witnesses.values().forEach(witness -> witness.sharedAt.remove(peer));
+  }
+
+  void overruledBy(MemberId peer, Boot boot) {
+    if (runningStrangers().anyMatch(peer::equals)
+        || (isRefused(peer) && refused.get(peer).boot().equals(boot))) {
+      overruledAt = now;
     }
   }
 
   /** Records that {@code peer} and this member accept each other. */
   void agreed(MemberId peer) {
     agreedAt.put(peer, now);
-    withdraw(peer);
+    witnesses.remove(peer);
   }
 
-  /** Drops the refusal by a peer that has accepted this member or was removed. */
-  void withdraw(MemberId witness) {
-    refusing.remove(witness);
-    heard.remove(witness);
-    sharedAt.remove(witness);
-    overruled.remove(witness);
+  boolean agreesWith(MemberId peer) {
+    return hasAgreedSince(peer, now - RECENT_TICKS);
   }
 
   /**
@@ -109,67 +183,151 @@ final class Disputes {
       refused.keySet().retainAll(membership.members().keySet());
     }
     refused.put(peer, new RefusedBoot(boot, first, now));
-    return hasQuorumSince(first + 2);
+    return isQuorum(voter -> hasAgreedSince(voter, Math.max(first + 2, now - RECENT_TICKS)));
   }
 
   /**
-   * Records that {@code peer} refuses this member, and returns whether too few voters are left with
-   * which it could form a quorum.
+   * Whether a refusal matters that denies this member's place in the cluster. Between the members
+   * of a move from etcd, who know each other's ids, such refusals are normal.
    */
-  boolean refusedBy(MemberId peer, IdentityRefusal why) {
+  boolean heeds(MemberId peer, Testimony refusal) {
+    boolean isOfOtherCluster = !refusal.why().endsProcess() && membership.member(peer).isEmpty();
+    return membership.isVoter(self) && (isOfOtherCluster || claim(refusal) == Claim.BEHIND);
+  }
+
+  /**
+   * Records that {@code peer} refuses this member. It is expelled if a quorum has confirmed that,
+   * or if too few voters are left with which it could form one.
+   */
+  void refusedBy(MemberId peer, Testimony refusal, boolean confirmed) {
     agreedAt.remove(peer);
-    if (refusing.size() < Pins.MEMBERS_MAX && !membership.removed().contains(peer)) {
-      refusing.putIfAbsent(peer, why);
-      heard.add(peer);
+    Witness witness = witnesses.getOrDefault(peer, new Witness(peer, refusal));
+    witness.testimony = refusal;
+    witness.heardAt = now;
+    if (witnesses.size() < Pins.MEMBERS_MAX && !membership.isRemoved(peer)) {
+      witnesses.put(peer, witness);
     }
-    return !membership.voters().isEmpty()
-        && !isQuorum(voter -> voter.equals(self) || (!heard.contains(voter) && !isRefused(voter)));
+    boolean isAlone = !membership.voters().isEmpty() && !isQuorum(this::mayFormQuorum);
+    if (witness.expels() && (confirmed || isAlone)) {
+      expelled = Optional.of(witness.stop());
+    } else if (witness.action() == Action.YIELD) {
+      // A write that arrives while the refusal is being saved must not revoke this.
+      witness.hasYielded = true;
+      expelled = Optional.of(witness.stop());
+    }
   }
 
-  Map<MemberId, IdentityRefusal> witnesses() {
-    return new TreeMap<>(refusing);
+  private boolean mayFormQuorum(MemberId voter) {
+    Witness witness = witnesses.get(voter);
+    return voter.equals(self) || (witness == null ? !isRefused(voter) : !witness.expels());
   }
 
-  /**
-   * Returns the refusals that keep this member out of elections, however long they last. If it has
-   * lost entries, its vote could elect a peer that lacks them too. A removal implies no loss.
-   */
-  Map<MemberId, IdentityRefusal> standing() {
-    Map<MemberId, IdentityRefusal> standing = witnesses();
-    standing.keySet().removeAll(overruled);
-    standing.values().removeIf(why -> why == IdentityRefusal.REMOVED);
-    return standing;
+  /** Returns why the process must end, if it must. */
+  Optional<Stop> stop() {
+    if (witnesses.isEmpty() && !isRecent(overruledAt)) {
+      return expelled;
+    }
+    List<MemberId> opposing =
+        Stream.concat(
+                refused.keySet().stream().filter(membership::isVoter).filter(this::runsRefused),
+                runningStrangers())
+            .toList();
+    if (DirectoryRules.witnessStops(
+        opposing.size() >= membership.quorum(), isRecent(overruledAt))) {
+      return Optional.of(Stop.overruled(opposing));
+    }
+    return expelled.or(() -> witnesses(Action.YIELD::equals).findFirst().map(Witness::stop));
   }
 
-  /** Returns a witness that has exposed a quorum of old copies before they elected a leader. */
-  Optional<MemberId> newerThanQuorum() {
-    return standing().keySet().stream()
-        .filter(heard::contains)
-        .filter(this::refusesQuorum)
-        .findFirst();
+  /** Whether a write that this member acknowledged now could overrule better data. */
+  boolean mustNotWrite() {
+    return expelled.isPresent()
+        || witnesses.values().stream()
+            .anyMatch(
+                witness -> isRecent(witness.heardAt) && claim(witness.testimony) == Claim.BEHIND);
   }
 
-  private boolean refusesQuorum(MemberId witness) {
-    Map<MemberId, Long> reports = sharedAt.getOrDefault(witness, Map.of());
-    return isQuorum(
-        voter ->
-            voter.equals(self)
-                || reports.getOrDefault(voter, Long.MIN_VALUE) >= now - RECENT_TICKS);
+  /** Whether no refusal concerns this member, which is cheap to find out. */
+  boolean isUndisputed() {
+    return witnesses.isEmpty();
   }
 
-  /** Returns the majority that keeps running although this member refuses it, or no members. */
-  List<MemberId> opposingMajority() {
-    return isQuorum(this::outlastsRefusal)
-        ? membership.voters().stream().filter(this::outlastsRefusal).toList()
-        : List.of();
+  /** Returns the refusals to which this member reacts in one of the given ways. */
+  Map<MemberId, IdentityRefusal> refusals(Predicate<Action> reaction) {
+    if (witnesses.isEmpty()) {
+      return Map.of();
+    }
+    Map<MemberId, IdentityRefusal> refusals = new TreeMap<>();
+    witnesses(reaction).forEach(witness -> refusals.put(witness.id, witness.testimony.why()));
+    return refusals;
   }
 
-  private boolean outlastsRefusal(MemberId peer) {
-    RefusedBoot boot = refused.get(peer);
-    return boot != null
-        && isRefused(peer)
-        && boot.last() - boot.first() >= OUTLAST_TICKS
-        && now - boot.last() <= RECENT_TICKS;
+  /** Returns what the peers need to know for their own decisions. */
+  List<HandshakeNote> notes() {
+    List<HandshakeNote> notes = new ArrayList<>();
+    for (Witness witness : witnesses.values()) {
+      if (witness.isOverruled && isRecent(witness.heardAt)) {
+        notes.add(new HandshakeNote.Overruled(witness.id));
+      }
+      if (!witness.hasYielded && claim(witness.testimony) != Claim.BEHIND) {
+        notes.add(new HandshakeNote.RefusedToo(witness.id));
+      } else if (witness.heardAt != NEVER) {
+        notes.add(new HandshakeNote.Behind());
+      }
+    }
+    return notes;
+  }
+
+  Set<Wait> waits() {
+    Set<Wait> waits = EnumSet.noneOf(Wait.class);
+    for (Witness witness : witnesses.values()) {
+      if (!witness.action().votes()) {
+        waits.add(Wait.REFUSED_BY_PEER);
+      } else if (isQuorum(this::agreesWith)
+          && witness.testimony.newest().orElse(NewestWrite.SOME).exists()) {
+        waits.add(Wait.OVERRULED_PEER);
+      } else {
+        waits.add(Wait.REFUSES_PEER);
+      }
+    }
+    refused.forEach(
+        (peer, boot) -> {
+          if (membership.member(peer).isPresent()
+              && !agreesWith(peer)
+              && !hasAgreedSince(peer, boot.last() + 1)) {
+            waits.add(Wait.REFUSES_PEER);
+          }
+        });
+    return waits;
+  }
+
+  private Stream<Witness> witnesses(Predicate<Action> reaction) {
+    return witnesses.values().stream().filter(witness -> reaction.test(witness.action()));
+  }
+
+  private Claim claim(Testimony refusal) {
+    return DirectoryRules.claim(refusal.why().objection(), own.get(), refusal.newest());
+  }
+
+  private Stream<MemberId> runningStrangers() {
+    return witnesses.values().stream()
+        .filter(witness -> witness.isStranger() && isRecent(witness.heardAt))
+        .map(witness -> witness.id);
+  }
+
+  private boolean othersMayHaveWritten() {
+    long open =
+        membership.voters().stream()
+            .filter(
+                voter ->
+                    !voter.equals(self) && !behind.contains(voter) && !witnesses.containsKey(voter))
+            .count();
+    long strangers = runningStrangers().count();
+    return !membership.isVoter(self) || open - strangers >= membership.quorum();
+  }
+
+  private boolean runsRefused(MemberId peer) {
+    return isRefused(peer) && isRecent(refused.get(peer).last());
   }
 
   /** A refused copy does not count against a member whose original is in contact. */
@@ -178,12 +336,12 @@ final class Disputes {
         && !hasAgreedSince(peer, refused.get(peer).last() - RECENT_TICKS);
   }
 
-  private boolean hasQuorumSince(long tick) {
-    return isQuorum(voter -> hasAgreedSince(voter, Math.max(tick, now - RECENT_TICKS)));
+  private boolean isRecent(long tick) {
+    return tick >= now - RECENT_TICKS;
   }
 
   private boolean hasAgreedSince(MemberId member, long tick) {
-    return member.equals(self) || agreedAt.getOrDefault(member, Long.MIN_VALUE) >= tick;
+    return member.equals(self) || agreedAt.getOrDefault(member, NEVER) >= tick;
   }
 
   private boolean isQuorum(Predicate<MemberId> counts) {

@@ -1,5 +1,7 @@
 package io.conclave.member.peer;
 
+import io.conclave.member.recovery.DirectoryRules.Objection;
+
 /**
  * Why a greeting is refused. It is sent between members as its ordinal, so only append constants
  * and never reorder them.
@@ -28,13 +30,18 @@ public enum IdentityRefusal {
     this.endsProcess = endsProcess;
   }
 
-  /** Whether this reason can end the refused process; {@link Disputes} decides whether it does. */
+  /**
+   * Whether this reason can end a process that has data; {@link Disputes} decides whether it does.
+   */
   public boolean endsProcess() {
     return endsProcess;
   }
 
-  /** Whether the refusing peer has seen a later state of this very data dir. */
-  boolean provesLoss() {
-    return this == OLD_COPY || this == CLONE || this == LOST_WRITES;
+  Objection objection() {
+    return switch (this) {
+      case OTHER_DATA_DIR -> Objection.OTHER_DIRECTORY;
+      case OLD_COPY, CLONE, LOST_WRITES -> Objection.OLDER_STATE;
+      case OTHER_CLUSTER, OTHER_FIRST_ENTRY, REMOVED, TOO_MANY_MEMBERS -> Objection.NOT_A_MEMBER;
+    };
   }
 }

@@ -174,7 +174,8 @@ public final class PeerEnvelopeCodec {
       case AlarmReport report ->
           out.writeBoolean(report.diskFull())
               .writeBoolean(report.noSpace())
-              .writeBoolean(report.corrupt());
+              .writeBoolean(report.corrupt())
+              .writeBoolean(report.disputed());
       case CompactionNeed need -> out.writeBoolean(need.asks()).writeVarint(need.revision());
       case LeaseResponse response -> {
         out.writeVarint(response.id()).writeVarint(response.seconds().size());
@@ -199,7 +200,8 @@ public final class PeerEnvelopeCodec {
       case FETCH_CHUNK -> new FetchChunk(EntryCodec.readPosition(in), in.readNatural());
       case CHUNK -> new Chunk(EntryCodec.readPosition(in), in.readNatural(), in.readBytes());
       case SNAPSHOT_GONE -> new SnapshotGone(EntryCodec.readPosition(in));
-      case ALARM_REPORT -> new AlarmReport(in.readBoolean(), in.readBoolean(), in.readBoolean());
+      case ALARM_REPORT ->
+          new AlarmReport(in.readBoolean(), in.readBoolean(), in.readBoolean(), in.readBoolean());
       case COMPACTION_NEED -> new CompactionNeed(in.readBoolean(), in.readNatural());
       case LEASE_REQUEST ->
           new LeaseRequest(

@@ -4,6 +4,9 @@ import io.conclave.member.peer.PeerIdentity.Verdict;
 import io.conclave.member.peer.PeerMessage.Greeting;
 import io.conclave.member.peer.PeerMessage.Refused;
 import io.conclave.member.peer.PeerMessage.Welcome;
+import io.conclave.member.recovery.DirectoryRules.Action;
+import io.conclave.member.recovery.DirectoryRules.Evidence;
+import io.conclave.member.recovery.Wait;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
 import io.conclave.raft.core.RaftMessage;
@@ -15,6 +18,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
@@ -26,26 +31,11 @@ import java.util.stream.Collectors;
  * never blocks. Not thread-safe.
  */
 public final class PeerHandshakes {
-  private static final String REFUSED =
-      "Member %s refuses this member: %s. Start this member on its latest data directory, if that"
-          + " still exists. Otherwise, if the other members have a quorum, remove this member and"
-          + " add it again with an empty directory. If they have none, because copies from"
-          + " different times were put back, stop all members, start the one with the newest copy"
-          + " with --force-new-cluster, and add the others again.";
-
-  private static final String STALE =
-      "This member stops, because a majority of the members %s runs on other or older data"
-          + " directories than it has seen: they were restored or wiped without it. Its directory"
-          + " may hold writes that they lack, so save it first with 'conclavectl backup --data-dir"
-          + " DIR --backup-dir COPY'. To continue with the majority's data, remove this member"
-          + " and add it again with an empty directory.";
-
-  private static final String ABSTAINS =
-      "it may have lost writes, so it does not vote while the refusal stands. Start that peer and"
-          + " let it reach all members, or remove it if it is gone for good. If no leader is left,"
-          + " restart the member with the newest data with --force-new-cluster";
+  /** The progress of the peers is saved this often, so that a restart does not hide an old copy. */
+  private static final int PROGRESS_TICKS = 5;
 
   private final PeerDirectory directory;
+  private final Supplier<Evidence> own;
   private final PeerIdentity identity;
   private final Disputes disputes;
   private final Effects effects;
@@ -68,6 +58,13 @@ public final class PeerHandshakes {
   private boolean unsaved;
 
   private boolean saving;
+
+  /** Whether handshakes wait for the running save. They do not if it only records progress. */
+  private boolean awaitsSave;
+
+  private Pins lastSaved;
+  private long ticks;
+  private boolean hasExited;
 
   /** Whether the last save failed. The next tick retries it. */
   private boolean retrying;
@@ -113,20 +110,29 @@ public final class PeerHandshakes {
   /**
    * @param recovered the pins that were saved last
    * @param introduction the introduction of this boot
+   * @param own supplies the clients' data that this member holds
    * @param onTrusted called whenever a new boot of a peer becomes trusted
    */
   public PeerHandshakes(
       PeerDirectory directory,
       Pins recovered,
       Introduction introduction,
+      Supplier<Evidence> own,
       Effects effects,
       Consumer<MemberId> onTrusted) {
+    this.own = own;
+    this.lastSaved = recovered;
     this.directory = directory;
     this.introduction = introduction;
     this.effects = effects;
     this.onTrusted = onTrusted;
-    this.disputes = new Disputes(directory.origin().member(), recovered.refusals());
-    this.identity = new PeerIdentity(directory.origin(), introduction.bootstrapHash(), recovered);
+    this.disputes = new Disputes(directory.origin().member(), recovered.refusals(), own);
+    var start = new Lineage.Start(directory.origin().boot(), introduction.recovered());
+    this.identity =
+        new PeerIdentity(
+            directory.origin(),
+            introduction.bootstrapHash(),
+            recovered.withLineage(recovered.lineage().then(start)));
     directory.publish(identity.knownPeers());
   }
 
@@ -137,9 +143,6 @@ public final class PeerHandshakes {
    */
   public void received(PeerEnvelope envelope, MemberId leader) {
     Optional<PeerContact> contact = Optional.ofNullable(contacts.get(envelope.origin().member()));
-    if (!leader.isNone()) {
-      disputes.sawLeader();
-    }
     switch (envelope.message()) {
       case Greeting(Introduction theirs) -> {
         contact.ifPresent(PeerContact::greeted);
@@ -154,10 +157,8 @@ public final class PeerHandshakes {
           introduced(envelope, theirs);
         }
       }
-      case Refused refused
-          when refused.boot().equals(envelope.origin().boot())
-              && refused.incarnation().equals(envelope.origin().incarnation()) ->
-          shared(envelope.origin(), refused.text());
+      case Refused note when HandshakeNote.isIn(note, envelope.origin()) ->
+          HandshakeNote.parse(note.text()).ifPresent(read -> noted(envelope.origin(), read));
       case Refused refused -> {
         contact.ifPresent(PeerContact::responded);
         refusedBy(envelope, refused, leader);
@@ -176,7 +177,12 @@ public final class PeerHandshakes {
       case Verdict.Ignored() -> {}
       case Verdict.Refused(IdentityRefusal why, String text) -> {
         effects.refused(origin.member(), why, text);
-        Refused response = new Refused(origin.incarnation(), origin.boot(), why, text);
+        Refused response =
+            new Refused(
+                origin.incarnation(),
+                origin.boot(),
+                why,
+                Testimony.encode(why, text, own.get().newest()));
         boolean confirmed = why.endsProcess() && disputes.refuse(origin.member(), origin.boot());
         effects.send(theirs.address(), confirmed ? origin.boot() : Boot.NONE, response);
       }
@@ -207,49 +213,72 @@ public final class PeerHandshakes {
           refused.why() == IdentityRefusal.REMOVED
               && !leader.isNone()
               && !leader.equals(origin.member());
-      effects.refusedBy(origin.member(), refused.why(), refused.text());
-      if (sameCluster && refused.why().endsProcess() && !isDoubtful) {
+      Testimony refusal = Testimony.of(refused);
+      effects.refusedBy(origin.member(), refused.why(), refusal.text());
+      if ((sameCluster && refused.why().endsProcess() && !isDoubtful)
+          || disputes.heeds(origin.member(), refusal)) {
         boolean confirmed = envelope.receiver().equals(refused.boot());
-        boolean isAlone = disputes.refusedBy(origin.member(), refused.why());
+        disputes.refusedBy(origin.member(), refusal, confirmed);
         saveThenRespond();
-        if (isAlone || confirmed) {
-          effects.exit(refused.why(), REFUSED.formatted(origin.member(), refused.text()));
-        }
       }
     }
   }
 
-  /**
-   * Tells the peers that {@code witness} refuses this member. The report is a {@code Refused} about
-   * its own sender, with the witness as its text, which older releases ignore.
-   */
-  private void share(MemberId witness, IdentityRefusal why) {
-    Origin self = directory.origin();
-    Refused report = new Refused(self.incarnation(), self.boot(), why, witness.toString());
-    contacts.forEach(
-        (member, contact) -> {
-          if (!member.equals(witness)) {
-            contact.addresses().forEach(address -> effects.send(address, Boot.NONE, report));
-          }
-        });
-  }
-
-  private void shared(Origin sender, String witnessId) {
-    if (isPinned(sender.member(), sender.boot())) {
-      disputes.witnesses().keySet().stream()
-          .filter(witness -> witness.toString().equals(witnessId))
-          .forEach(witness -> disputes.shared(witness, sender.member()));
+  private void noted(Origin sender, HandshakeNote note) {
+    MemberId peer = sender.member();
+    boolean isTrusted = isPinned(peer, sender.boot());
+    switch (note) {
+      case HandshakeNote.Starts(Lineage lineage) -> identity.descends(sender, lineage);
+      case HandshakeNote.Overruled(MemberId witness)
+          when witness.equals(directory.origin().member()) ->
+          disputes.overruledBy(peer, sender.boot());
+      case HandshakeNote.RefusedToo(MemberId witness) when isTrusted ->
+          disputes.shared(witness, peer);
+      case HandshakeNote.Behind() when isTrusted -> disputes.reportedBehind(peer);
+      default -> {}
     }
   }
 
-  /** Whether Raft may see {@code message}. It sees no election while a refusal is undecided. */
+  private void sendNotes() {
+    for (HandshakeNote note : disputes.notes()) {
+      contacts.values().stream()
+          .flatMap(contact -> contact.addresses().stream())
+          .forEach(address -> send(address, note));
+    }
+  }
+
+  /** Precedes an introduction to a peer that may not have seen this member's earlier starts. */
+  private void sendLineage(MemberId member, String address) {
+    Lineage lineage = identity.pins().lineage();
+    if (lineage.starts().size() > 1 && !disputes.agreesWith(member)) {
+      send(address, new HandshakeNote.Starts(lineage));
+    }
+  }
+
+  private void send(String address, HandshakeNote note) {
+    effects.send(address, Boot.NONE, note.from(directory.origin()));
+  }
+
+  /** Returns the states in which refusals keep this member. */
+  public Set<Wait> waits() {
+    return disputes.waits();
+  }
+
+  /**
+   * Whether Raft may see {@code message}. It sees no election while a refusal stands. A member that
+   * lacks the data of a running witness sees nothing, so that it acknowledges no write.
+   */
   public boolean admits(RaftMessage message) {
+    if (disputes.isUndisputed()) {
+      return true;
+    }
     boolean isElection =
         message instanceof RaftMessage.RequestVote
             || message instanceof RaftMessage.RequestVoteResponse
             || message instanceof RaftMessage.PreVote
             || message instanceof RaftMessage.PreVoteResponse;
-    return !isElection || disputes.standing().isEmpty();
+    return !disputes.mustNotWrite()
+        && (!isElection || disputes.refusals(action -> !action.votes()).isEmpty());
   }
 
   /**
@@ -277,7 +306,7 @@ public final class PeerHandshakes {
 
   private void forget(MemberId member) {
     identity.removed(member);
-    disputes.withdraw(member);
+    disputes.removed(member);
     directory.removed(member);
     pendingHandshakes.remove(member);
     unsaved = true;
@@ -287,7 +316,11 @@ public final class PeerHandshakes {
   public void greet(MemberId member) {
     Optional.ofNullable(contacts.get(member))
         .flatMap(PeerContact::nextAddress)
-        .ifPresent(address -> effects.greet(member, address, new Greeting(introduction)));
+        .ifPresent(
+            address -> {
+              sendLineage(member, address);
+              effects.greet(member, address, new Greeting(introduction));
+            });
   }
 
   /** Merges what the leader's heartbeat reports about the members into the pins. */
@@ -346,6 +379,11 @@ public final class PeerHandshakes {
     unsaved |= identity.takeFirstProgress();
     retrying = false;
     saveThenRespond();
+    boolean isDue =
+        ++ticks % PROGRESS_TICKS == 0 || !identity.pins().lineage().equals(lastSaved.lineage());
+    if (isDue && !saving && !contacts.isEmpty() && !identity.pins().equals(lastSaved)) {
+      save();
+    }
     directory.publish(identity.knownPeers());
     contacts.forEach(
         (member, contact) -> {
@@ -366,19 +404,16 @@ public final class PeerHandshakes {
       reconnectUnlisted();
     }
     disputes.tick();
-    disputes.witnesses().forEach(this::share);
-    disputes.standing().forEach((witness, why) -> effects.refusedBy(witness, why, ABSTAINS));
+    sendNotes();
+    report(action -> !action.votes(), Wait.REFUSED_BY_PEER);
+    report(Action.OVERRULE::equals, Wait.OVERRULED_PEER);
+  }
+
+  private void report(Predicate<Action> reaction, Wait state) {
     disputes
-        .newerThanQuorum()
-        .ifPresent(
-            witness ->
-                effects.exit(
-                    IdentityRefusal.OLD_COPY,
-                    REFUSED.formatted(witness, "a majority runs on old copies")));
-    List<MemberId> majority = disputes.opposingMajority();
-    if (!majority.isEmpty()) {
-      effects.exit(IdentityRefusal.OTHER_DATA_DIR, STALE.formatted(majority));
-    }
+        .refusals(reaction)
+        .forEach(
+            (witness, why) -> effects.refusedBy(witness, why, "this member " + state.advice()));
   }
 
   /**
@@ -423,16 +458,32 @@ public final class PeerHandshakes {
    * trusted or gets a response before everything known about it is on disk.
    */
   private void saveThenRespond() {
-    if (saving || retrying) {
-      return;
-    }
-    unsaved |= identity.refusedBy(disputes.standing());
-    if (!unsaved) {
+    unsaved |= identity.refusedBy(disputes.refusals(Action::outlastsRestart));
+    boolean isDurable = !unsaved && !awaitsSave;
+    if (isDurable) {
       List.copyOf(pendingHandshakes.values()).forEach(this::completeHandshake);
       pendingHandshakes.clear();
-      return;
     }
+    if (isDurable || retrying) {
+      disputes.stop().ifPresent(this::exit);
+    } else if (!saving) {
+      save();
+    }
+  }
+
+  /** The refusal is on disk by now if possible, so a restart cannot vote before it is repeated. */
+  private void exit(Stop stop) {
+    if (!hasExited) {
+      hasExited = true;
+      sendNotes();
+      effects.exit(stop.why(), stop.message());
+    }
+  }
+
+  private void save() {
     saving = true;
+    awaitsSave = unsaved;
+    lastSaved = identity.pins();
     unsaved = false;
     effects.save(identity.pins());
   }
@@ -443,8 +494,9 @@ public final class PeerHandshakes {
    */
   public void saved(boolean durable) {
     saving = false;
-    unsaved |= !durable;
-    retrying = !durable;
+    retrying = awaitsSave && !durable;
+    unsaved |= retrying;
+    awaitsSave = false;
     saveThenRespond();
   }
 
@@ -456,6 +508,7 @@ public final class PeerHandshakes {
     switch (envelope.message()) {
       case Greeting(Introduction theirs) -> {
         trust(origin, theirs.address());
+        sendLineage(origin.member(), theirs.address());
         effects.send(theirs.address(), origin.boot(), new Welcome(introduction));
       }
       case Welcome(Introduction theirs) -> trust(origin, theirs.address());

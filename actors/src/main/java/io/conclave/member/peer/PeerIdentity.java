@@ -26,6 +26,9 @@ public final class PeerIdentity {
   /** The journal position at which each new boot was pinned, until that boot has written more. */
   private final Map<MemberId, Long> pinnedAt = new TreeMap<>();
 
+  /** For each peer, the latest boot whose lineage contradicts the pin. */
+  private final Map<MemberId, Boot> parted = new TreeMap<>();
+
   /** The decision about a peer's greeting. */
   public sealed interface Verdict {
     /**
@@ -61,7 +64,7 @@ public final class PeerIdentity {
     if (refusals.equals(pins.refusals())) {
       return false;
     }
-    pins = new Pins(pins.byMember(), refusals);
+    pins = new Pins(pins.byMember(), refusals, pins.lineage());
     return true;
   }
 
@@ -101,6 +104,13 @@ public final class PeerIdentity {
     }
     Optional<Pin> pin = pins.of(origin.member());
     return pin.isPresent() ? judge(origin, introduction, pin.get()) : pinNewPeer(origin);
+  }
+
+  /** Checks the earlier starts of a peer, which it sends before its introduction. */
+  void descends(Origin origin, Lineage lineage) {
+    if (pins.of(origin.member()).filter(lineage::contradicts).isPresent()) {
+      parted.put(origin.member(), origin.boot());
+    }
   }
 
   /** Records how far a peer's journal is durable, as reported by a message of its pinned boot. */
@@ -174,6 +184,7 @@ public final class PeerIdentity {
   public void removed(MemberId member) {
     pins = pins.without(member);
     pinnedAt.remove(member);
+    parted.remove(member);
   }
 
   private Verdict pinNewPeer(Origin origin) {
@@ -212,7 +223,7 @@ public final class PeerIdentity {
     }
     Known needed = sameBoot ? pin.before() : pin.now();
     Known recovered = introduction.recovered();
-    if (recovered.durableSeq() < needed.durableSeq() || recovered.index() < needed.index()) {
+    if (recovered.lacks(needed)) {
       return refuse(
           IdentityRefusal.LOST_WRITES,
           "the data dir of member %s lost acknowledged writes (journal at %d, was %d; log at %d,"
@@ -226,6 +237,13 @@ public final class PeerIdentity {
     if (sameBoot) {
       durable(origin.member(), origin.boot(), origin.durableSeq());
       return new Verdict.Accepted(false);
+    }
+    if (origin.boot().equals(parted.get(origin.member()))) {
+      return refuse(
+          IdentityRefusal.OLD_COPY,
+          "the data dir of member %s is an old copy (it does not continue start %d)",
+          origin.member(),
+          pin.boot().counter());
     }
     Known now = pin.now().max(new Known(origin.durableSeq(), 0));
     put(origin.member(), new Pin(pin.incarnation(), origin.boot(), pin.now(), now));

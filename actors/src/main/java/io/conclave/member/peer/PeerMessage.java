@@ -133,9 +133,15 @@ public sealed interface PeerMessage {
    * @param diskFull whether the disk has less free space than its reserve
    * @param noSpace whether the alarm NOSPACE is raised, for the disk, the quota or the heap
    * @param corrupt whether the alarm CORRUPT is raised
+   * @param disputed whether it is raised because no majority agrees
    */
-  record AlarmReport(boolean diskFull, boolean noSpace, boolean corrupt) implements PeerMessage {
+  record AlarmReport(boolean diskFull, boolean noSpace, boolean corrupt, boolean disputed)
+      implements PeerMessage {
     public static final AlarmReport NONE = new AlarmReport(false, false, false);
+
+    public AlarmReport(boolean diskFull, boolean noSpace, boolean corrupt) {
+      this(diskFull, noSpace, corrupt, false);
+    }
   }
 
   /**

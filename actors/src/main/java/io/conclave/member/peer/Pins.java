@@ -19,8 +19,13 @@ import java.util.TreeMap;
  *
  * @param byMember the pin of each member; read-only
  * @param refusals the peers whose refusals keep this member out of elections; read-only
+ * @param lineage this member's own starts. It is not part of {@link #encode}, which earlier
+ *     releases read
  */
-public record Pins(NavigableMap<MemberId, Pin> byMember, Map<MemberId, IdentityRefusal> refusals) {
+public record Pins(
+    NavigableMap<MemberId, Pin> byMember,
+    Map<MemberId, IdentityRefusal> refusals,
+    Lineage lineage) {
   public static final Pins NONE = new Pins(new TreeMap<>());
 
   /** Maximum number of pins, which is far more than a cluster has members. */
@@ -46,6 +51,10 @@ public record Pins(NavigableMap<MemberId, Pin> byMember, Map<MemberId, IdentityR
           index);
     }
 
+    boolean lacks(Known needed) {
+      return durableSeq < needed.durableSeq || index < needed.index;
+    }
+
     Known max(Known other) {
       return new Known(Math.max(durableSeq, other.durableSeq), Math.max(index, other.index));
     }
@@ -68,7 +77,11 @@ public record Pins(NavigableMap<MemberId, Pin> byMember, Map<MemberId, IdentityR
   }
 
   public Pins(NavigableMap<MemberId, Pin> byMember) {
-    this(byMember, Map.of());
+    this(byMember, Map.of(), Lineage.NONE);
+  }
+
+  public Pins withLineage(Lineage own) {
+    return new Pins(byMember, refusals, own);
   }
 
   public Optional<Pin> of(MemberId member) {
@@ -78,13 +91,13 @@ public record Pins(NavigableMap<MemberId, Pin> byMember, Map<MemberId, IdentityR
   Pins with(MemberId member, Pin pin) {
     NavigableMap<MemberId, Pin> next = new TreeMap<>(byMember);
     next.put(member, pin);
-    return new Pins(next, refusals);
+    return new Pins(next, refusals, lineage);
   }
 
   Pins without(MemberId member) {
     NavigableMap<MemberId, Pin> next = new TreeMap<>(byMember);
     next.remove(member);
-    return new Pins(next, refusals);
+    return new Pins(next, refusals, lineage);
   }
 
   /** The versioned binary form; the file that holds it adds a checksum. */
@@ -140,6 +153,6 @@ public record Pins(NavigableMap<MemberId, Pin> byMember, Map<MemberId, IdentityR
       refusals.put(peer, IdentityRefusal.values()[why]);
     }
     in.requireEnd();
-    return new Pins(byMember, refusals);
+    return new Pins(byMember, refusals, Lineage.NONE);
   }
 }

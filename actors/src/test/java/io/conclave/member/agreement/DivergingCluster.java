@@ -215,8 +215,9 @@ final class DivergingCluster {
           () -> {
             member(to).snapshots.put(snapshot.position(), snapshots.get(snapshot.position()));
             member(to)
-                .core
-                .step(new Input.SnapshotReceived(snapshot, 1, snapshot.position().term()));
+                .check
+                .snapshotReceived(
+                    new Input.SnapshotReceived(snapshot, 1, snapshot.position().term()));
             member(to).flush();
           });
     }
@@ -237,8 +238,29 @@ final class DivergingCluster {
     }
 
     @Override
-    public void keepFiles(Runnable done) {
-      within(ELECTION_TICKS, done);
+    public Optional<Boolean> doesAnyPeerDispute(MemberId leader) {
+      return Optional.of(
+          members.stream().anyMatch(peer -> peer != this && peer.result.lacksMajority()));
+    }
+
+    @Override
+    public boolean isCopy() {
+      return false;
+    }
+
+    @Override
+    public void recordCopy(boolean isCopy, Consumer<Boolean> done) {
+      within(
+          1,
+          () -> {
+            done.accept(true);
+            flush();
+          });
+    }
+
+    @Override
+    public void keepFiles(Consumer<Boolean> done) {
+      within(ELECTION_TICKS, () -> done.accept(true));
     }
 
     @Override

@@ -4,6 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.member.recovery.DirectoryRules;
+import io.conclave.member.recovery.NewestWrite;
+import io.conclave.member.recovery.Wait;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
 import io.conclave.raft.core.RaftMessage;
@@ -32,7 +35,7 @@ final class DisputesTest {
   private final Queue<Runnable> pending = new ArrayDeque<>();
   private final Random random = new Random(1);
   private int size = 3;
-  private MemberId leader = MemberId.NONE;
+  private final Map<Integer, NewestWrite> written = new TreeMap<>();
   private Set<Integer> cutLink = Set.of();
 
   private record Disk(int member, Incarnation incarnation, long boots, long seq, Pins pins) {}
@@ -42,12 +45,35 @@ final class DisputesTest {
     for (int round = 0; round < RUNS; round++) {
       size = 3 + round % 3;
       int quorum = Membership.quorumOf(size);
+      ids().forEach(id -> written.put(id, NewestWrite.SOME));
       form();
       startInAnyOrder(ids().map(id -> id <= quorum ? wipe(id) : stop(id)).toList());
       assertEquals(ids().limit(quorum).toList(), List.copyOf(running.keySet()));
       running.values().forEach(process -> assertTrue(process.handshakes.admits(VOTE)));
+      exits.values().forEach(text -> assertInOrder(text, "--force-new-cluster", "backup"));
       exits.values().forEach(text -> assertInOrder(text, "backup", "remove this member"));
     }
+  }
+
+  @Test
+  void emptyMembersStopForAMemberWithDataAndNameTheVolume() {
+    form();
+    written.put(3, NewestWrite.SOME);
+    startInAnyOrder(List.of(wipe(1), wipe(2), stop(3)));
+    assertEquals(Set.of(3), running.keySet());
+    exits.values().forEach(text -> assertInOrder(text, "check the volume", "remove this member"));
+    assertEquals(Set.of(Wait.REFUSES_PEER), running.get(3).handshakes.waits());
+  }
+
+  @Test
+  void anEmptyClusterDoesNotExpelAMemberWhoseVolumeReturns() {
+    form();
+    Disk withData = stop(3);
+    form();
+    stop(3);
+    written.put(3, NewestWrite.SOME);
+    startInAnyOrder(List.of(withData));
+    assertEquals(Set.of(3), running.keySet());
   }
 
   @Test
@@ -147,25 +173,25 @@ final class DisputesTest {
   }
 
   @Test
-  void oldCopiesWithoutALeaderYieldToTheCurrentMember() {
-    meetTwoOldCopies(MemberId.NONE);
+  void oldCopiesWithoutOwnWritesYieldToTheCurrentMember() {
+    meetTwoOldCopies(1);
     assertEquals(Set.of(3), running.keySet());
   }
 
   @Test
-  void oldCopiesThatAlreadyHaveALeaderContinue() {
-    meetTwoOldCopies(new MemberId(1));
+  void oldCopiesWithOwnWritesContinue() {
+    meetTwoOldCopies(3);
     assertEquals(Set.of(1, 2), running.keySet());
     running.values().forEach(process -> assertTrue(process.handshakes.admits(VOTE)));
   }
 
-  private void meetTwoOldCopies(MemberId theirLeader) {
+  private void meetTwoOldCopies(long writtenAt) {
     form();
     List<Disk> copies = ids().map(this::stop).toList();
     startInAnyOrder(copies);
     Disk original = stop(3);
     running.clear();
-    leader = theirLeader;
+    ids().forEach(id -> written.put(id, new NewestWrite(id == 3 ? 2 : writtenAt, 1)));
     startInAnyOrder(List.of(copies.get(0), copies.get(1), original));
   }
 
@@ -256,7 +282,16 @@ final class DisputesTest {
       directory =
           new PeerDirectory(new Origin(7, new MemberId(id), disk.incarnation(), boot, disk.seq()));
       var introduction = new Introduction(new Pins.Known(disk.seq(), 0), 1, "m:" + id);
-      handshakes = new PeerHandshakes(directory, pins, introduction, this, unused -> {});
+      handshakes =
+          new PeerHandshakes(
+              directory,
+              pins,
+              introduction,
+              () ->
+                  new DirectoryRules.Evidence(
+                      written.getOrDefault(id, NewestWrite.NONE), false, false),
+              this,
+              unused -> {});
     }
 
     private Disk disk() {
@@ -271,7 +306,7 @@ final class DisputesTest {
       pending.add(
           () -> {
             if (running.containsKey(to) && !cutLink.containsAll(List.of(id, to))) {
-              running.get(to).handshakes.received(envelope, leader);
+              running.get(to).handshakes.received(envelope, MemberId.NONE);
             }
           });
     }
@@ -281,7 +316,7 @@ final class DisputesTest {
 
     @Override
     public void save(Pins changed) {
-      pins = Pins.decode(changed.encode());
+      pins = Pins.decode(changed.encode()).withLineage(changed.lineage());
       pending.add(() -> handshakes.saved(true));
     }
 

@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.loopback.FreePort;
+import io.conclave.member.recovery.DirectoryRules;
+import io.conclave.member.recovery.NewestWrite;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
 import io.conclave.raft.core.RaftMessage;
@@ -294,6 +296,7 @@ final class PeerTransportTest {
                             directory,
                             recovered,
                             introduction,
+                            () -> new DirectoryRules.Evidence(NewestWrite.SOME, false, false),
                             post,
                             peer -> news.add(directory.peer(peer).orElseThrow()));
                     return Behaviors.receiveMessage(

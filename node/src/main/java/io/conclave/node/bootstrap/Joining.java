@@ -202,8 +202,8 @@ final class Joining {
     if (self.filter(RemoteCluster.Member::hasRun).isPresent()) {
       throw StartRefused.identity(
           "member " + self.get().id() + " has already been bootstrapped",
-          "the member ran on another data directory: start it on that one, or remove the member"
-              + " from the cluster and add it again");
+          "the member ran on another data directory: check the volume and start it on that one, or"
+              + " remove the member from the cluster and add it again");
     }
   }
 

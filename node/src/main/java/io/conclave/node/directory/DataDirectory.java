@@ -365,7 +365,7 @@ public final class DataDirectory implements AutoCloseable {
     write(
         new Identity(
             known.member(), known.clusterId(), known.incarnation(), known.boot(), false, false));
-    for (String name : List.of("pins", "peer-urls", "damaged-keys")) {
+    for (String name : List.of(PinFile.FILE, PinFile.LINEAGE_FILE, "peer-urls", "damaged-keys")) {
       Files.deleteIfExists(member.resolve(name));
     }
     discardUnformed();

@@ -2,6 +2,7 @@ package io.conclave.node.directory;
 
 import io.conclave.base.Bytes;
 import io.conclave.base.MalformedData;
+import io.conclave.member.peer.Lineage;
 import io.conclave.member.peer.Pins;
 import io.conclave.node.flags.StartRefused;
 import java.io.IOException;
@@ -13,10 +14,12 @@ import java.util.zip.CRC32C;
 
 /**
  * Stores the {@link Pins}, the identities of the peers that this member has seen, in a file of the
- * data directory: four bytes of CRC32C, then the encoded pins.
+ * data directory: four bytes of CRC32C, then the encoded pins. The {@link Lineage} has a second
+ * file of that form, which earlier releases ignore.
  */
 public record PinFile(DataDirectory directory) {
   static final String FILE = "pins";
+  static final String LINEAGE_FILE = "starts";
 
   /** Upper bound on the file's size, in bytes. It is enough for 256 pins. */
   private static final int BYTES_MAX = 1 << 16;
@@ -30,7 +33,7 @@ public record PinFile(DataDirectory directory) {
     Path file = directory.member().resolve(FILE);
     try {
       if (Files.size(file) <= BYTES_MAX) {
-        return decode(ByteBuffer.wrap(Files.readAllBytes(file)));
+        return Pins.decode(read(file)).withLineage(loadLineage());
       }
     } catch (NoSuchFileException e) {
       return Pins.NONE;
@@ -42,19 +45,37 @@ public record PinFile(DataDirectory directory) {
     throw StartRefused.damaged(file);
   }
 
-  /** Saves the pins. Synchronized, because a save by a failed Raft subtree may still be running. */
-  public synchronized void save(Pins pins) throws IOException {
-    ByteBuffer body = pins.encode().asBuffer();
-    ByteBuffer content = ByteBuffer.allocate(Integer.BYTES + body.remaining());
-    content.putInt(crc(body.duplicate())).put(body);
-    directory.replace(FILE, Bytes.adopt(content.array()));
+  /** Missing starts only make a check impossible, so a damaged file is replaced. */
+  private Lineage loadLineage() {
+    Path file = directory.member().resolve(LINEAGE_FILE);
+    try {
+      return Files.size(file) <= BYTES_MAX ? Lineage.decode(read(file)) : Lineage.NONE;
+    } catch (IOException | MalformedData unknown) {
+      return Lineage.NONE;
+    }
   }
 
-  private static Pins decode(ByteBuffer content) {
+  /** Saves the pins. Synchronized, because a save by a failed Raft subtree may still be running. */
+  public synchronized void save(Pins pins) throws IOException {
+    write(FILE, pins.encode());
+    if (!pins.lineage().equals(loadLineage())) {
+      write(LINEAGE_FILE, pins.lineage().encode());
+    }
+  }
+
+  private void write(String name, Bytes encoded) throws IOException {
+    ByteBuffer body = encoded.asBuffer();
+    ByteBuffer content = ByteBuffer.allocate(Integer.BYTES + body.remaining());
+    content.putInt(crc(body.duplicate())).put(body);
+    directory.replace(name, Bytes.adopt(content.array()));
+  }
+
+  private static Bytes read(Path file) throws IOException {
+    ByteBuffer content = ByteBuffer.wrap(Files.readAllBytes(file));
     if (content.remaining() < Integer.BYTES || content.getInt() != crc(content.duplicate())) {
       throw new MalformedData("the CRC does not match");
     }
-    return Pins.decode(Bytes.copyOf(content));
+    return Bytes.copyOf(content);
   }
 
   private static int crc(ByteBuffer body) {

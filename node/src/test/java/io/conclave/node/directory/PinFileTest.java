@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.conclave.member.peer.Boot;
 import io.conclave.member.peer.Incarnation;
+import io.conclave.member.peer.Lineage;
 import io.conclave.member.peer.Pins;
 import io.conclave.member.peer.Pins.Known;
 import io.conclave.member.peer.Pins.Pin;
@@ -66,6 +67,16 @@ final class PinFileTest {
             Files.getPosixFilePermissions(directory.member().resolve("pins"))));
     pins.save(Pins.NONE);
     assertEquals(Pins.NONE, pins.load());
+  }
+
+  @Test
+  void theLineageIsKeptBesideThePinsThatEarlierReleasesRead() throws Exception {
+    Pins started =
+        PINS.withLineage(new Lineage(List.of(new Lineage.Start(new Boot(1, 2), new Known(3, 4)))));
+    pins.save(started);
+    assertEquals(started, pins.load());
+    Files.writeString(directory.member().resolve("starts"), "damaged");
+    assertEquals(PINS, pins.load());
   }
 
   @Test

@@ -2,6 +2,7 @@ package io.conclave.testkit.sim;
 
 import io.conclave.base.Bytes;
 import io.conclave.member.peer.Incarnation;
+import io.conclave.member.peer.Lineage;
 import io.conclave.member.peer.Pins;
 import java.util.random.RandomGenerator;
 
@@ -21,6 +22,7 @@ final class SimDisk {
   final SimSnapshotFiles snapshots;
   private final Tally tally;
   private Bytes pins = Pins.NONE.encode();
+  private Lineage lineage = Lineage.NONE;
   private Note note = Note.NONE;
   private Note noteBefore = Note.NONE;
   private long boots;
@@ -44,6 +46,7 @@ final class SimDisk {
   SimDisk copy() {
     SimDisk copy = new SimDisk(incarnation, journal.copy(), snapshots.copy(), tally);
     copy.pins = pins;
+    copy.lineage = lineage;
     copy.note = note;
     copy.noteBefore = note;
     copy.boots = boots;
@@ -58,11 +61,12 @@ final class SimDisk {
   }
 
   Pins pins() {
-    return Pins.decode(pins);
+    return Pins.decode(pins).withLineage(lineage);
   }
 
   void save(Pins changed) {
     pins = changed.encode();
+    lineage = changed.lineage();
   }
 
   Note note() {

@@ -152,10 +152,39 @@ class IdentityTest {
       other.kill();
     }
     startFirst(victim, "--initial-cluster-token", "another");
-    cluster.awaitFact("the mismatch", () -> victim.log().contains("cluster ID mismatch"));
+    assertRefused(victim, "cluster ID mismatch");
     assertTheOthersServe();
-    assertTrue(victim.isAlive(), victim::logTail);
-    assertTrue(!Keys.of(victim).holds("acknowledged", "1"), "it got the other cluster's data");
+  }
+
+  @Test
+  void twoEmptyMembersStopForTheOneWithData() throws Exception {
+    MemberProcess second = cluster.member(2);
+    MemberProcess withData = cluster.member(1);
+    Keys.of(withData).set("acknowledged", "1");
+    for (MemberProcess member : cluster.members()) {
+      member.kill();
+    }
+    Path unmounted = home.resolve("unmounted");
+    Files.move(victim.dataDirectory(), aside());
+    Files.move(second.dataDirectory(), unmounted);
+    try {
+      cluster.start(victim);
+      cluster.start(second);
+      cluster.awaitReady(List.of(victim, second));
+      cluster.start(withData);
+      assertRefused(victim, "check the volume");
+      assertRefused(second, "check the volume");
+      cluster.awaitFact(
+          "the metric",
+          () -> ProcessCluster.ask(withData, "/metrics").contains("\"refuses_peer\"} 1"));
+    } finally {
+      second.close();
+      DurableFiles.deleteTree(second.dataDirectory());
+      Files.move(unmounted, second.dataDirectory());
+    }
+    cluster.start(second);
+    assertTheOthersServe();
+    assertEquals(Optional.of("1"), Keys.of(second).quorumGet("acknowledged"));
   }
 
   /** Starts the member first, so that it considers itself a founder before its peers can object. */

@@ -73,7 +73,11 @@ public final class Doctor {
    */
   public void run() throws Failure {
     List<FailedEndpoint> failed = failedEndpoints();
-    List<Json> listed = members(failed);
+    // Members that wait for each other in a move have published nothing yet.
+    boolean awaitsMove =
+        failed.stream()
+            .anyMatch(endpoint -> endpoint.problem().contains(Wait.MOVE_LACKS_MAJORITY.advice()));
+    List<Json> listed = awaitsMove ? List.of() : members(failed);
     List<String> findings = new ArrayList<>();
     List<String> notes = new ArrayList<>();
     if (listed.isEmpty()) {

@@ -1,0 +1,63 @@
+package io.conclave.member.peer;
+
+import io.conclave.base.BinaryReader;
+import io.conclave.base.BinaryWriter;
+import io.conclave.base.Bytes;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The latest starts on one data directory, oldest first. An old copy that is started often enough
+ * overtakes the counters of its original, but its starts are not those that the peers have seen.
+ * Starts may be missing, for example those of release 1.1.0.
+ */
+public record Lineage(List<Start> starts) {
+  public static final Lineage NONE = new Lineage(List.of());
+
+  private static final int STARTS_MAX = 64;
+  private static final int START_BYTES_MIN = 11;
+
+  /** A boot, with the journal and the log that it found. */
+  public record Start(Boot boot, Pins.Known recovered) {}
+
+  public Lineage {
+    starts = List.copyOf(starts.subList(Math.max(0, starts.size() - STARTS_MAX), starts.size()));
+  }
+
+  /** Appends a start. Starts with its counter or a higher one belong to an earlier member. */
+  Lineage then(Start start) {
+    List<Start> longer = new ArrayList<>(starts);
+    longer.removeIf(earlier -> earlier.boot.counter() >= start.boot.counter());
+    longer.add(start);
+    return new Lineage(longer);
+  }
+
+  /** Whether the directory has parted from the one that {@code pin} describes. */
+  boolean contradicts(Pins.Pin pin) {
+    long seen = pin.boot().counter();
+    return starts.stream()
+        .anyMatch(
+            start ->
+                start.boot.counter() == seen
+                    ? !start.boot.equals(pin.boot())
+                    : start.boot.counter() > seen && start.recovered.lacks(pin.now()));
+  }
+
+  public Bytes encode() {
+    BinaryWriter out = new BinaryWriter(32 * starts.size() + 1).writeVarint(starts.size());
+    for (Start start : starts) {
+      PeerEnvelopeCodec.write(out, start.boot);
+      PeerEnvelopeCodec.write(out, start.recovered);
+    }
+    return out.finish();
+  }
+
+  /** Reads the result of {@link #encode}. A later version may append fields. */
+  public static Lineage decode(Bytes bytes) {
+    return new Lineage(
+        new BinaryReader(bytes)
+            .readList(
+                START_BYTES_MIN,
+                in -> new Start(PeerEnvelopeCodec.readBoot(in), PeerEnvelopeCodec.readKnown(in))));
+  }
+}
