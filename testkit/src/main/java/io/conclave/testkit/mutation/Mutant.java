@@ -32,6 +32,13 @@ public final class Mutant {
 
   /** Compiles the changed sources against the classes of this process. */
   public static Mutant compile(SourcePatch patch, Path root) throws IOException {
+    return compile(patch, root, SeedRunner.class);
+  }
+
+  /** Like {@link #compile(SourcePatch, Path)}, for another check than the simulation. */
+  public static Mutant compile(
+      SourcePatch patch, Path root, Class<? extends LongFunction<Optional<String>>> check)
+      throws IOException {
     List<JavaFileObject> sources = new ArrayList<>();
     patch.apply(root).forEach((path, text) -> sources.add(new Source(path, text)));
     Map<String, ByteArrayOutputStream> classes = new HashMap<>();
@@ -45,7 +52,7 @@ public final class Mutant {
             "patch " + patch.name() + " does not compile: " + errors(findings));
       }
     }
-    return new Mutant(load(new MutantLoader(classes)));
+    return new Mutant(load(new MutantLoader(classes), check.getName()));
   }
 
   /** The forked process of a Maven build has the real class path in a property of its own. */
@@ -64,10 +71,10 @@ public final class Mutant {
   }
 
   @SuppressWarnings("unchecked") // the same source, in another class loader
-  private static LongFunction<Optional<String>> load(MutantLoader loader) {
+  private static LongFunction<Optional<String>> load(MutantLoader loader, String check) {
     try {
       return (LongFunction<Optional<String>>)
-          loader.loadClass(SeedRunner.class.getName()).getDeclaredConstructor().newInstance();
+          loader.loadClass(check).getDeclaredConstructor().newInstance();
     } catch (ReflectiveOperationException e) {
       throw new IllegalStateException(e);
     }

@@ -1,0 +1,121 @@
+package io.conclave.testkit.recovery;
+
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.member.loop.MemberLoop;
+import io.conclave.member.peer.IdentityRefusal;
+import io.conclave.member.peer.PeerEnvelope;
+import io.conclave.member.peer.PeerLane;
+import io.conclave.member.peer.PeerMessage;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/** The machines of one cluster in virtual time, with a network that loses nothing. */
+final class Machines {
+  static final long TICK_NANOS = 250_000_000;
+  static final int TICKS_PER_SECOND = 4;
+
+  final SplittableRandom random;
+  final List<Volume> volumes;
+
+  /** The places whose members send and read only the messages of release 1.1.0. */
+  final Set<Integer> released = new TreeSet<>();
+
+  final Map<Integer, MemberRun> running = new TreeMap<>();
+  final Map<Integer, String> exits = new TreeMap<>();
+  long nanos;
+  private final Queue<Runnable> pending = new ArrayDeque<>();
+
+  Machines(List<Volume> volumes, long nanos, long seed) {
+    this.volumes = new ArrayList<>(volumes);
+    this.nanos = nanos;
+    this.random = new SplittableRandom(seed);
+  }
+
+  static String address(int place) {
+    return "m:" + (place + 1);
+  }
+
+  void start(int place) {
+    exits.remove(place);
+    running.put(place, new MemberRun(this, place));
+  }
+
+  void kill(int place) {
+    running.remove(place);
+  }
+
+  void run(int seconds) {
+    for (int tick = 0; tick < seconds * TICKS_PER_SECOND; tick++) {
+      nanos += TICK_NANOS;
+      for (MemberRun member : List.copyOf(running.values())) {
+        member.soon(MemberLoop::tick);
+        settle();
+      }
+    }
+  }
+
+  /** Returns the tree of a member that has acknowledged the write, if one has. */
+  Optional<KeySpace> write(String key) {
+    for (MemberRun member : List.copyOf(running.values())) {
+      if (member.writes(key)) {
+        return Optional.of(member.tree());
+      }
+    }
+    return Optional.empty();
+  }
+
+  void soon(Runnable task) {
+    pending.add(task);
+  }
+
+  void settle() {
+    while (!pending.isEmpty()) {
+      pending.remove().run();
+    }
+  }
+
+  void send(MemberRun from, String address, PeerLane lane, PeerEnvelope envelope) {
+    int to = Integer.parseInt(address.substring("m:".length())) - 1;
+    Optional<PeerEnvelope> sent =
+        released.contains(from.place) || released.contains(to)
+            ? asReleased(envelope, released.contains(to))
+            : Optional.of(envelope);
+    soon(
+        () ->
+            sent.filter(unused -> running.containsKey(to))
+                .ifPresent(arrived -> running.get(to).receive(from, lane, arrived)));
+  }
+
+  /**
+   * Removes what release 1.1.0 neither sends nor reads. That release does not yield to a witness of
+   * another directory, so it is shown one without data.
+   */
+  private static Optional<PeerEnvelope> asReleased(PeerEnvelope envelope, boolean isReceiver) {
+    if (!(envelope.message() instanceof PeerMessage.Refused refusal)) {
+      return envelope.message() instanceof PeerMessage.AlarmReport
+          ? Optional.empty()
+          : Optional.of(envelope);
+    }
+    if (refusal.boot().equals(envelope.origin().boot())) {
+      return refusal.text().matches("\\p{XDigit}+") ? Optional.of(envelope) : Optional.empty();
+    }
+    boolean neverYields =
+        isReceiver
+            && (refusal.why() == IdentityRefusal.OTHER_DATA_DIR || !refusal.why().endsProcess());
+    var plain =
+        new PeerMessage.Refused(
+            refusal.incarnation(),
+            refusal.boot(),
+            refusal.why(),
+            neverYields ? "refused [data 0/0]" : "refused");
+    return Optional.of(new PeerEnvelope(envelope.origin(), envelope.receiver(), 0, plain));
+  }
+}

@@ -1,0 +1,156 @@
+package io.conclave.testkit.recovery;
+
+import io.conclave.base.Bytes;
+import io.conclave.keyspace.AppliedTree;
+import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.HistoryLimits;
+import io.conclave.keyspace.command.Lookup;
+import io.conclave.keyspace.key.KeyPath;
+import io.conclave.keyspace.key.Ttl;
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.member.agreement.Agreement;
+import io.conclave.member.peer.Incarnation;
+import io.conclave.member.peer.Pins;
+import io.conclave.raft.core.BootstrapEntry;
+import io.conclave.raft.core.HardState;
+import io.conclave.raft.core.JournalEvent;
+import io.conclave.raft.core.LogEntry;
+import io.conclave.raft.core.LogPosition;
+import io.conclave.raft.core.MemberId;
+import io.conclave.raft.core.Membership;
+import io.conclave.raft.core.RecoveredState;
+import io.conclave.raft.core.SnapshotMeta;
+import io.conclave.raft.core.Stamp;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.stream.IntStream;
+
+/** A data directory in memory. */
+final class Volume {
+  static final HistoryLimits HISTORY = HistoryLimits.ofEvents(10);
+
+  final long clusterId;
+  final MemberId member;
+  final Incarnation incarnation;
+  long boots;
+  long sequence;
+  Pins pins = Pins.NONE;
+  Agreement alarm = Agreement.UNCHECKED;
+  boolean isCopy;
+  Optional<SnapshotMeta> snapshot = Optional.empty();
+  KeySpace snapshotTree = KeySpace.initial(HISTORY);
+  Optional<Volume> inspection = Optional.empty();
+  private HardState hardState = HardState.INITIAL;
+  private LogPosition before = LogPosition.ORIGIN;
+  private final List<LogEntry> entries = new ArrayList<>();
+
+  private Volume(long clusterId, MemberId member, Incarnation incarnation) {
+    this.clusterId = clusterId;
+    this.member = member;
+    this.incarnation = incarnation;
+  }
+
+  /** Returns the directory of a founder. As in the product, a restored cluster has other ids. */
+  static Volume founder(int place, int size, boolean isRestored, SplittableRandom random) {
+    long clusterId = isRestored ? 0x20 : 0x10;
+    List<Membership.Member> founders =
+        IntStream.range(0, size)
+            .mapToObj(
+                each ->
+                    new Membership.Member(
+                        new MemberId(clusterId + each),
+                        "m" + each,
+                        List.of("http://" + Machines.address(each)),
+                        false))
+            .toList();
+    var volume = new Volume(clusterId, founders.get(place).id(), Incarnation.random(random));
+    if (isRestored) {
+      Membership membership = Membership.of(founders);
+      var meta =
+          new SnapshotMeta(
+              new LogPosition(2, 9), membership, BootstrapEntry.hash(membership), Stamp.ZERO);
+      volume.snapshotTree =
+          volume
+              .snapshotTree
+              .apply(set("/backup", "/backup"), Stamp.ZERO)
+              .after()
+              .restoredFor(membership);
+      volume.append(new JournalEvent.Restored(new HardState(2, MemberId.NONE, 9), meta));
+    } else {
+      volume.append(BootstrapEntry.event(founders));
+    }
+    return volume;
+  }
+
+  static Command set(String key, String value) {
+    return new Command.Set(KeyPath.of(key), Bytes.utf8(value), false, Ttl.PERMANENT, false);
+  }
+
+  /** Whether the tree has the write of {@code key}, whose value is the key itself. */
+  static boolean has(KeySpace tree, String key) {
+    return tree.get(KeyPath.of(key), false, false, 0) instanceof Lookup.Found found
+        && found.event().node().value().utf8().equals(key);
+  }
+
+  Volume copy() {
+    var copy = new Volume(clusterId, member, incarnation);
+    copy.boots = boots;
+    copy.sequence = sequence;
+    copy.pins = pins;
+    copy.alarm = alarm;
+    copy.isCopy = isCopy;
+    copy.snapshot = snapshot;
+    copy.snapshotTree = snapshotTree;
+    copy.hardState = hardState;
+    copy.before = before;
+    copy.entries.addAll(entries);
+    return copy;
+  }
+
+  /** Returns a copy whose snapshot has a wrong value that no other member has. */
+  Volume falsified(String key, long bootstrapHash) {
+    Volume copy = copy();
+    KeySpace tree = replayed();
+    copy.snapshot =
+        Optional.of(
+            new SnapshotMeta(log().newest(), tree.membership(), bootstrapHash, tree.stamp()));
+    copy.snapshotTree = tree.apply(set(key, "wrong " + member), tree.stamp()).after();
+    return copy;
+  }
+
+  void append(JournalEvent event) {
+    sequence++;
+    hardState = event.hardState();
+    if (event instanceof JournalEvent.Appended appended) {
+      entries.subList((int) (appended.before().index() - before.index()), entries.size()).clear();
+      entries.addAll(appended.entries());
+    } else if (event instanceof JournalEvent.Restored restored) {
+      snapshot = Optional.of(restored.snapshot());
+      before = restored.snapshot().position();
+      entries.clear();
+    }
+  }
+
+  RecoveredState log() {
+    var durable =
+        new HardState(
+            hardState.term(),
+            hardState.vote(),
+            Math.min(hardState.commit(), before.index() + entries.size()));
+    return new RecoveredState(durable, snapshot, before, entries);
+  }
+
+  /** Whether a backup of these files, or of those kept for inspection, would have the write. */
+  boolean holds(String key) {
+    return has(replayed(), key) || inspection.filter(kept -> kept.holds(key)).isPresent();
+  }
+
+  private KeySpace replayed() {
+    var applied = new AppliedTree(snapshotTree, log().covered());
+    applied.apply(
+        entries.subList((int) (applied.position().index() - before.index()), entries.size()));
+    return applied.tree();
+  }
+}
