@@ -85,6 +85,7 @@ public final class Doctor {
     } else {
       List<MemberReport> members = settledReports();
       Diagnosis diagnosis = Diagnosis.of(members);
+      findings.addAll(waitsOfOtherSide(failed, diagnosis));
       findings.addAll(diagnosis.findings());
       if (Diagnosis.isNearlyFull(members)) {
         findings.add(largestPrefix());
@@ -107,6 +108,23 @@ public final class Doctor {
     if (!findings.isEmpty()) {
       throw new Failure(Failure.UNHEALTHY, "");
     }
+  }
+
+  /** The member list comes from one side of a dispute, which may not know the other's URLs. */
+  private List<String> waitsOfOtherSide(List<FailedEndpoint> failed, Diagnosis diagnosis)
+      throws Failure {
+    List<String> findings = new ArrayList<>();
+    for (String url : cluster.list(",").split(",")) {
+      if (diagnosis.state() != Diagnosis.State.HEALTHY
+          && failed.stream().noneMatch(endpoint -> endpoint.url().equals(url))) {
+        Reports.waitsAt(url, cluster).stream()
+            .map(Wait::advice)
+            .filter(
+                advice -> diagnosis.findings().stream().noneMatch(known -> known.contains(advice)))
+            .forEach(advice -> findings.add("the member at " + url + " " + advice + "."));
+      }
+    }
+    return findings;
   }
 
   /** The members' diagnosis needs no credentials, so it names no keys. This request does. */

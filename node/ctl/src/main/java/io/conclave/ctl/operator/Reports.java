@@ -15,6 +15,7 @@ import io.conclave.diagnosis.AccessWarning;
 import io.conclave.diagnosis.Diagnosis;
 import io.conclave.diagnosis.MemberReport;
 import io.conclave.diagnosis.MemberReport.Contact;
+import io.conclave.member.recovery.Wait;
 import io.conclave.raft.core.MemberId;
 import java.io.IOException;
 import java.time.Duration;
@@ -113,6 +114,21 @@ final class Reports {
       }
     }
     return new Reply(id, name, new Contact("", problems, Optional.empty(), tlsAdvice), Json.NONE);
+  }
+
+  /** Returns the waiting states of the member at {@code url}; none if it does not respond. */
+  static List<Wait> waitsAt(String url, Cluster cluster) {
+    try {
+      Json body = Json.parse(cluster.sendTo(url, Request.get(Diagnosis.PATH)).body());
+      return new Reply("", "", Contact.NONE, body)
+          .about(body.at("self").text())
+          .flatMap(
+              self ->
+                  Wait.fromBits(figures(self.at("status")).getOrDefault(Figure.WAITS, 0L)).stream())
+          .toList();
+    } catch (IOException | Failure silent) {
+      return List.of();
+    }
   }
 
   /** Combines the replies of all members. The youngest status of each member is used. */
