@@ -1,5 +1,6 @@
 package io.conclave.keyspace;
 
+import io.conclave.keyspace.history.PagedHistory;
 import io.conclave.keyspace.state.KeySpace;
 
 /**
@@ -34,13 +35,19 @@ public sealed interface Retention {
     }
   }
 
-  /** Keeps the last {@code count} revisions. Compacts every five minutes. */
+  /**
+   * Keeps the last {@code count} writes, as etcd does. Revisions have gaps, so a subtraction would
+   * keep the less history the more keys a write changes. Compacts every five minutes.
+   */
   record Revisions(long count) implements Retention {
     private static final long INTERVAL_MILLIS = 5 * 60_000;
 
     @Override
     public long revisionDue(KeySpace tree, long clusterTime) {
-      return tree.revisionAtTime(clusterTime / INTERVAL_MILLIS * INTERVAL_MILLIS) - count;
+      long revision = tree.revisionAtTime(clusterTime / INTERVAL_MILLIS * INTERVAL_MILLIS);
+      return tree.changes() instanceof PagedHistory history
+          ? history.revisionBeforeWrites(count, revision)
+          : 0;
     }
   }
 }

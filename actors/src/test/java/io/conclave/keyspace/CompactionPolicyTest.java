@@ -6,15 +6,20 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.base.Bytes;
 import io.conclave.keyspace.CompactionPolicy.Due;
 import io.conclave.keyspace.CompactionPolicy.Reason;
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.command.Outcome;
+import io.conclave.keyspace.history.PagedHistory;
+import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.KeySpaceBatch;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 final class CompactionPolicyTest {
@@ -144,6 +149,48 @@ final class CompactionPolicyTest {
   void revisionsAreCompactedEveryFiveMinutes() {
     overwrite(700, 1, keeping(new Retention.Revisions(100)), 1000);
     assertEquals(List.of(200L, 500L), proposed.stream().map(Due::revision).toList());
+  }
+
+  /** Makes one write, which changes {@code count} keys, and returns its revision. */
+  private long writeKeys(int count) {
+    List<KeyOperation> puts = new ArrayList<>();
+    for (int i = 0; i < count; i++) {
+      puts.add(
+          new KeyOperation.Put(
+              Bytes.utf8("/" + i), Bytes.adopt(new byte[100]), false, false, false));
+    }
+    store.apply(new Command.Operate(new KeyOperation.Txn(List.of(), puts, List.of())));
+    return store.tree.revision();
+  }
+
+  @Test
+  void aLargeDeleteCountsAsOneWrite() {
+    store = new StoreRig(CommandCodec.VERSION);
+    long full = writeKeys(1200);
+    store.apply(new Command.Operate(new KeyOperation.DeleteRange(KeyRange.ALL, false)));
+    writeKeys(1);
+    store.clusterTime = 5 * MINUTE;
+    follow(keeping(new Retention.Revisions(3)), AMPLE);
+    assertEquals(List.of(), proposed);
+    follow(keeping(new Retention.Revisions(2)), AMPLE);
+    follow(keeping(new Retention.Revisions(2)), AMPLE);
+    assertEquals(List.of(new Due(full, Reason.RETENTION)), proposed);
+    assertTrue(store.tree.canReadAt(full));
+  }
+
+  @Test
+  void writesAreCountedAcrossGapsPagesACompactionAndARestart() {
+    List<Long> writes = IntStream.range(0, 150).mapToObj(i -> writeKeys(1 + i * 7 % 40)).toList();
+    store.apply(new Command.Compact(writes.get(30)));
+    store.restart();
+    var history = (PagedHistory) store.tree.changes();
+    for (int last = 0; last + 1 < writes.size(); last++) {
+      for (int count = 1; count < writes.size(); count++) {
+        long expected = last - count < 30 ? 0 : writes.get(last - count);
+        assertEquals(expected, history.revisionBeforeWrites(count, writes.get(last)));
+        assertEquals(expected, history.revisionBeforeWrites(count, writes.get(last + 1) - 1));
+      }
+    }
   }
 
   @Test

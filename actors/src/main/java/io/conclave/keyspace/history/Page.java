@@ -82,6 +82,18 @@ final class Page {
     return first + revisions.previousSetBit((int) (Math.min(revision - 1, last()) - first));
   }
 
+  /** Returns the number of its revisions up to and including {@code revision}. */
+  int countUpTo(long revision) {
+    return revision >= last()
+        ? revisions.cardinality()
+        : revisions.get(0, (int) Math.max(0, revision - first + 1)).cardinality();
+  }
+
+  /** Returns its revision at a position, which is counted from 0. */
+  long revisionAt(long position) {
+    return first + revisions.stream().skip(position).findFirst().orElseThrow();
+  }
+
   Value blob() {
     return blob;
   }

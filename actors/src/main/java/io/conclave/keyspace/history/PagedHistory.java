@@ -194,6 +194,24 @@ public final class PagedHistory extends ChangeHistory {
     return pages.releasedBytes();
   }
 
+  /**
+   * Returns the revision of the write that precedes the last {@code count} writes up to {@code
+   * revision}, or 0 if the history has no such write. It reads only the summaries of pages.
+   */
+  public long revisionBeforeWrites(long count, long revision) {
+    long position = open.positionOf(revision + 1) - open.log().oldest() - 1 - count;
+    long found = position < 0 ? 0 : open.log().at(open.log().oldest() + position).revision();
+    for (long number = Math.min(pageOf(revision), openPage() - 1);
+        position < 0 && number >= pages.oldestKept();
+        number--) {
+      position += page(number).countUpTo(revision);
+      if (position >= 0) {
+        found = page(number).revisionAt(position);
+      }
+    }
+    return found < first ? 0 : found;
+  }
+
   /** The number of the first page that has revisions that are not compacted. */
   long oldestKeptPage() {
     return pages.oldestKept();
