@@ -14,9 +14,25 @@ import java.util.List;
  */
 public record User(Bytes name, Bytes passwordHash, Names roles) {
   private static final int BCRYPT_BYTES = 60;
+  private static final Bytes NO_PASSWORD_MARK = Bytes.utf8("no-password");
 
   /** Name of the user that must exist before authentication can be enabled. */
   public static final Bytes ROOT = Role.ROOT;
+
+  /**
+   * Returns what is stored for a user with v3's option {@code no_password}. Releases that do not
+   * know the mark take it for the secret after a hash.
+   *
+   * @param randomHash the hash of a password that nobody knows, because the result signs tokens
+   */
+  public static Bytes markedAsNoPassword(Bytes randomHash) {
+    return randomHash.concat(NO_PASSWORD_MARK);
+  }
+
+  /** Whether the user was added with the option {@code no_password}. */
+  public boolean hasNoPassword() {
+    return passwordHash.equals(markedAsNoPassword(bcryptHash()));
+  }
 
   public boolean hasRole(Bytes role) {
     return roles.list().contains(role);

@@ -53,6 +53,11 @@ public record EtcdVersion(String server) {
     return line(Math.min(minor(), tree.commandVersion() < COMMAND_VERSION_OF_3_5 ? 4 : 5));
   }
 
+  /** Whether responses follow etcd 3.7 where it differs from earlier versions. */
+  public boolean isAtLeast37() {
+    return minor() >= 7;
+  }
+
   /** Returns the storage version that this etcd 3 would report. It describes none of our files. */
   public String storage() {
     return line(minor());

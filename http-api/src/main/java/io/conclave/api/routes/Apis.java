@@ -182,7 +182,8 @@ public final class Apis {
             header,
             MemberThreads.loops(system.classicSystem()).all(),
             settings.watchBytesMax(),
-            settings.v3Api().progressInterval());
+            settings.v3Api().progressInterval(),
+            version);
     watchCalls.registerMetrics(metrics.v3);
     var maintenance =
         new MaintenanceCalls(gateways, gateway, v3Access, oldTrees, header, statuses, version);
@@ -211,9 +212,10 @@ public final class Apis {
                 header,
                 responseBudget,
                 longResponses,
-                settings.idleTimeout()),
+                settings.idleTimeout(),
+                version),
             new BrowseCalls(gateway, v3Access, responseBudget, header),
-            new AuthCalls(gateways, v3Access, header),
+            new AuthCalls(gateways, v3Access, header, version),
             new HistoryCalls(gateway, v3Access, responseBudget, header, settings.v3Api()),
             values);
     var calls = new AgreementGate(gateways, oldTrees, services);

@@ -112,8 +112,9 @@ final class Routes extends HandlerDirectives {
   }
 
   /**
-   * Conclave's own paths, which stay open without v2. They reveal no more than the status and the
-   * snapshot of etcd's v3 API, and need the same permissions.
+   * Conclave's own paths, which stay open without v2. The backup needs root, like v3's snapshot.
+   * The status needs no login, like the metrics, because {@code doctor} must work without the
+   * quorum that a login needs.
    */
   private Route ownPathsBelowV2() {
     return concat(

@@ -29,6 +29,7 @@ final class Alarms {
   private final Supplier<Membership> membership;
   private final MemberId self;
   private final StatusBoard statuses;
+  private final ReplyHeader header;
 
   /** The values of AlarmType that a member can raise. */
   private enum Type {
@@ -56,11 +57,13 @@ final class Alarms {
       MemberGateways gateways,
       MemberId self,
       Supplier<Membership> membership,
-      StatusBoard statuses) {
+      StatusBoard statuses,
+      ReplyHeader header) {
     this.membership = membership;
     this.gateways = gateways;
     this.self = self;
     this.statuses = statuses;
+    this.header = header;
   }
 
   /** Returns the alarms of all members that have the requested type. */
@@ -115,11 +118,10 @@ final class Alarms {
     return Reply.of(response(cleared));
   }
 
-  private static Message response(List<Alarm> alarms) {
-    var response = new AlarmResponse(); // etcd has no header here
-    return alarms.isEmpty()
-        ? response
-        : response.alarms(alarms.stream().map(Alarm::message).toList());
+  private Message response(List<Alarm> alarms) {
+    return new AlarmResponse()
+        .header(header.current())
+        .alarms(alarms.stream().map(Alarm::message).toList());
   }
 
   private List<Alarm> all() {

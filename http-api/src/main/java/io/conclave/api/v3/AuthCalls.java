@@ -1,5 +1,6 @@
 package io.conclave.api.v3;
 
+import io.conclave.api.EtcdVersion;
 import io.conclave.api.MemberGateways;
 import io.conclave.api.auth.AccessControl;
 import io.conclave.api.auth.AuthLimits;
@@ -78,12 +79,15 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Implements the v3 service {@code Auth} on the users and roles that it shares with v2. Error
- * messages are those of etcd 3.4.
+ * messages are those of etcd.
  */
 public final class AuthCalls implements Calls {
+  private static final Logger LOG = LoggerFactory.getLogger(AuthCalls.class);
 
   /** Members below this command version reject every password for a hash with a secret. */
   private static final int HASHED_PASSWORD_VERSION = 6;
@@ -94,11 +98,14 @@ public final class AuthCalls implements Calls {
   private final MemberGateways gateways;
   private final V3Access access;
   private final ReplyHeader header;
+  private final EtcdVersion version;
 
-  public AuthCalls(MemberGateways gateways, V3Access access, ReplyHeader header) {
+  public AuthCalls(
+      MemberGateways gateways, V3Access access, ReplyHeader header, EtcdVersion version) {
     this.gateways = gateways;
     this.access = access;
     this.header = header;
+    this.version = version;
   }
 
   @Override
@@ -119,7 +126,7 @@ public final class AuthCalls implements Calls {
                                   ? new Caller.Guest()
                                   : access.caller(from, tree)));
                   case MemberReply.Failed(Failure why) ->
-                      Reply.now(EtcdError.UNAVAILABLE_PLAIN.reply(why.cause()));
+                      Reply.now(new Reply.Failed(EtcdError.of(why)));
                 });
   }
 
@@ -178,7 +185,9 @@ public final class AuthCalls implements Calls {
 
   private CompletionStage<Reply> answer(CallContext context) {
     Optional<Status> refusal =
-        context.request instanceof AuthenticateRequest || context.isAboutCaller()
+        context.request instanceof AuthenticateRequest
+                || (context.request instanceof AuthStatusRequest && version.isAtLeast37())
+                || context.isAboutCaller()
             ? Optional.empty()
             : access.rootRefusal(context.caller, context.tree);
     if (refusal.isPresent()) {
@@ -213,16 +222,7 @@ public final class AuthCalls implements Calls {
               .map(role -> now(new AuthRoleGetResponse().perm(permissions(role))::header))
               .orElseGet(() -> Reply.now(EtcdError.ROLE_NOT_FOUND.reply()));
       case AuthUserAddRequest add -> addUser(context, add);
-      case AuthUserChangePasswordRequest set ->
-          withHash(
-              context,
-              set.passwordBytes(),
-              set.hashedPasswordBytes(),
-              hash ->
-                  change(
-                      context,
-                      new AuthChange.SetPassword(set.nameBytes(), hash, false),
-                      new AuthUserChangePasswordResponse()::header));
+      case AuthUserChangePasswordRequest set -> changePassword(context, set);
       case AuthUserDeleteRequest delete ->
           change(
               context,
@@ -328,8 +328,31 @@ public final class AuthCalls implements Calls {
         hash ->
             change(
                 context,
-                new AuthChange.SetPassword(add.nameBytes(), hash, true),
+                new AuthChange.SetPassword(
+                    add.nameBytes(), hasNone ? User.markedAsNoPassword(hash) : hash, true),
                 new AuthUserAddResponse()::header));
+  }
+
+  /**
+   * As in etcd, the call succeeds without effect for a user with the option {@code no_password}.
+   * Only the owner of the data directory can override the option, to recover a locked store.
+   */
+  private CompletionStage<Reply> changePassword(
+      CallContext context, AuthUserChangePasswordRequest set) {
+    Response response = new AuthUserChangePasswordResponse()::header;
+    if (!(context.caller instanceof Caller.Owner)
+        && context.tree.auth().user(set.nameBytes()).filter(User::hasNoPassword).isPresent()) {
+      LOG.atWarn()
+          .addKeyValue("user", set.name())
+          .log("a user without a password cannot get one: delete the user and add it again");
+      return now(response);
+    }
+    return withHash(
+        context,
+        set.passwordBytes(),
+        set.hashedPasswordBytes(),
+        hash ->
+            change(context, new AuthChange.SetPassword(set.nameBytes(), hash, false), response));
   }
 
   private CompletionStage<Reply> withHash(
@@ -373,11 +396,12 @@ public final class AuthCalls implements Calls {
   private CompletionStage<Reply> permit(CallContext context, AuthRoleGrantPermissionRequest grant) {
     Permission wanted = grant.permOrEmpty();
     Type type = wanted.permType();
-    if (wanted.key().isEmpty() || type == Type.UNRECOGNIZED) {
+    if (grant.perm().isEmpty() || type == Type.UNRECOGNIZED) {
       return Reply.now(EtcdError.PERMISSION_NOT_GIVEN.reply());
     }
     Bytes end = wanted.rangeEnd();
-    if (!end.isEmpty() && !end.equals(NO_END) && end.compareTo(wanted.key()) <= 0) {
+    if (wanted.key().isEmpty()
+        || (!end.isEmpty() && !end.equals(NO_END) && end.compareTo(wanted.key()) <= 0)) {
       return Reply.now(EtcdError.INVALID_AUTH_MANAGEMENT.reply());
     }
     Bytes pattern = new Scope(wanted.key(), end).pattern();
@@ -432,7 +456,7 @@ public final class AuthCalls implements Calls {
           new Reply.Failed(V3Access.refusal(context.caller));
       case MemberReply.Done(Outcome.AuthChanged changed, var at) -> done(response);
       case MemberReply.Done(Outcome other, var at) -> EtcdError.INTERNAL.reply(other);
-      case MemberReply.Failed(Failure why) -> EtcdError.UNAVAILABLE_PLAIN.reply(why.cause());
+      case MemberReply.Failed(Failure why) -> new Reply.Failed(EtcdError.of(why));
     };
   }
 

@@ -19,7 +19,6 @@ import io.conclave.net.grpc.DeleteRangeRequest;
 import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.KvService;
 import io.conclave.net.grpc.Message;
-import io.conclave.net.grpc.MessageType;
 import io.conclave.net.grpc.PutRequest;
 import io.conclave.net.grpc.RangeRequest;
 import io.conclave.net.grpc.RequestOp;
@@ -27,11 +26,12 @@ import io.conclave.net.grpc.Status;
 import io.conclave.net.grpc.TxnRequest;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Validates a KV request and converts it to a {@link KeyOperation}. It refuses what etcd 3.4
- * refuses, with the same messages.
+ * Validates a KV request and converts it to a {@link KeyOperation}. It refuses what etcd refuses,
+ * with the same messages.
  */
 final class KeyRequests {
   /**
@@ -146,13 +146,18 @@ final class KeyRequests {
     return new Range(
         keys(request.key(), request.rangeEnd()),
         Math.max(0, request.limit()),
-        enumField(request, "sort_order", request.sortOrderNumber(), Order.values()),
-        enumField(request, "sort_target", request.sortTargetNumber(), SortTarget.values()),
+        sortOption(request.sortOrderNumber(), Order.values()),
+        sortOption(request.sortTargetNumber(), SortTarget.values()),
         request.keysOnly(),
         request.countOnly(),
         bounds(request.minModRevision(), request.maxModRevision()),
         bounds(request.minCreateRevision(), request.maxCreateRevision()),
         Math.max(0, request.revision()));
+  }
+
+  private static <T extends Enum<T>> T sortOption(long number, T[] all) throws Refused {
+    return constant(number, all)
+        .orElseThrow(() -> new Refused(EtcdError.INVALID_SORT_OPTION.status()));
   }
 
   private static Bounds bounds(long min, long max) {
@@ -245,13 +250,17 @@ final class KeyRequests {
     }
   }
 
-  /** Reads an enum field. The constants in {@code all} must be in the order of etcd's numbers. */
   private static <T extends Enum<T>> T enumField(Message request, String name, long number, T[] all)
       throws Refused {
-    if (number < 0 || number >= all.length) {
-      MessageType type = request.type();
-      throw new Refused(EtcdError.UNKNOWN_ENUM_VALUE.status(number, name, type.name()));
-    }
-    return all[(int) number];
+    return constant(number, all)
+        .orElseThrow(
+            () ->
+                new Refused(
+                    EtcdError.UNKNOWN_ENUM_VALUE.status(number, name, request.type().name())));
+  }
+
+  /** Looks up a constant in {@code all}, which must be in the order of etcd's numbers. */
+  private static <T extends Enum<T>> Optional<T> constant(long number, T[] all) {
+    return number < 0 || number >= all.length ? Optional.empty() : Optional.of(all[(int) number]);
   }
 }

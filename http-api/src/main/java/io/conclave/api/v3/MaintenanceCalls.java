@@ -65,7 +65,8 @@ public final class MaintenanceCalls implements Calls {
             gateways,
             gateways.published().view().get().self(),
             () -> keys.newest().membership(),
-            statuses);
+            statuses,
+            header);
     this.gateways = gateways;
     this.keys = keys;
     this.access = access;

@@ -1,5 +1,6 @@
 package io.conclave.api.v3;
 
+import io.conclave.api.EtcdVersion;
 import io.conclave.api.MemberGateways;
 import io.conclave.api.SnapshotFile;
 import io.conclave.api.keys.KeyGateway;
@@ -48,6 +49,7 @@ public final class SnapshotCalls {
   private final SnapshotFile.Source files;
   private final Reads reads;
   private final ReplyHeader header;
+  private final EtcdVersion version;
   private final ResponseBudget budget;
   private final LongResponses longResponses;
   private final Duration stallTimeout;
@@ -63,10 +65,12 @@ public final class SnapshotCalls {
       ReplyHeader header,
       ResponseBudget budget,
       LongResponses longResponses,
-      Duration stallTimeout) {
+      Duration stallTimeout,
+      EtcdVersion version) {
     this.files = gateways.snapshots();
     this.reads = new Reads(keys, access);
     this.header = header;
+    this.version = version;
     this.budget = budget;
     this.longResponses = longResponses;
     this.stallTimeout = stallTimeout;
@@ -142,7 +146,9 @@ public final class SnapshotCalls {
         .addKeyValue("revision", revision)
         .log("sending a snapshot to a client");
     try (SnapshotFile file = files.open(latest.tree(), latest.position())) {
-      var messages = new SnapshotMessages(stream, header.at(revision), file.sizeBytes(), blobBytes);
+      var messages =
+          new SnapshotMessages(
+              stream, header.at(revision), version.storage(), file.sizeBytes(), blobBytes);
       file.writeTo(messages);
       messages.complete();
       LOG.atInfo()

@@ -19,13 +19,11 @@ import org.slf4j.LoggerFactory;
 final class SnapshotMessages extends OutputStream {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotMessages.class);
 
-  /** The version of etcd whose schema the file has. Clients of etcd 3.6 print it. */
-  private static final String STORAGE_VERSION = "3.5.0";
-
   private static final long PROGRESS_NANOS = Duration.ofSeconds(10).toNanos();
 
   private final ProducedStream stream;
   private final ResponseHeader header;
+  private final String version;
   private final long databaseBytes;
   private final int blobBytes;
   private long sentBytes;
@@ -39,11 +37,17 @@ final class SnapshotMessages extends OutputStream {
 
   /**
    * @param header the header of the first message, which has the revision of the snapshot
+   * @param version the storage version that the member reports, which etcdctl prints
    */
   SnapshotMessages(
-      ProducedStream stream, ResponseHeader header, long databaseBytes, int blobBytes) {
+      ProducedStream stream,
+      ResponseHeader header,
+      String version,
+      long databaseBytes,
+      int blobBytes) {
     this.stream = stream;
     this.header = header;
+    this.version = version;
     this.databaseBytes = databaseBytes;
     this.blobBytes = blobBytes;
     this.blob = new byte[nextBlobBytes()];
@@ -94,7 +98,7 @@ final class SnapshotMessages extends OutputStream {
         message
             .remainingBytes(Math.max(0, databaseBytes - sentBytes))
             .blob(Bytes.adopt(blob))
-            .version(STORAGE_VERSION));
+            .version(version));
     byte[] free = offered;
     offered = blob;
     blob = free.length == nextBlobBytes() ? free : new byte[nextBlobBytes()];

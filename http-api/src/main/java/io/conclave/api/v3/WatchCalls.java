@@ -1,5 +1,6 @@
 package io.conclave.api.v3;
 
+import io.conclave.api.EtcdVersion;
 import io.conclave.api.keys.KeyGateway;
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.auth.AuthState;
@@ -61,6 +62,7 @@ public final class WatchCalls {
   private final Reads reads;
   private final ReadThreads threads;
   private final ReplyHeader header;
+  private final EtcdVersion version;
   private final ByteBudget budget;
   private final List<Loop> loops;
   private final LongAdder eventsSent = new LongAdder();
@@ -77,12 +79,14 @@ public final class WatchCalls {
       ReplyHeader header,
       List<? extends EventLoop> loops,
       long bytesMax,
-      Duration progressInterval) {
+      Duration progressInterval,
+      EtcdVersion version) {
     this.tree = tree;
     this.access = access;
     this.reads = new Reads(keys, access);
     this.threads = keys.threads();
     this.header = header;
+    this.version = version;
     this.budget = new ByteBudget(bytesMax);
     this.loops = loops.stream().map(loop -> new Loop(loop, progressInterval)).toList();
     tree.onChange(() -> this.loops.forEach(Loop::treeChanged));
@@ -283,6 +287,10 @@ public final class WatchCalls {
       KeyRange keys = new KeyRange(key.isEmpty() ? FIRST_KEY : key, request.rangeEnd());
       List<FilterType> filters = request.filters();
       long from = request.startRevision();
+      if (from < 0 && version.isAtLeast37()) {
+        watches.refuse(EtcdError.COMPACTED.message());
+        return;
+      }
       create(
           new WatchSpec(
               request.watchId(),

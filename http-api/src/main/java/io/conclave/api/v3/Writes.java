@@ -16,7 +16,6 @@ import io.conclave.net.grpc.Status;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.ProposalTracker.Failure;
-import io.conclave.raft.core.Refusal;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -62,8 +61,7 @@ final class Writes {
                       failed.apply(write.denial);
                   case MemberReply.Done(Outcome outcome, LogPosition position) ->
                       done.apply(outcome);
-                  case MemberReply.Failed(Failure why) ->
-                      failed.apply(isFull(why) ? EtcdError.NO_SPACE.status() : EtcdError.of(why));
+                  case MemberReply.Failed(Failure why) -> failed.apply(EtcdError.of(why));
                 });
   }
 
@@ -102,9 +100,5 @@ final class Writes {
   /** Whether building the result of a write may read the disk to sort by value. */
   boolean maySort(KeyOperation operation) {
     return ComparedValues.maySort(keys.newest(), operation);
-  }
-
-  private static boolean isFull(Failure why) {
-    return why instanceof Failure.NoRoom || why.equals(new Failure.Refused(Refusal.NO_SPACE));
   }
 }

@@ -21,6 +21,7 @@ public enum EtcdError {
   LEASE_PROVIDED(Code.INVALID_ARGUMENT, "etcdserver: lease is provided"),
   TOO_MANY_OPERATIONS(Code.INVALID_ARGUMENT, "etcdserver: too many operations in txn request"),
   DUPLICATE_KEY(Code.INVALID_ARGUMENT, "etcdserver: duplicate key given in txn request"),
+  INVALID_SORT_OPTION(Code.INVALID_ARGUMENT, "etcdserver: invalid sort option"),
   KEY_TOO_LONG(Code.INVALID_ARGUMENT, "the key has %d bytes, the limit is %d"),
   KEY_TOO_DEEP(Code.INVALID_ARGUMENT, "the key has %d components, the limit is %d"),
   TXN_TOO_DEEP(Code.INVALID_ARGUMENT, "the transaction is nested deeper than %d levels"),
@@ -209,6 +210,9 @@ public enum EtcdError {
 
   /** Translates the reason why this member cannot serve a request now. */
   public static Status of(Failure why) {
+    if (why instanceof Failure.NoRoom || why.equals(new Failure.Refused(Refusal.NO_SPACE))) {
+      return NO_SPACE.status();
+    }
     boolean isOverloaded =
         why instanceof Failure.Busy || why.equals(new Failure.Refused(Refusal.OVERLOADED));
     return isOverloaded ? TOO_MANY_REQUESTS.status() : UNAVAILABLE_PLAIN.status(why.cause());

@@ -284,6 +284,19 @@ final class AuthCallsTest {
     expect(412, "user name not found", root, "user/get", "{'name':'joe'}");
   }
 
+  @Test
+  void aUserWithTheOptionNoPasswordNeverGetsOne() throws Exception {
+    String root = token("root", "pw");
+    expect(200, "header", root, "user/add", "{'name':'machine','options':{'no_password':true}}");
+    expect(200, "header", root, "user/changepw", "{'name':'machine','password':'pw'}");
+    assertEquals(400, authenticate("machine", "pw").statusCode());
+    expect(200, "header", root, "user/delete", "{'name':'machine'}");
+    expect(200, "header", root, "user/add", "{'name':'machine'}");
+    expect(200, "header", root, "user/changepw", "{'name':'machine','password':'pw'}");
+    assertEquals(200, authenticate("machine", "pw").statusCode());
+    expect(200, "header", root, "user/delete", "{'name':'machine'}");
+  }
+
   private static long authRevision(String token) throws Exception {
     String status = v3("auth/status", token, "{}").body();
     return Long.parseLong(status.replaceFirst(".*\"authRevision\":\"(\\d+)\".*", "$1"));

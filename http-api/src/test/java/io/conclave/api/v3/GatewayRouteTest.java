@@ -97,6 +97,9 @@ final class GatewayRouteTest {
       String wanted = lines.get(i + 1);
       HttpResponse<String> response = post("/v3/" + request[0], request[1]);
       String answer = response.statusCode() + " " + IDS.matcher(response.body()).replaceAll("");
+      if (request[0].equals("maintenance/alarm")) {
+        answer = answer.replaceFirst("\"header\":\\{[^}]*}", ""); // etcd 3.5 added the header.
+      }
       if (etcds.isNew(wanted)) {
         etcds.revisions.add(Writes.newest(wanted));
         ours.revisions.add(Writes.newest(answer));

@@ -235,7 +235,8 @@ public final class V3Auth {
     Stream<Bytes> implied = user.name().equals(User.ROOT) ? Stream.of(Role.ROOT) : Stream.empty();
     List<Bytes> roles =
         Stream.concat(implied, user.roles().list().stream()).distinct().sorted().toList();
-    return new UserRecord(user.bcryptHash(), roles, user.passwordHash().isEmpty(), original);
+    Bytes hash = user.hasNoPassword() ? Bytes.EMPTY : user.bcryptHash();
+    return new UserRecord(hash, roles, hash.isEmpty(), original);
   }
 
   static Role role(Bytes name, List<Permission> permissions) {
