@@ -5,7 +5,8 @@
 # A pipe is left alone, because the member could not read it again.
 quota_in_file() {
   [ -f "$1" ] && [ -r "$1" ] || return 0
-  head -c 1048576 <"$1" | tr -d "\\000\\r\"'" | tr 'A-Z\t' 'a-z ' | sed 's/#.*//' | tr '\n' ' ' |
+  head -c 1048576 <"$1" | LC_ALL=C tr -d "\\000\"'" | LC_ALL=C tr 'A-Z\t\r' 'a-z \n' |
+    LC_ALL=C sed 's/#.*//' | LC_ALL=C tr '\n' ' ' |
     LC_ALL=C sed -n 's/.*quota-backend-bytes *: *\([-+.0-9a-z_]*\).*/\1/p' | tr -d _
 }
 

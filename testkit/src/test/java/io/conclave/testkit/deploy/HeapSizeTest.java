@@ -42,6 +42,7 @@ final class HeapSizeTest {
   @ValueSource(
       strings = {
         "name: a\nquota-backend-bytes: 4294967296 # 4 GiB\n# quota-backend-bytes: 1\n",
+        "# sizes\rquota-backend-bytes: 4294967296\rname: a\r",
         "quota-backend-bytes: 1\r\nQuota-Backend-Bytes:\t'4_294_967_296'\r\n",
         "{\"name\":\"a\",\"quota-backend-bytes\":4294967296,\"debug\":true}"
       })
