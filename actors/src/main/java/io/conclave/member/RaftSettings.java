@@ -28,7 +28,7 @@ public record RaftSettings(
     Duration noteInterval,
     CheckSchedule checks,
     VersionPolicy versions) {
-  private static final Duration TICK_MIN = Duration.ofMillis(10);
+  public static final Duration TICK_MIN = Duration.ofMillis(10);
 
   /** Upper limit of a tick. Ticks are most of the work of an idle member. */
   private static final Duration TICK_MAX = Duration.ofMillis(50);

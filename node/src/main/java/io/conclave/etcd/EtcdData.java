@@ -47,6 +47,7 @@ import java.util.TreeMap;
  * @param memberId the member id, unsigned; 0 for etcd 0.4
  * @param members the cluster's members at the end of the log; empty for a snapshot file
  * @param hasV3Data whether {@code tree} includes a v3 store, and so must continue at its revision
+ * @param servedV2 whether the v2 store has data, or etcd served it by default, as before 3.4
  * @param fingerprint with v3 data, a digest of {@code tree} that is equal for all members with the
  *     same content; otherwise the member and its log position
  * @param warnings sentences for the operator about what did not arrive unchanged
@@ -61,6 +62,7 @@ public record EtcdData(
     List<Member> members,
     Counts counts,
     boolean hasV3Data,
+    boolean servedV2,
     String fingerprint,
     List<String> warnings,
     Optional<StoreDigest> digest) {
@@ -84,14 +86,21 @@ public record EtcdData(
    * @throws IOException if the file is damaged or not etcd's; the message is one sentence
    */
   public static EtcdData ofSnapshotFile(Path file, ImportOptions options) throws IOException {
-    return of(V3Import.ofSnapshotFile(file, options), new LogPosition(1, 1), "3", 0, 0, List.of());
+    return of(
+        V3Import.ofSnapshotFile(file, options), new LogPosition(1, 1), "3", 0, 0, List.of(), false);
   }
 
   /** Returns this data with the tree that results from joining it with a v3 store. */
   EtcdData with(V3Import.Imported both) {
     // A directory that etcdctl snapshot restore has written names no version yet.
     return of(
-        both, position, version.startsWith("2.") ? "3" : version, clusterId, memberId, members);
+        both,
+        position,
+        version.startsWith("2.") ? "3" : version,
+        clusterId,
+        memberId,
+        members,
+        !isEmpty() || version.matches("3\\.[0-3](\\..*)?"));
   }
 
   private static EtcdData of(
@@ -100,7 +109,8 @@ public record EtcdData(
       String version,
       long clusterId,
       long memberId,
-      List<Member> members) {
+      List<Member> members,
+      boolean servedV2) {
     KeySpace tree = imported.tree();
     long withTtl = 0;
     for (Iterator<StoredNode> nodes = tree.storedNodes(); nodes.hasNext(); ) {
@@ -117,6 +127,7 @@ public record EtcdData(
         members,
         counts,
         true,
+        servedV2,
         imported.fingerprint(),
         imported.warnings(),
         Optional.empty());
@@ -142,6 +153,7 @@ public record EtcdData(
         members,
         counts,
         hasV3Data,
+        servedV2,
         fingerprint,
         allWarnings,
         ofV3);
@@ -206,6 +218,7 @@ public record EtcdData(
         members,
         counts,
         false,
+        true,
         fingerprint,
         List.of(),
         Optional.empty());

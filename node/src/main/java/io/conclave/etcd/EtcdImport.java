@@ -109,7 +109,12 @@ public record EtcdImport(EtcdData data, ImportOptions options) {
    */
   public Backup continuing(long clusterId) {
     return new Backup(
-        data.tree(), START, data.fingerprint(), Optional.of(clusterId), true, ClusterOrigin.ETCD_3);
+        data.tree(), START, data.fingerprint(), Optional.of(clusterId), true, origin());
+  }
+
+  /** Returns the origin of a cluster that continues this data of etcd 3. */
+  public ClusterOrigin origin() {
+    return data.servedV2() ? ClusterOrigin.ETCD_3 : ClusterOrigin.ETCD_3_WITHOUT_V2;
   }
 
   /** Returns the end of etcd's log as {@code up to TERM/INDEX: }, or "" for a snapshot file. */

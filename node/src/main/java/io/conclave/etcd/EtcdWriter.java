@@ -71,7 +71,7 @@ public final class EtcdWriter {
     /** Versions 3.0 to 3.5, which have both stores. */
     THREE("3.0.0"),
 
-    /** Version 3.6, which refuses to start if the v2 store has keys or users. */
+    /** Versions 3.6 and 3.7, which refuse to start if the v2 store has keys or users. */
     THREE_SIX("3.0.0");
 
     /** etcd raises the cluster version to its own when it starts. */
@@ -81,12 +81,12 @@ public final class EtcdWriter {
       this.clusterVersion = clusterVersion;
     }
 
-    /** Parses a version as typed by the user: {@code 2}, {@code 2.3}, {@code 3}, or 3.0 to 3.6. */
+    /** Parses a version as typed by the user: {@code 2}, {@code 2.3}, {@code 3}, or 3.0 to 3.7. */
     public static Optional<Version> named(String text) {
       return switch (text) {
         case "2", "2.3" -> Optional.of(TWO);
         case "3", "3.0", "3.1", "3.2", "3.3", "3.4", "3.5" -> Optional.of(THREE);
-        case "3.6" -> Optional.of(THREE_SIX);
+        case "3.6", "3.7" -> Optional.of(THREE_SIX);
         default -> Optional.empty();
       };
     }

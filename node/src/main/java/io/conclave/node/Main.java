@@ -7,6 +7,7 @@ import io.conclave.net.http.HostWhitelist;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.node.bootstrap.Discovery.ClusterIsFull;
 import io.conclave.node.bootstrap.Founders;
+import io.conclave.node.bootstrap.OriginSearch;
 import io.conclave.node.directory.DataDirectory;
 import io.conclave.node.flags.AccessFlags;
 import io.conclave.node.flags.BuildVersion;
@@ -17,6 +18,7 @@ import io.conclave.node.flags.LogFlags;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.node.flags.V3Flags;
+import io.conclave.node.log.LogFormat;
 import io.conclave.node.log.LogLevels;
 import io.conclave.node.log.LogbackFile;
 import io.conclave.node.log.StartupLog;
@@ -59,7 +61,7 @@ public final class Main {
       if (request instanceof CommandLine.Request.Start(FlagValues values)) {
         DnsCache.shorten();
         LogbackFile.selectForServer();
-        LogFlags.apply(values, log);
+        LogFlags.apply(values.forOrigin(OriginSearch.peek(values.dataDirectory())), log);
       }
       log.release();
       switch (request) {
@@ -209,6 +211,7 @@ public final class Main {
 
     @Override
     public Runnable logLevels(FlagValues values, StartupLog log) {
+      LogFormat.use(LogFlags.format(values)); // a first start has only now learned its conventions
       return LogFlags.levels(values, log)::apply;
     }
 

@@ -149,7 +149,12 @@ public final class RunningMember implements AutoCloseable {
             ? Optional.of(Bootstrap.begin(Founders.find(values, settings, log), values, log))
             : Optional.empty();
     ClusterOrigin origin = OriginSearch.find(settings, restoring, bootstrap, log);
-    settings = settings.forOrigin(origin, values);
+    if (restoring.isPresent() && values.asksForV2()) {
+      origin = origin.withV2();
+    }
+    values = values.forOrigin(origin);
+    // The origin may change defaults. The warnings about the flags are in the log already.
+    settings = NodeSettings.from(values, StartupLog.silent()).forOrigin(origin, values);
     settings.peerTls().checkRules(settings.listenPeerUrls(), log);
     settings.clientTls().checkRules(settings.allClientUrls(), log);
     Runnable applyLogLevels = host.logLevels(values, log);
@@ -168,6 +173,7 @@ public final class RunningMember implements AutoCloseable {
                   settings.name(),
                   directory.identity().orElseThrow().member(),
                   settings.dataDirectory()));
+      log.info("this member follows " + values.conventions().describe());
       ArteryAddress address = address(directory, settings, log);
       applyLogLevels.run();
       var member =

@@ -18,6 +18,7 @@ import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.MemberView;
 import io.conclave.net.http.Responses;
 import io.conclave.raft.core.MemberId;
+import io.conclave.settings.v3.V3Settings;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -39,12 +40,14 @@ public final class DiagnosisRoute {
 
   private final MemberGateways gateways;
   private final StatusBoard statuses;
+  private final V3Settings settings;
 
   private CompletableFuture<ByteString> newest = new CompletableFuture<>();
   private AuthState authOfNewest = AuthState.NONE;
   private long validUntil = System.nanoTime();
 
-  public DiagnosisRoute(MemberGateways gateways, StatusBoard statuses) {
+  public DiagnosisRoute(MemberGateways gateways, StatusBoard statuses, V3Settings settings) {
+    this.settings = settings;
     this.gateways = gateways;
     this.statuses = statuses;
   }
@@ -95,6 +98,8 @@ public final class DiagnosisRoute {
     if (anonymousAccess.isPresent()) {
       json.writeStringField(AccessWarning.FIELD, anonymousAccess.get());
     }
+    json.writeStringField("conventions", settings.conventionsNote());
+    json.writeBooleanField("etcd3Conventions", settings.etcd3Conventions());
     json.writeStringField("self", view.self().toString());
     json.writeNumberField("term", view.term());
     // Earlier releases report this field, so scripts may read it.

@@ -169,7 +169,7 @@ public final class Apis {
     this.servesV2 = settings.access().v2();
     this.slow = new SlowRequests(gateways, settings.slowRequest());
     this.servesUi = settings.ui();
-    this.diagnosis = new DiagnosisRoute(gateways, statuses);
+    this.diagnosis = new DiagnosisRoute(gateways, statuses, settings.v3Api());
     ReplyHeader header = new ReplyHeader(gateways);
     var executor = system.executionContext();
     var v3Access = new V3Access(gateways, access, tokens(settings));

@@ -17,6 +17,7 @@ import java.util.Optional;
  * @param gateway whether the calls are also served as JSON over HTTP/1.1
  * @param extensiveMetrics whether the durations of calls are recorded
  * @param etcd3Conventions whether etcd 3's behaviour applies where it differs from etcd 2's
+ * @param conventionsNote the conventions and their reasons for the diagnosis; may be empty
  * @param strictRemoval whether {@code MemberRemove} refuses a removal that would cost the quorum
  * @param reportedVersion the version of etcd that clients are told, or "" for the default
  */
@@ -28,6 +29,7 @@ public record V3Settings(
     boolean gateway,
     boolean extensiveMetrics,
     boolean etcd3Conventions,
+    String conventionsNote,
     boolean strictRemoval,
     String reportedVersion) {
   /** The shortest progress interval, as in etcd. */
@@ -50,6 +52,7 @@ public record V3Settings(
         http.flag("gateway"),
         http.flag("extensive-metrics"),
         http.flag("etcd3-conventions"),
+        http.text("conventions-note"),
         http.flag("strict-removal"),
         version);
   }

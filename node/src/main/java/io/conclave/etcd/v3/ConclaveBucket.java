@@ -21,7 +21,8 @@ import java.util.function.BiConsumer;
  * <p>This is a stored format. The entry {@code outline/N}, with N as eight big-endian bytes, is the
  * next part of a {@link TreeOutline}, and {@code origins/N} one of the {@link StoredOrigins}. The
  * entry {@code revision} is the revision of the file, and {@code ttls/N} is a part of the {@link
- * StoredTtls}. The entry {@code cluster} is the {@link ClusterOrigin#code}.
+ * StoredTtls}. The entry {@code cluster} is the {@link ClusterOrigin#code}. The entry {@code
+ * only-v3} exists if {@link ClusterOrigin#servedOnlyV3} holds.
  *
  * @param revision the revision of the file when the bucket was written
  */
@@ -32,12 +33,16 @@ public record ConclaveBucket(KeySpace outline, long revision) {
   private static final Bytes OUTLINE = Bytes.utf8("outline/");
   private static final Bytes ORIGINS = Bytes.utf8("origins/");
   private static final String CLUSTER = "cluster";
+  private static final String ONLY_V3 = "only-v3";
   private static final Bytes TTLS = Bytes.utf8("ttls/");
   private static final String REVISION = "revision";
 
   /** Passes the entries of the bucket on, in the order of their keys. */
   public static void write(KeySpace tree, ClusterOrigin origin, BiConsumer<Bytes, Bytes> entries) {
     entries.accept(Bytes.utf8(CLUSTER), number(origin.code()));
+    if (origin.servedOnlyV3()) {
+      entries.accept(Bytes.utf8(ONLY_V3), number(1));
+    }
     long[] parts = {0};
     StoredOrigins.write(
         tree.changes(), part -> entries.accept(ORIGINS.concat(number(parts[0]++)), part));
@@ -60,8 +65,8 @@ public record ConclaveBucket(KeySpace outline, long revision) {
 
   /** Returns the origin of the cluster that last ran on a database. */
   public static ClusterOrigin clusterOrigin(BoltFile database) throws IOException {
-    if (!isCurrent(database)) {
-      return ClusterOrigin.ETCD_3;
+    if (!isCurrent(database) || database.get(NAME, ONLY_V3).isPresent()) {
+      return ClusterOrigin.ETCD_3_WITHOUT_V2;
     }
     return database
         .get(NAME, CLUSTER)

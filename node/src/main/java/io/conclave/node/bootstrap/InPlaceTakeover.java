@@ -84,7 +84,8 @@ final class InPlaceTakeover {
           layout.root(),
           Optional.empty(),
           better.get().joining(),
-          Optional.of(note.following(better.get().note())));
+          Optional.of(note.following(better.get().note())),
+          imported.origin());
     }
     EtcdTakeover.report(imported, settings, log);
     if (founders.size() > 1) {
@@ -95,7 +96,8 @@ final class InPlaceTakeover {
         layout.root(),
         Optional.of(settings.importFlags().bumpRevision() ? backup.asCopy() : backup),
         own,
-        Optional.of(note));
+        Optional.of(note),
+        imported.origin());
   }
 
   /**

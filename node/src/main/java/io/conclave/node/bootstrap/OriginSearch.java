@@ -37,14 +37,27 @@ public final class OriginSearch {
       throws StartRefused {
     try {
       if (restoring.isPresent()) {
+        ClusterOrigin imported = restoring.get().origin();
+        // The database does not show whether the v2 store beside it was in use.
         return DatabaseOrigin.of(restoring.get().file())
-            .orElseGet(() -> restoring.get().backup().orElseThrow().origin());
+            .map(found -> imported.servedOnlyV3() ? found : found.withV2())
+            .orElse(imported);
       }
       return bootstrap.isPresent()
           ? atFirstStart(settings, bootstrap.get(), log)
           : atRestart(settings);
     } catch (IOException e) {
       throw StartRefused.because("cannot read the cluster's origin: %s", StartRefused.problemOf(e));
+    }
+  }
+
+  /** Returns the recorded origin, which the format of the log needs before anything is checked. */
+  public static ClusterOrigin peek(Path dataDirectory) {
+    try {
+      return OriginNote.read(DataLayout.of(dataDirectory, Optional.empty()).member())
+          .orElse(ClusterOrigin.NEW);
+    } catch (IOException | StartRefused reportedByFind) {
+      return ClusterOrigin.NEW;
     }
   }
 

@@ -15,6 +15,7 @@ import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.node.log.StartupLog;
 import io.conclave.persistence.Backup;
+import io.conclave.persistence.ClusterOrigin;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,9 +34,14 @@ import java.util.random.RandomGenerator;
  * @param backup the backup, already read and verified; empty if this member receives the data from
  *     another one, see {@link Succession}
  * @param note present if etcd's directory is taken over in place
+ * @param origin the origin as far as the data that was read shows it
  */
 public record Restoring(
-    Path file, Optional<Backup> backup, Bootstrap bootstrap, Optional<TakeoverNote> note) {
+    Path file,
+    Optional<Backup> backup,
+    Bootstrap bootstrap,
+    Optional<TakeoverNote> note,
+    ClusterOrigin origin) {
 
   /**
    * Reads the backup that the flags name, or etcd's files in the data directory, before anything is
@@ -142,7 +148,7 @@ public record Restoring(
     if (given.keepsRevisions() && !settings.forceNewCluster()) {
       Joining.refuseOtherData(settings, bootstrap, log);
     }
-    return new Restoring(file, Optional.of(backup), bootstrap, Optional.empty());
+    return new Restoring(file, Optional.of(backup), bootstrap, Optional.empty(), given.origin());
   }
 
   private static Backup ofDirectory(Path source, NodeSettings settings, StartupLog log)

@@ -6,6 +6,7 @@ import io.conclave.persistence.ClusterOrigin;
 import io.conclave.persistence.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -21,6 +22,9 @@ public final class OriginNote {
   private static final String VERSION = "conclave-origin 1";
   private static final String FROM_ETCD_3 = "from-etcd-3 ";
   private static final String PREDATES = "predates-address-check ";
+
+  /** Release 1.1.0 skips this line. */
+  private static final String ONLY_V3 = "served-only-v3 true";
 
   private OriginNote() {}
 
@@ -46,9 +50,16 @@ public final class OriginNote {
   }
 
   public static String encode(ClusterOrigin origin) {
-    return CheckedLines.seal(
-        List.of(
-            VERSION, FROM_ETCD_3 + origin.fromEtcd3(), PREDATES + origin.predatesAddressCheck()));
+    List<String> lines =
+        new ArrayList<>(
+            List.of(
+                VERSION,
+                FROM_ETCD_3 + origin.fromEtcd3(),
+                PREDATES + origin.predatesAddressCheck()));
+    if (origin.servedOnlyV3()) {
+      lines.add(ONLY_V3);
+    }
+    return CheckedLines.seal(lines);
   }
 
   /** Parses the output of {@link #encode}. Returns empty for any other text. */
@@ -58,6 +69,8 @@ public final class OriginNote {
         .map(
             lines ->
                 new ClusterOrigin(
-                    lines.contains(FROM_ETCD_3 + true), lines.contains(PREDATES + true)));
+                    lines.contains(FROM_ETCD_3 + true),
+                    lines.contains(PREDATES + true),
+                    lines.contains(ONLY_V3)));
   }
 }

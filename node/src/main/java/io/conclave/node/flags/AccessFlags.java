@@ -43,7 +43,9 @@ public final class AccessFlags {
    * after the data directory has been read.
    */
   public static void checkForProxy(FlagValues values, StartupLog log) throws StartRefused {
-    if (closesV2(values)) {
+    // The default of --conventions=etcd3 leaves it to the members whether v2 is served.
+    boolean isRequested = values.isGiven(Flag.ENABLE_V2) || values.isGiven(Flag.V2_DEPRECATION);
+    if (isRequested && closesV2(values)) {
       throw contradiction(
           values, "the proxy mode, which forwards v2 requests: set it on the members");
     }

@@ -85,13 +85,14 @@ public final class CommandLine {
       Map<String, String> environment,
       StartupLog log)
       throws StartRefused {
-    GivenFlags variables = Variables.read(environment, flags.keySet(), log);
+    GivenFlags variables = Variables.read(environment, flags, log);
     Map<Flag, String> given = new EnumMap<>(variables.values());
     given.putAll(flags);
     Set<Flag> mentioned = new HashSet<>(onCommandLine);
     mentioned.addAll(variables.mentioned());
     String file = given.getOrDefault(Flag.CONFIG_FILE, "");
     if (file.isEmpty()) {
+      AddressVariables.restrict(given, flags.keySet(), log);
       var values = new FlagValues(given, mentioned);
       given
           .keySet()
@@ -132,7 +133,13 @@ public final class CommandLine {
   /** Prints the version that a member with these flags and variables reports to its clients. */
   private static Request version(Map<Flag, String> given, Map<String, String> environment) {
     Map<Flag, String> valid = new EnumMap<>(Flag.class);
-    for (Flag flag : List.of(Flag.V3, Flag.ENABLE_V2, Flag.V2_DEPRECATION, Flag.REPORTED_VERSION)) {
+    for (Flag flag :
+        List.of(
+            Flag.CONVENTIONS,
+            Flag.V3,
+            Flag.ENABLE_V2,
+            Flag.V2_DEPRECATION,
+            Flag.REPORTED_VERSION)) {
       String text = given.getOrDefault(flag, environment.getOrDefault(flag.variable(), ""));
       if (flag.kind().problemOf(flag, text).isEmpty()) {
         valid.put(flag, text);

@@ -27,7 +27,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The table of all flags of a member: those of etcd 2.3.8 (spec cli §1, §4), of etcd 3.4 to 3.6,
+ * The table of all flags of a member: those of etcd 2.3.8 (spec cli §1, §4), of etcd 3.4 to 3.7,
  * and our own. It drives the parsing of flags, variables and configuration files, {@code --help},
  * and the tables in docs/configuration.md.
  */
@@ -38,6 +38,12 @@ public enum Flag {
       TEXT,
       "",
       "A file of settings in etcd's YAML or JSON. It switches on etcd 3's conventions."),
+  CONVENTIONS(
+      Section.MEMBER,
+      OBEYED,
+      CHOICE,
+      "auto,etcd2,etcd3",
+      "Whose conventions and TLS rules apply. With etcd3, v2 is off by default."),
   NAME(Section.MEMBER, OBEYED, TEXT, "default", "The name of this member."),
   DATA_DIR(Section.MEMBER, OBEYED, TEXT, "", "The data directory; <name>.etcd if empty."),
   WAL_DIR(
@@ -846,6 +852,7 @@ public enum Flag {
       case AUTH_TOKEN_TTL,
           ENABLE_GRPC_GATEWAY,
           CONFIG_FILE,
+          CONVENTIONS,
           DATA_DIR,
           WAL_DIR,
           UI,
@@ -878,56 +885,6 @@ public enum Flag {
           ENABLE_GRPC_GATEWAY ->
           true;
       default -> false;
-    };
-  }
-
-  /** Whether etcd 3 has this flag, and etcd 2 does not. */
-  boolean isOnlyOfEtcd3() {
-    return switch (section) {
-      case V3, INTERNALS -> this != REPORTED_VERSION;
-      case PROXY, OLD, OTHER -> false;
-      default ->
-          switch (this) {
-            case CONFIG_FILE,
-                EXPERIMENTAL_INITIAL_CORRUPT_CHECK,
-                CORRUPT_CHECK_TIME,
-                EXPERIMENTAL_COMPACT_HASH_CHECK_ENABLED,
-                COMPACT_HASH_CHECK_TIME,
-                LISTEN_CLIENT_HTTP_URLS,
-                LISTEN_METRICS_URLS,
-                SOCKET_REUSE_PORT,
-                SOCKET_REUSE_ADDRESS,
-                MAX_CONCURRENT_STREAMS,
-                GRPC_KEEPALIVE_INTERVAL,
-                GRPC_KEEPALIVE_TIMEOUT,
-                QUOTA_BACKEND_BYTES,
-                DISCOVERY_SRV_NAME,
-                MAX_LEARNERS,
-                SET_MEMBER_LOCALADDR,
-                DISCOVERY_ENDPOINTS,
-                UNSAFE_NO_FSYNC,
-                FEATURE_GATES,
-                EXPERIMENTAL_ENABLE_V2V3 ->
-                true;
-            // etcd 2 has these.
-            case CA_FILE,
-                CERT_FILE,
-                KEY_FILE,
-                CLIENT_CERT_AUTH,
-                TRUSTED_CA_FILE,
-                PEER_CA_FILE,
-                PEER_CERT_FILE,
-                PEER_KEY_FILE,
-                PEER_CLIENT_CERT_AUTH,
-                PEER_TRUSTED_CA_FILE,
-                DEBUG,
-                LOG_PACKAGE_LEVELS,
-                ENABLE_PPROF ->
-                false;
-            // Only Conclave has these.
-            case CLIENT_CERT_USERS, CLIENT_CERT_ALLOWED_CN -> false;
-            default -> section == Section.SECURITY || section == Section.LOGGING;
-          };
     };
   }
 

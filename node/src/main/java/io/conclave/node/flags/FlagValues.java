@@ -3,12 +3,12 @@ package io.conclave.node.flags;
 import io.conclave.go.GoText;
 import io.conclave.net.http.HostPort;
 import io.conclave.net.http.MemberUrl;
+import io.conclave.persistence.ClusterOrigin;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -21,6 +21,8 @@ public final class FlagValues {
   private final Set<Flag> mentioned;
   private final List<MemberUrl> clusterToJoin;
   private final boolean startsAnew;
+  private final ClusterOrigin origin;
+  private final Conventions conventions;
 
   FlagValues(Map<Flag, String> given) {
     this(given, given.keySet());
@@ -30,29 +32,41 @@ public final class FlagValues {
    * @param mentioned all flags that were named, also those without effect
    */
   FlagValues(Map<Flag, String> given, Set<Flag> mentioned) {
-    this(given, mentioned, List.of(), false);
+    this(given, mentioned, List.of(), false, ClusterOrigin.NEW);
   }
 
   private FlagValues(
       Map<Flag, String> given,
       Set<Flag> mentioned,
       List<MemberUrl> clusterToJoin,
-      boolean startsAnew) {
+      boolean startsAnew,
+      ClusterOrigin origin) {
     this.mentioned = Set.copyOf(mentioned);
     this.given = new EnumMap<>(Flag.class);
     this.given.putAll(given);
     this.clusterToJoin = List.copyOf(clusterToJoin);
     this.startsAnew = startsAnew;
+    this.origin = origin;
+    this.conventions = Conventions.resolve(given, mentioned, origin);
   }
 
   /** Returns a copy with the two options of etcd 0.1 that no current flag expresses. */
   FlagValues withEtcd01Options(List<MemberUrl> cluster, boolean anew) {
-    return new FlagValues(given, mentioned, cluster, anew);
+    return new FlagValues(given, mentioned, cluster, anew, origin);
   }
 
-  /** Returns a flag which shows that these settings were written for etcd 3. */
-  Optional<Flag> flagOfEtcd3() {
-    return mentioned.stream().filter(Flag::isOnlyOfEtcd3).sorted().findFirst();
+  /** Returns a copy with the conventions of a cluster of this origin. */
+  public FlagValues forOrigin(ClusterOrigin found) {
+    return new FlagValues(given, mentioned, clusterToJoin, startsAnew, found);
+  }
+
+  public Conventions conventions() {
+    return conventions;
+  }
+
+  /** Whether the flags show that clients use the v2 API. */
+  public boolean asksForV2() {
+    return (isGiven(Flag.ENABLE_V2) && isOn(Flag.ENABLE_V2)) || text(Flag.V3).equals("off");
   }
 
   /** Returns client or peer URLs of a running cluster that should add this member; may be empty. */
@@ -71,19 +85,15 @@ public final class FlagValues {
   }
 
   public String text(Flag flag) {
-    return given.getOrDefault(flag, followsEtcd3() ? flag.etcd3DefaultText() : flag.defaultText());
+    return given.getOrDefault(flag, conventions.defaultOf(flag));
   }
 
-  /**
-   * Whether etcd 3's conventions apply where they differ from those of etcd 2. Only an installation
-   * of etcd 3 has a configuration file or switches the v2 API off.
-   */
+  /** Whether etcd 3's conventions apply where they differ from those of etcd 2. */
   public boolean followsEtcd3() {
-    return hasConfigFile()
-        || !GoText.bool(given.getOrDefault(Flag.ENABLE_V2, "true")).orElseThrow();
+    return conventions.defaults().isEtcd3();
   }
 
-  Path dataDirectory() {
+  public Path dataDirectory() {
     return Path.of(text(Flag.DATA_DIR).isEmpty() ? text(Flag.NAME) + ".etcd" : text(Flag.DATA_DIR));
   }
 

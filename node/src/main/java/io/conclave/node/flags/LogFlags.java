@@ -72,7 +72,7 @@ public final class LogFlags {
     };
   }
 
-  static LogFormat format(FlagValues values) {
+  public static LogFormat format(FlagValues values) {
     boolean zap = values.text(Flag.LOGGER).equals("zap");
     return switch (values.text(Flag.LOG_FORMAT)) {
       case "console" -> LogFormat.CONSOLE;

@@ -1,5 +1,6 @@
 package io.conclave.node.flags;
 
+import io.conclave.member.RaftSettings;
 import io.conclave.net.http.HostPort;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.net.tls.TlsPolicy;
@@ -21,7 +22,7 @@ import java.util.stream.Stream;
  * @param journalDirectory the value of {@code --wal-dir}, if the journal is outside the data
  *     directory
  * @param snapshotCount number of applied entries between two snapshots, at least 1
- * @param heartbeatInterval time between heartbeats, at least 1 ms
+ * @param heartbeatInterval time between heartbeats, at least 10 ms
  * @param electionTimeout the election timeout: at least five heartbeats, at most 50 s
  * @param listenPeerUrls the URLs to listen on for peers; sorted and not empty, like the other peer
  *     and client URL lists
@@ -115,6 +116,7 @@ public record NodeSettings(
     refuseMissingClientUrls(values);
     refuseBadTimes(values);
     FeatureGate.explain(values, log);
+    long heartbeat = heartbeatMillis(values, log);
     return new NodeSettings(
         values.text(Flag.NAME),
         dataDirectory,
@@ -122,8 +124,8 @@ public record NodeSettings(
         values.number(Flag.SNAPSHOT_COUNT) == 0
             ? SNAPSHOT_COUNT_DEFAULT
             : values.number(Flag.SNAPSHOT_COUNT),
-        Duration.ofMillis(values.number(Flag.HEARTBEAT_INTERVAL)),
-        Duration.ofMillis(values.number(Flag.ELECTION_TIMEOUT)),
+        Duration.ofMillis(heartbeat),
+        Duration.ofMillis(Math.max(values.number(Flag.ELECTION_TIMEOUT), 5 * heartbeat)),
         listenPeerUrls,
         listenClientUrls,
         ListenFlags.httpUrls(values, listenClientUrls, log),
@@ -296,6 +298,17 @@ public record NodeSettings(
     if (heartbeat < 1) {
       throw StartRefused.flags("-heartbeat-interval[0ms] should be at least 1ms");
     }
+  }
+
+  private static long heartbeatMillis(FlagValues values, StartupLog log) {
+    long wanted = values.number(Flag.HEARTBEAT_INTERVAL);
+    long shortest = RaftSettings.TICK_MIN.toMillis();
+    if (wanted < shortest) {
+      log.warn(
+          "--heartbeat-interval=%d is too short: the interval is %d ms, and the election timeout at least %d ms"
+              .formatted(wanted, shortest, 5 * shortest));
+    }
+    return Math.max(wanted, shortest);
   }
 
   private static int watchHistory(FlagValues values) throws StartRefused {

@@ -24,10 +24,11 @@ public record TlsRules(
   }
 
   static TlsRules of(TlsSide side, FlagValues values, ClusterOrigin origin) {
+    Conventions conventions = values.forOrigin(origin).conventions();
     Optional<String> cause =
-        origin.fromEtcd3()
-            ? Optional.of("the cluster began with data of etcd 3")
-            : values.flagOfEtcd3().map(flag -> "--" + flag.flagName() + " is a flag of etcd 3");
+        Optional.of(conventions.tls())
+            .filter(Conventions.Choice::isEtcd3)
+            .map(Conventions.Choice::reason);
     // The old flag --ca-file implies --client-cert-auth.
     boolean authenticates = values.isOn(side.certAuth) || !values.text(side.ca).isEmpty();
     boolean caSuffices = cause.isPresent() || !values.list(side.allowedCn).isEmpty();
@@ -35,7 +36,7 @@ public record TlsRules(
     return new TlsRules(
         cause,
         demands,
-        side == TlsSide.CLIENT && namesUsers(values, origin, authenticates),
+        side == TlsSide.CLIENT && namesUsers(values, conventions, origin, authenticates),
         side == TlsSide.PEER && demands && cause.isPresent()
             ? wrongAddress(values, origin)
             : WrongAddress.ADMIT);
@@ -43,10 +44,12 @@ public record TlsRules(
 
   /** This rule grants access, so neither an upgrade nor an unrelated flag switches it on. */
   private static boolean namesUsers(
-      FlagValues values, ClusterOrigin origin, boolean authenticates) {
+      FlagValues values, Conventions conventions, ClusterOrigin origin, boolean authenticates) {
+    boolean wasSoInEtcd =
+        conventions.tls().isEtcd3() && origin.fromEtcd3() && !origin.predatesAddressCheck();
     return values.isGiven(Flag.CLIENT_CERT_USERS)
         ? values.isOn(Flag.CLIENT_CERT_USERS)
-        : authenticates && (values.followsEtcd3() || origin.equals(ClusterOrigin.ETCD_3));
+        : authenticates && (conventions.defaults().isEtcd3() || wasSoInEtcd);
   }
 
   private static WrongAddress wrongAddress(FlagValues values, ClusterOrigin origin) {

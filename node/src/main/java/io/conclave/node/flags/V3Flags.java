@@ -73,6 +73,7 @@ public final class V3Flags {
           "conclave.http.extensive-metrics", values.text(Flag.METRICS).equals("extensive"));
     }
     settings.put("conclave.http.etcd3-conventions", values.followsEtcd3());
+    settings.put("conclave.http.conventions-note", values.conventions().describe());
     return Map.copyOf(settings);
   }
 

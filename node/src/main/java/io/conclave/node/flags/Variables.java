@@ -7,7 +7,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
@@ -36,18 +35,28 @@ final class Variables {
    * @param onCommandLine the flags that win over their variables
    * @throws StartRefused for an invalid variable; as in etcd, for the last one by name
    */
-  static GivenFlags read(Map<String, String> environment, Set<Flag> onCommandLine, StartupLog log)
+  static GivenFlags read(
+      Map<String, String> environment, Map<Flag, String> onCommandLine, StartupLog log)
       throws StartRefused {
     SortedMap<String, String> unread = new TreeMap<>();
     // The first name in an environment file may begin with the file's byte order mark.
     environment.forEach((name, text) -> unread.put(name.replaceFirst("^\uFEFF", ""), text));
     unread.keySet().removeIf(name -> !name.startsWith(PREFIX) || name.equals(UNSUPPORTED_ARCH));
+    String chosen =
+        onCommandLine.getOrDefault(
+            Flag.CONVENTIONS, unread.getOrDefault(Flag.CONVENTIONS.variable(), "").strip());
+    boolean ignoresOld =
+        new FlagValues(Map.of(Flag.CONVENTIONS, chosen)).conventions().isExplicitlyEtcd3();
     GivenFlags given = new GivenFlags(log);
     List<String> shadowed = new ArrayList<>();
     Optional<String> lastProblem = Optional.empty();
     for (String name :
         Stream.of(Flag.values()).flatMap(flag -> flag.names().stream()).sorted().toList()) {
       Flag flag = Flag.named(name).orElseThrow();
+      boolean isOld = flag.section() == Flag.Section.OLD;
+      if (isOld && ignoresOld) {
+        continue;
+      }
       String variable = Flag.variableOf(name);
       String text =
           withoutCarriageReturn(flag, Optional.ofNullable(unread.remove(variable)).orElse(""));
@@ -60,11 +69,17 @@ final class Variables {
                     + " docker's --env-file does not")
                 .formatted(forLog(variable, text)));
       }
-      if (onCommandLine.contains(flag)) {
+      if (onCommandLine.containsKey(flag)) {
         shadowed.add(variable);
         continue;
       }
       Optional<String> problem = given.add(flag, variable, text);
+      if (isOld && problem.isPresent()) {
+        // Other programs use these names too, with values of their own.
+        log.warn(
+            "%s, a variable of etcd 0.4, has no effect: %s".formatted(variable, problem.get()));
+        continue;
+      }
       if (problem.isPresent()) {
         lastProblem =
             Optional.of("invalid value \"%s\" for %s: %s".formatted(text, variable, problem.get()));

@@ -1,6 +1,8 @@
 package io.conclave.node.log;
 
+import java.io.OutputStream;
 import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -121,5 +123,12 @@ public final class StartupLog {
     } else if (line.atAnyLevel || LEVELS.indexOf(line.level) >= LEVELS.indexOf(lowestLevel)) {
       outputs.write(line.level, line.formatted());
     }
+  }
+
+  /** Returns a log that discards its lines. */
+  public static StartupLog silent() {
+    return new StartupLog(
+        new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8),
+        InstantSource.system());
   }
 }

@@ -51,7 +51,7 @@ final class OriginSearchTest {
       OriginNote.write(
           OriginSearch.find(first, restoring, Optional.empty(), log), directory.member());
     }
-    assertEquals(ClusterOrigin.ETCD_3, restart());
+    assertEquals(ClusterOrigin.ETCD_3_WITHOUT_V2, restart());
 
     Path note = home.resolve("new/member/origin");
     Files.writeString(note, Files.readString(note).replace("true", "false"));
@@ -71,6 +71,13 @@ final class OriginSearchTest {
   }
 
   @Test
+  void aSnapshotKeepsTheConventionsOfATakeover() throws Exception {
+    var origin = ClusterOrigin.ETCD_3_WITHOUT_V2;
+    assertEquals(ClusterOrigin.ETCD_3.code(), origin.code());
+    assertEquals(origin, restore(saved(EtcdExport.of(TREE, POSITION, origin, home))));
+  }
+
+  @Test
   void aSnapshotOfAnEarlierReleaseIsNotOfEtcdUntilEtcdHasRunOnIt() throws Exception {
     Map<String, Bucket> buckets = new HashMap<>(Map.of(ConclaveBucket.NAME, Bucket.EMPTY));
     Path file = saved(EtcdExport.plan(TREE, 1, POSITION, Map.of(), buckets, home));
@@ -81,7 +88,7 @@ final class OriginSearchTest {
 
     buckets.put("cluster", Bucket.of(Map.of(Bytes.utf8("clusterVersion"), Bytes.utf8("3.5.0"))));
     file = saved(EtcdExport.plan(TREE, 1, POSITION, Map.of(), buckets, home));
-    assertEquals(Optional.of(ClusterOrigin.ETCD_3), DatabaseOrigin.of(file));
+    assertEquals(Optional.of(ClusterOrigin.ETCD_3_WITHOUT_V2), DatabaseOrigin.of(file));
   }
 
   @Test

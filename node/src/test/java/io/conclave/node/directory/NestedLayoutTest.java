@@ -41,6 +41,7 @@ final class NestedLayoutTest {
         List.of(new EtcdData.Member(1, "a", List.of(peerUrl), false)),
         new EtcdData.Counts(0, 0, 0, 0),
         true,
+        false,
         fingerprint,
         List.of(),
         Optional.empty());

@@ -241,8 +241,6 @@ final class CommandLineTest {
       value = {
         "ETCD_SNAPSHOT_COUNT=abc | invalid value \"abc\" for ETCD_SNAPSHOT_COUNT: parse error",
         "ETCD_DEBUG=maybe | invalid value \"maybe\" for ETCD_DEBUG: parse error",
-        "ETCD_PEERS=x | invalid value \"x\" for ETCD_PEERS: flag \"-peers\" is no longer"
-            + " supported.",
       })
   void aBadVariableIsRefused(String variable, String text) {
     String[] parts = variable.split("=");

@@ -51,8 +51,11 @@ final class FlagTableTest {
           String asFlag =
               outcome(flag, List.of("--" + name + "=" + value, "--config-file="), Map.of());
           String setting = name + "=" + value;
+          boolean isSkipped = flag.section() == Flag.Section.OLD && asFlag.equals("refused");
           assertEquals(
-              asFlag, outcome(flag, List.of(), Map.of(Flag.variableOf(name), value)), setting);
+              isSkipped ? "not set, warnings: 1" : asFlag,
+              outcome(flag, List.of(), Map.of(Flag.variableOf(name), value)),
+              setting);
           Files.writeString(file, name + ": " + value);
           assertEquals(asFlag, outcome(flag, List.of("--config-file=" + file), Map.of()), setting);
         }

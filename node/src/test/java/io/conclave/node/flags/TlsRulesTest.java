@@ -26,6 +26,8 @@ final class TlsRulesTest {
     "--ui=off, false, false, false, ADMIT, false",
     "--peer-client-cert-auth, false, false, true, ADMIT, false",
     "--debug, true, false, true, REFUSE, true",
+    "--conventions=etcd2, true, false, false, ADMIT, false",
+    "--conventions=etcd3, false, false, true, REFUSE, true",
     "--debug, true, true, true, WARN, false",
     "--pre-vote, false, false, true, REFUSE, false",
     "--v2-deprecation=write-only, false, false, true, REFUSE, false",

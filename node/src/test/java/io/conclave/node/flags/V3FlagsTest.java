@@ -21,7 +21,9 @@ final class V3FlagsTest {
 
   private V3Settings settings(Map<String, String> variables, String... flags) throws StartRefused {
     var start = (Request.Start) CommandLine.read(List.of(flags), variables, log.log());
-    var given = ConfigFactory.parseMap(V3Flags.settings(start.values(), log.log()));
+    var given =
+        ConfigFactory.parseMap(V3Flags.settings(start.values(), log.log()))
+            .withoutPath("conclave.http.conventions-note");
     return HttpSettings.from(given.withFallback(ConfigFactory.load())).v3Api();
   }
 
@@ -40,6 +42,7 @@ final class V3FlagsTest {
             false,
             true,
             false,
+            "",
             true,
             "");
     assertEquals(
@@ -120,6 +123,6 @@ final class V3FlagsTest {
   @Test
   void theReportedVersionIsASettingThatLeavesTheTlsRulesAlone() throws StartRefused {
     assertEquals("3.8.0", settings("--reported-version=3.8.0").reportedVersion());
-    assertFalse(Flag.REPORTED_VERSION.isOnlyOfEtcd3());
+    assertFalse(Conventions.IMPLY_ETCD_3.contains(Flag.REPORTED_VERSION));
   }
 }

@@ -215,14 +215,15 @@ final class CommandLineTest {
                   && well.output()
                       .matches(
                           "Healthy: 3 of 3 members reachable, 1 may fail.\n"
-                              + "note: the way back .*\n"));
+                              + "note: the way back .*\n"
+                              + "(note: .* etcd 2's conventions.*\n)+"));
         });
     Outcome dead = ask(member + "," + nobody, "doctor");
     assertEquals(5, dead.status());
     List<String> said =
         dead.output()
             .lines()
-            .filter(line -> !line.matches("(the disk of|note: the way back) .*"))
+            .filter(line -> !line.matches("(the disk of|note: the way back|note: .* follows?) .*"))
             .toList();
     assertEquals(2, said.size(), dead::output);
     assertTrue(said.getFirst().startsWith("Needs attention: 3 of 3"), dead::output);

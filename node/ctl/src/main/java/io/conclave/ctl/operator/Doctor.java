@@ -102,6 +102,7 @@ public final class Doctor {
       notes.addAll(diagnosis.notes());
       notes.addAll(Checklist.notes(listed, members));
       Rollback.note(members).ifPresent(notes::add);
+      notes.addAll(Reports.conventions(members, cluster));
     }
     findings.forEach(finding -> console.out().println(TerminalText.line(finding)));
     notes.forEach(note -> console.out().println("note: " + TerminalText.line(note)));

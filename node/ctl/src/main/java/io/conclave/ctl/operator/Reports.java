@@ -31,6 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
@@ -118,16 +119,43 @@ final class Reports {
 
   /** Returns the waiting states of the member at {@code url}; none if it does not respond. */
   static List<Wait> waitsAt(String url, Cluster cluster) {
+    Json body = diagnosisAt(url, cluster);
+    return new Reply("", "", Contact.NONE, body)
+        .about(body.at("self").text())
+        .flatMap(
+            self ->
+                Wait.fromBits(figures(self.at("status")).getOrDefault(Figure.WAITS, 0L)).stream())
+        .toList();
+  }
+
+  /** Returns a note for each group of members that follow the same conventions for one reason. */
+  static List<String> conventions(List<MemberReport> members, Cluster cluster) {
+    Map<String, List<String>> names = new TreeMap<>();
+    for (MemberReport member : members) {
+      String text =
+          member.contact().responded()
+              ? diagnosisAt(member.contact().url(), cluster).at("conventions").text()
+              : "";
+      if (!text.isEmpty()) {
+        names.computeIfAbsent(text, first -> new ArrayList<>()).add(member.title());
+      }
+    }
+    List<String> notes = new ArrayList<>();
+    names.forEach(
+        (text, group) ->
+            notes.add(
+                String.join(", ", group)
+                    + (group.size() == 1 ? " follows " : " follow ")
+                    + text
+                    + "."));
+    return notes;
+  }
+
+  private static Json diagnosisAt(String url, Cluster cluster) {
     try {
-      Json body = Json.parse(cluster.sendTo(url, Request.get(Diagnosis.PATH)).body());
-      return new Reply("", "", Contact.NONE, body)
-          .about(body.at("self").text())
-          .flatMap(
-              self ->
-                  Wait.fromBits(figures(self.at("status")).getOrDefault(Figure.WAITS, 0L)).stream())
-          .toList();
+      return Json.parse(cluster.sendTo(url, Request.get(Diagnosis.PATH)).body());
     } catch (IOException | Failure silent) {
-      return List.of();
+      return Json.NONE;
     }
   }
 

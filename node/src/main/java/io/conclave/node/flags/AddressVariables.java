@@ -1,0 +1,90 @@
+package io.conclave.node.flags;
+
+import io.conclave.net.http.HostPort;
+import io.conclave.net.http.MemberUrl;
+import io.conclave.node.log.StartupLog;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Limits the effect of etcd 0.4's variables for addresses. Many applications keep their endpoint in
+ * {@code ETCD_ADDR}, so such a variable may not be meant for the server at all.
+ */
+final class AddressVariables {
+  private static final int PORT_MAX = 65_535;
+
+  private final Map<Flag, String> given;
+  private final Set<Flag> onCommandLine;
+  private final StartupLog log;
+
+  private AddressVariables(Map<Flag, String> given, Set<Flag> onCommandLine, StartupLog log) {
+    this.given = given;
+    this.onCommandLine = onCommandLine;
+    this.log = log;
+  }
+
+  /** Changes {@code given}, so that no such variable contradicts a setting or widens loopback. */
+  static void restrict(Map<Flag, String> given, Set<Flag> onCommandLine, StartupLog log) {
+    var variables = new AddressVariables(given, onCommandLine, log);
+    variables.restrictSide(
+        Flag.ADDR, Flag.BIND_ADDR, Flag.ADVERTISE_CLIENT_URLS, Flag.LISTEN_CLIENT_URLS);
+    variables.restrictSide(
+        Flag.PEER_ADDR,
+        Flag.PEER_BIND_ADDR,
+        Flag.INITIAL_ADVERTISE_PEER_URLS,
+        Flag.LISTEN_PEER_URLS);
+  }
+
+  private void restrictSide(Flag address, Flag bindAddress, Flag advertiseUrls, Flag listenUrls) {
+    dropIfUnusable(bindAddress, List.of(listenUrls));
+    dropIfUnusable(address, List.of(listenUrls, advertiseUrls));
+    if (!isVariable(address) || given.containsKey(bindAddress)) {
+      return;
+    }
+    HostPort own = addressOf(address);
+    if (new MemberUrl("http", own.host(), own.port()).isLocal()) {
+      given.put(bindAddress, own.toString());
+    } else {
+      log.warn(
+          "%s, a variable of etcd 0.4, opens port %s on all interfaces: unset it if it is meant for another program"
+              .formatted(address.variable(), own.port()));
+    }
+  }
+
+  private void dropIfUnusable(Flag flag, List<Flag> successors) {
+    Optional<String> problem = isVariable(flag) ? problemOf(flag, successors) : Optional.empty();
+    if (problem.isPresent()) {
+      given.remove(flag);
+      log.warn("%s has no effect, because %s".formatted(flag.variable(), problem.get()));
+    }
+  }
+
+  private Optional<String> problemOf(Flag flag, List<Flag> successors) {
+    HostPort own = addressOf(flag);
+    if (Long.parseLong(own.port()) > PORT_MAX) {
+      return Optional.of("its port is above " + PORT_MAX);
+    }
+    String founders = given.getOrDefault(Flag.INITIAL_CLUSTER, "");
+    String name = given.getOrDefault(Flag.NAME, Flag.NAME.defaultText());
+    String byDefault = name + "=" + Flag.INITIAL_ADVERTISE_PEER_URLS.etcd3DefaultText();
+    if (flag == Flag.PEER_ADDR
+        && List.of(founders.split(",", -1)).contains(byDefault)
+        && !own.toString().equals("127.0.0.1:2380")) {
+      return Optional.of("--initial-cluster has " + byDefault);
+    }
+    return successors.stream()
+        .filter(given::containsKey)
+        .findFirst()
+        .map(successor -> "--" + successor.flagName() + " is set");
+  }
+
+  private boolean isVariable(Flag flag) {
+    return given.containsKey(flag) && !onCommandLine.contains(flag);
+  }
+
+  private HostPort addressOf(Flag flag) {
+    return new FlagValues(given).address(flag);
+  }
+}
