@@ -49,6 +49,9 @@ public final class Conclavectl {
   /** The system property by which the launcher reports that it was not started as etcdctl. */
   private static final String OWN_NAME = "conclavectl.own-name";
 
+  /** The system property that the launchers in {@code bin/etcd3} set. */
+  private static final String ETCD_3 = "conclavectl.etcd3";
+
   private static final List<String> VERSION = List.of("--version", "-version", "-v", "version");
 
   private Conclavectl() {}
@@ -60,7 +63,9 @@ public final class Conclavectl {
     LogbackFile.selectForCommand();
     var out = new PrintStream(new BufferedOutputStream(new Output()), false, UTF_8);
     var err = new PrintStream(new FileOutputStream(FileDescriptor.err), true, UTF_8);
-    int status = run(Words.ofProcess(words), new Console(System.in, out, err, System.getenv()));
+    var console = new Console(System.in, out, err, System.getenv());
+    int status =
+        run(Words.ofProcess(words), Boolean.getBoolean(ETCD_3) ? console.asEtcd37() : console);
     if (status == 0 && out.checkError()) {
       err.println("cannot write the output");
       status = Failure.REFUSED;

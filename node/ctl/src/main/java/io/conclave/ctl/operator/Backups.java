@@ -189,7 +189,7 @@ public final class Backups {
             .orElseThrow(
                 () ->
                     Failure.usage(
-                        "--for-etcd takes 2.3, 3 (for 3.0 to 3.5) or 3.6, not " + version));
+                        "--for-etcd takes 2.3, 3 (for 3.0 to 3.5), 3.6 or 3.7, not " + version));
     if (copy.isEmpty()) {
       throw Failure.usage("--for-etcd needs --backup-dir, the data directory for that etcd");
     }

@@ -9,6 +9,7 @@ import java.io.InputStream;
 import java.io.PrintStream;
 import java.lang.ProcessBuilder.Redirect;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -18,11 +19,30 @@ import java.util.stream.Stream;
  *
  * @param out standard output; it is buffered, so a command that prints results over time must flush
  * @param variables the environment variables
+ * @param isEtcd37 whether the output is that of etcdctl 3.7, as for the programs in {@code
+ *     bin/etcd3}
  */
 public record Console(
-    InputStream in, PrintStream out, PrintStream err, Map<String, String> variables) {
+    InputStream in,
+    PrintStream out,
+    PrintStream err,
+    Map<String, String> variables,
+    boolean isEtcd37) {
   /** Maximum size of a value read from standard input. No key can hold that much. */
   private static final int INPUT_BYTES_MAX = 64 << 20;
+
+  public Console(InputStream in, PrintStream out, PrintStream err, Map<String, String> variables) {
+    this(in, out, err, variables, false);
+  }
+
+  /** Returns this console with etcdctl 3.7's output, and with v3 unless a variable asks for v2. */
+  public Console asEtcd37() {
+    Map<String, String> all = new HashMap<>(variables);
+    if (variable("ETCDCTL_API").isEmpty()) {
+      all.put("ETCDCTL_API", "3");
+    }
+    return new Console(in, out, err, all, true);
+  }
 
   /** Returns an environment variable, or an empty string if it is not set. */
   public String variable(String name) {
@@ -77,7 +97,7 @@ public record Console(
 
   /** Returns this console with an empty standard input. */
   public Console withoutInput() {
-    return new Console(InputStream.nullInputStream(), out, err, variables);
+    return new Console(InputStream.nullInputStream(), out, err, variables, isEtcd37);
   }
 
   /** Prompts for one line of input without echoing it, and returns it stripped of whitespace. */

@@ -93,7 +93,7 @@ public enum Option {
       "for-etcd",
       Kind.TEXT,
       "VERSION",
-      "2.3, 3 or 3.6: --backup-dir becomes a data directory for that etcd"),
+      "2.3, 3, 3.6 or 3.7: --backup-dir becomes a data directory for that etcd"),
   EVERY(
       "every",
       Kind.DURATION,

@@ -1,6 +1,7 @@
 package io.conclave.ctl.v3;
 
 import io.conclave.ctl.process.Failure;
+import io.conclave.go.GoText;
 import io.conclave.net.grpc.DefragmentRequest;
 import io.conclave.net.grpc.MaintenanceService;
 import picocli.CommandLine.Command;
@@ -37,7 +38,8 @@ final class DefragCommand extends PerEndpointCommand {
               endpoint,
               one -> one.call(MaintenanceService.DEFRAGMENT, new DefragmentRequest()));
       if (result.response().isPresent()) {
-        printLines("Finished defragmenting etcd member[" + endpoint + "]");
+        String took = console().isEtcd37() ? ". took " + GoText.text(result.took()) : "";
+        printLines("Finished defragmenting etcd member[" + endpoint + "]" + took);
         console().out().flush();
       } else {
         printFailure("Failed to defragment etcd member[%s] (%s)", result);

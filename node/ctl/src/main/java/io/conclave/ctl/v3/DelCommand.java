@@ -29,6 +29,9 @@ final class DelCommand extends V3Command implements Operation<DeleteRangeRequest
   @Option(names = "--prev-kv", description = "print the deleted keys and values")
   boolean previous;
 
+  @Option(names = "--range", description = "confirm that RANGE_END is meant; it is not required")
+  boolean confirmsRange;
+
   @Override
   public DeleteRangeRequest request(Console console) throws Failure {
     if (arguments.isEmpty() || arguments.size() > 2) {

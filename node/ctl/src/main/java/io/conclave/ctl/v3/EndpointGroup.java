@@ -175,13 +175,19 @@ final class EndpointGroup {
               "endpoint",
               "ID",
               "version",
+              "storage version",
               "db size",
+              "in use",
+              "percentage not in use",
+              "quota",
               "is leader",
               "is learner",
               "raft term",
               "raft index",
               "raft applied index",
-              "errors");
+              "errors",
+              "downgrade target version",
+              "downgrade enabled");
       for (Result<StatusResponse> result : responses) {
         StatusResponse status = result.response().orElseThrow();
         long id = status.headerOrEmpty().memberId();
@@ -189,13 +195,29 @@ final class EndpointGroup {
             result.endpoint(),
             Long.toHexString(id),
             status.version(),
+            status.storageVersion(),
             Table.size(status.dbSize()),
+            Table.size(status.dbSizeInUse()),
+            (status.dbSize() == 0 ? 0 : 100 - status.dbSizeInUse() * 100 / status.dbSize()) + "%",
+            Table.size(status.dbSizeQuota()),
             status.leader() == id,
             status.isLearner(),
             status.raftTerm(),
             status.raftIndex(),
             status.raftAppliedIndex(),
-            String.join(", ", status.errors()));
+            String.join(", ", status.errors()),
+            status.downgradeInfoOrEmpty().targetVersion(),
+            status.downgradeInfoOrEmpty().enabled());
+      }
+      if (!console().isEtcd37()) {
+        table =
+            table.without(
+                "storage version",
+                "in use",
+                "percentage not in use",
+                "quota",
+                "downgrade target version",
+                "downgrade enabled");
       }
       Printer printer = printer();
       printReport(
@@ -240,11 +262,18 @@ final class EndpointGroup {
                   endpoint.call(
                       MaintenanceService.HASH_KV, new HashKVRequest().revision(revision)));
       List<Result<HashKVResponse>> responses = responses(results, "hash");
-      Table table = new Table("endpoint", "hash");
-      responses.forEach(one -> table.add(one.endpoint(), one.response().orElseThrow().hash()));
+      Table table = new Table("endpoint", "hash", "hash revision");
+      responses.forEach(
+          one ->
+              table.add(
+                  one.endpoint(),
+                  one.response().orElseThrow().hash(),
+                  one.response().orElseThrow().hashRevision()));
       Printer printer = printer();
       printReport(
-          table, json(responses, "HashKV"), () -> responses.forEach(one -> fields(printer, one)));
+          console().isEtcd37() ? table : table.without("hash revision"),
+          json(responses, "HashKV"),
+          () -> responses.forEach(one -> fields(printer, one)));
       for (Result<HashKVResponse> result : results.reversed()) {
         if (result.response().isEmpty()) {
           throw Exit.ERROR.because(result.error());

@@ -14,8 +14,13 @@ final class GoJson {
   private GoJson() {}
 
   static String of(Message message) {
+    return of(message, false);
+  }
+
+  /** Returns the JSON, in which the results of a transaction are named as in etcdctl 3.7 or 3.4. */
+  static String of(Message message, boolean isEtcd37) {
     var json = new StringBuilder();
-    write(json, message);
+    write(json, message, isEtcd37);
     return json.toString();
   }
 
@@ -37,7 +42,7 @@ final class GoJson {
     return json.append('"').toString();
   }
 
-  private static void write(StringBuilder json, Message message) {
+  private static void write(StringBuilder json, Message message, boolean isEtcd37) {
     int start = json.append('{').length();
     for (Field field : message.type().fields()) {
       Object value = message.valueOrNull(field);
@@ -50,9 +55,9 @@ final class GoJson {
       json.append(json.length() > start ? "," : "");
       // The only oneof in a response is that of ResponseOp, which Go wraps in a field.
       json.append(field.inOneof() ? "\"Response\":{\"" : "\"")
-          .append(field.inOneof() ? oneofName(field) : field.name())
+          .append(field.inOneof() && !isEtcd37 ? oneofName(field) : field.name())
           .append("\":");
-      write(json, field, value);
+      write(json, field, value, isEtcd37);
       json.append(field.inOneof() ? "}" : "");
     }
     json.append('}');
@@ -63,15 +68,16 @@ final class GoJson {
     return "Response" + field.type().replace("Response", "");
   }
 
-  private static void write(StringBuilder json, Field field, Object value) {
+  private static void write(StringBuilder json, Field field, Object value, boolean isEtcd37) {
     if (value instanceof List<?> list) {
       int start = json.append('[').length();
-      list.forEach(each -> write(json.append(json.length() > start ? "," : ""), field, each));
+      list.forEach(
+          each -> write(json.append(json.length() > start ? "," : ""), field, each, isEtcd37));
       json.append(']');
       return;
     }
     switch (field.kind()) {
-      case MESSAGE -> write(json, (Message) value);
+      case MESSAGE -> write(json, (Message) value, isEtcd37);
       case BYTES ->
           json.append('"')
               .append(Base64.getEncoder().encodeToString(((Bytes) value).unsafeArray()))

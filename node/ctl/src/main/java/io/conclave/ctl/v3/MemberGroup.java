@@ -88,7 +88,11 @@ final class MemberGroup {
       }
       printWithoutFields(
           response,
-          "Member %16x added to cluster %16x".formatted(id, response.headerOrEmpty().clusterId()),
+          "Member %16x added%s to cluster %16x"
+              .formatted(
+                  id,
+                  learner && console().isEtcd37() ? " as learner" : "",
+                  response.headerOrEmpty().clusterId()),
           "",
           variable("NAME", name),
           variable("INITIAL_CLUSTER", String.join(",", cluster)),

@@ -14,8 +14,9 @@ import java.util.Locale;
  * Prints responses in the format of {@code --write-out}.
  *
  * @param hex whether {@code --hex} is set
+ * @param isEtcd37 whether JSON has the names of etcdctl 3.7
  */
-record Printer(PrintStream out, Format format, boolean hex) {
+record Printer(PrintStream out, Format format, boolean hex, boolean isEtcd37) {
   /** The values of {@code --write-out}. */
   enum Format {
     SIMPLE,
@@ -29,7 +30,7 @@ record Printer(PrintStream out, Format format, boolean hex) {
   static Printer of(Console console, String format, boolean hex) throws Failure {
     for (Format known : Format.values()) {
       if (known.name().toLowerCase(Locale.ROOT).equals(format)) {
-        return new Printer(console.out(), known, hex);
+        return new Printer(console.out(), known, hex, console.isEtcd37());
       }
     }
     throw Exit.BAD_FEATURE.because("unsupported output format");
@@ -40,7 +41,7 @@ record Printer(PrintStream out, Format format, boolean hex) {
     switch (format) {
       case SIMPLE -> simple.run();
       case FIELDS -> fields.run();
-      case JSON -> line(GoJson.of(response));
+      case JSON -> line(GoJson.of(response, isEtcd37));
       case PROTOBUF -> out.writeBytes(Protobuf.encode(response).unsafeArray());
       case TABLE -> throw unsupported();
     }

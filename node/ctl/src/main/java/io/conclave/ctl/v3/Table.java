@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.IntStream;
 
 /**
  * Rows of text in the two layouts of etcdctl: separated by commas for {@code -w simple}, and in a
@@ -28,6 +29,19 @@ final class Table {
   Table add(Object... cells) {
     rows.add(Arrays.stream(cells).map(String::valueOf).toList());
     return this;
+  }
+
+  /** Returns a copy that lacks the columns with these titles. */
+  Table without(String... omitted) {
+    List<String> hidden = new Table(omitted).titles;
+    List<Integer> kept =
+        IntStream.range(0, titles.size())
+            .filter(at -> !hidden.contains(titles.get(at)))
+            .boxed()
+            .toList();
+    var copy = new Table(kept.stream().map(titles::get).toArray(String[]::new));
+    rows.forEach(row -> copy.add(kept.stream().map(row::get).toArray()));
+    return copy;
   }
 
   /** Returns one line for each row, without the titles. */

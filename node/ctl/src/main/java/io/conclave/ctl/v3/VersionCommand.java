@@ -10,7 +10,8 @@ final class VersionCommand extends V3Command {
   @Override
   void run() throws Failure {
     String name = program() instanceof Etcdutl ? Etcdutl.NAME : "etcdctl";
-    printer().line(name + " version: " + EtcdVersion.V3.server());
-    printer().line("API version: 3.5");
+    String version = (console().isEtcd37() ? EtcdVersion.V3_ONLY : EtcdVersion.V3).server();
+    printer().line(name + " version: " + version);
+    printer().line("API version: " + version.substring(0, version.lastIndexOf('.')));
   }
 }
