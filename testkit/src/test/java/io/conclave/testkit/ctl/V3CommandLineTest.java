@@ -23,6 +23,8 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.channels.Channels;
 import java.nio.channels.Pipe;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -247,9 +249,46 @@ class V3CommandLineTest {
   }
 
   @Test
+  void twoCommandsCloseAStoreThatOnlyV3HasWritten() throws Exception {
+    try (var store = ConclaveCluster.builder().withAdditionalArgs("--bcrypt-cost=4").start()) {
+      String at = "ETCDCTL_ENDPOINTS=" + store.member(0).clientEndpoint();
+      run("put /secret s", at);
+      run("user add root:pw", at);
+      assertEquals(printed("Authentication Enabled\n"), run("auth enable", at));
+      assertEquals(1, run("put /secret anonymous", at).status());
+      assertEquals(printed("root\n"), run("user list", at, "ETCDCTL_USER=root:pw"));
+      assertEquals(printed("/secret\n"), run("ls", at, "ETCDCTL_USER=root", "ETCDCTL_PASSWORD=pw"));
+    }
+  }
+
+  @Test
+  void aLinkToTheEtcdctlOfEtcd3HasItsOutput() throws Exception {
+    Path link =
+        Files.createSymbolicLink(
+            home.resolve("etcdctl"), Path.of("../deploy/bin/etcd3/etcdctl").toRealPath());
+    Path input = Files.writeString(home.resolve("txn"), "\ndel none1 none2 --range\n\n\n");
+    Process process =
+        new ProcessBuilder(
+                link.toString(),
+                "--endpoints=" + member.clientUrl(),
+                "--dial-timeout=60s",
+                "--command-timeout=60s",
+                "txn",
+                "--write-out=json")
+            .redirectInput(input.toFile())
+            .redirectErrorStream(true)
+            .start();
+    String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    assertEquals(0, process.waitFor(), output);
+    assertTrue(output.contains("{\"Response\":{\"response_delete_range\":"), output);
+  }
+
+  @Test
   void anonymousAccessIsReportedUntilItEnds() throws Exception {
     try (var open = ConclaveCluster.builder().withAdditionalArgs("--bcrypt-cost=4").start()) {
       String at = "ETCDCTL_ENDPOINTS=" + open.member(0).clientEndpoint();
+      run("set /old v", at);
+      run("put /new v", at);
       run("user add root:pw", at);
       Outcome enabled = run("auth enable", at);
       assertEquals(new Outcome(0, "Authentication Enabled\n", enabled.err()), enabled);

@@ -53,7 +53,6 @@ public final class Cluster {
   /** Matches the response of an https port, Conclave's or Go's, to a request without TLS. */
   private static final Pattern WANTS_HTTPS = Pattern.compile("speaks HTTPS|to an HTTPS server");
 
-  private final Console console;
   private final boolean given;
   private final EndpointOrder endpoints;
   private final Transport transport;
@@ -76,7 +75,7 @@ public final class Cluster {
   }
 
   private Cluster(Arguments arguments, Console console, ErrorFormat errorFormat) throws Failure {
-    this.console = console;
+
     this.given = arguments.is(Option.NO_SYNC);
     this.endpoints = new EndpointOrder(ConnectionOptions.endpoints(arguments, console));
     boolean secured = endpoints.inOrder().stream().anyMatch(endpoint -> endpoint.url().isHttps());
@@ -107,7 +106,7 @@ public final class Cluster {
   }
 
   private Cluster(Cluster other, ConnectionSettings settings) {
-    this.console = other.console;
+
     this.given = other.given;
     this.endpoints = other.endpoints.copy();
     this.transport = other.transport.with(settings);
@@ -221,9 +220,7 @@ public final class Cluster {
   /** Returns a v3 client with these endpoints, certificates and timeouts. The caller closes it. */
   public Client v3Client() throws Failure {
     return new Client(
-        endpoints.inOrder().stream().map(Endpoint::toString).toList(),
-        transport.settings.withCredentials(
-            transport.settings.credentials().or(() -> ConnectionOptions.v3Credentials(console))));
+        endpoints.inOrder().stream().map(Endpoint::toString).toList(), transport.settings);
   }
 
   /** Returns whether the endpoints are the default ones. */

@@ -107,7 +107,7 @@ public final class ConnectionOptions {
   }
 
   /** Returns the user that the variables of etcdctl 3 name, if they include the password. */
-  static Optional<Credentials> v3Credentials(Console console) {
+  private static Optional<Credentials> v3Credentials(Console console) {
     String user = console.variable("ETCDCTL_USER");
     String password = console.variable("ETCDCTL_PASSWORD");
     List<String> parts = password.isEmpty() ? List.of(user.split(":", 2)) : List.of(user, password);
@@ -117,17 +117,23 @@ public final class ConnectionOptions {
   }
 
   /**
-   * Parses {@code --username}, and prompts for a missing password. The password is stored in the
-   * arguments, so that a command prompts only once.
+   * Parses {@code --username} or else {@code ETCDCTL_USER}, and prompts for a missing password. The
+   * password is stored in the arguments, so that a command prompts only once.
    */
   public static Optional<Credentials> credentials(Arguments arguments, Console console)
       throws Failure {
-    String user = arguments.text(Option.USERNAME).orElse("");
+    Optional<String> option = arguments.text(Option.USERNAME);
+    String user = option.orElse(console.variable("ETCDCTL_USER"));
     if (user.isEmpty()) {
       return Optional.empty();
     }
+    // A variable causes a prompt only at a terminal, because piped input may be a key's value.
+    if (option.isEmpty() && (v3Credentials(console).isPresent() || !Console.terminal())) {
+      return v3Credentials(console);
+    }
     if (user.indexOf(':') < 0) {
-      user += ":" + console.secret("Password: ");
+      String password = console.variable("ETCDCTL_PASSWORD");
+      user += ":" + (password.isEmpty() ? console.secret("Password: ") : password);
       arguments.options().put(Option.USERNAME, List.of(user));
     }
     int colon = user.indexOf(':');

@@ -86,11 +86,11 @@ public final class ApiChoice {
       return true;
     }
     boolean isAboutKeys = arguments.command().orElseThrow().group().isEmpty();
+    Arguments anonymous = arguments.without(Option.DEBUG);
+    anonymous.options().put(Option.USERNAME, List.of("")); // overrides ETCDCTL_USER too
     Cluster cluster =
         Cluster.given(
-            arguments.without(Option.USERNAME).without(Option.DEBUG),
-            console,
-            isAboutKeys ? ErrorFormat.IN_DETAIL : ErrorFormat.IN_SHORT);
+            anonymous, console, isAboutKeys ? ErrorFormat.IN_DETAIL : ErrorFormat.IN_SHORT);
     Optional<Boolean> lacksV2 = cluster.lacksV2();
     // etcd 3's guides add the role root, which v2 always refuses.
     boolean addsRoot =

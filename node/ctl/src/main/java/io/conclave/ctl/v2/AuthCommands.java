@@ -3,6 +3,7 @@ package io.conclave.ctl.v2;
 import io.conclave.base.Bytes;
 import io.conclave.client.ClusterClient.Request;
 import io.conclave.client.ClusterClient.Response;
+import io.conclave.ctl.grpc.Client;
 import io.conclave.ctl.http.Cluster;
 import io.conclave.ctl.http.Cluster.ErrorFormat;
 import io.conclave.ctl.http.Json;
@@ -12,16 +13,26 @@ import io.conclave.ctl.syntax.Arguments;
 import io.conclave.ctl.syntax.Option;
 import io.conclave.diagnosis.AccessWarning;
 import io.conclave.diagnosis.Diagnosis;
+import io.conclave.net.grpc.AuthEnableRequest;
+import io.conclave.net.grpc.AuthService;
+import io.conclave.net.grpc.ChangeListRequest;
+import io.conclave.net.grpc.ChangeListResponse;
+import io.conclave.net.grpc.HistoryService;
+import io.conclave.net.grpc.KvService;
+import io.conclave.net.grpc.RangeRequest;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /** Implements the {@code user}, {@code role} and {@code auth} commands with the v2 auth API. */
 public final class AuthCommands {
   private static final String USERS = "/v2/auth/users";
   private static final String ROLES = "/v2/auth/roles";
   private static final String ENABLE = "/v2/auth/enable";
+  private static final Bytes ALL_KEYS = Bytes.utf8("\0");
 
   private final Arguments arguments;
   private final Console console;
@@ -187,7 +198,10 @@ public final class AuthCommands {
   public void enable() throws Failure {
     arguments.require(0, "No arguments accepted");
     Cluster cluster = connect();
-    change(cluster, new Request("PUT", ENABLE, Map.of(), Bytes.EMPTY));
+    if (!ApiChoice.isAutomatic(console) || !enableForV3Keys(cluster.withoutDebug())) {
+      cluster.restartDeadline();
+      change(cluster, new Request("PUT", ENABLE, Map.of(), Bytes.EMPTY));
+    }
     out.println("Authentication Enabled");
     out.flush();
     cluster.restartDeadline();
@@ -199,6 +213,61 @@ public final class AuthCommands {
           .err()
           .println("Warning: anonymous clients may still have access: run 'conclavectl doctor'.");
     }
+  }
+
+  /**
+   * Enables authentication through v3 if only v3 has written keys. v2 would create the role guest,
+   * and so leave those keys open to everybody.
+   *
+   * @return whether authentication was enabled
+   */
+  private static boolean enableForV3Keys(Cluster cluster) throws Failure {
+    if (!isOpenStoreOfV3(cluster)) {
+      return false;
+    }
+    try (Client client = cluster.v3Client()) {
+      client.call(AuthService.AUTH_ENABLE, new AuthEnableRequest());
+      return true;
+    }
+  }
+
+  private static boolean isOpenStoreOfV3(Cluster cluster) {
+    try {
+      if (!cluster.hasOneStore() || get(cluster, ENABLE).at("enabled").isTrue()) {
+        return false;
+      }
+      try (Client client = cluster.v3Client()) {
+        Set<String> apis = apisInHistory(client);
+        if (!apis.isEmpty()) {
+          return !apis.contains("v2");
+        }
+        // No API is recorded for keys that were imported from etcd.
+        var count = new RangeRequest().key(ALL_KEYS).rangeEnd(ALL_KEYS).countOnly(true);
+        return get(cluster, Diagnosis.PATH).at("etcd3Conventions").isTrue()
+            && client.call(KvService.RANGE, count).count() > 0;
+      }
+    } catch (Failure unknown) {
+      return false; // The v2 request reports the failure, or is followed by a warning.
+    }
+  }
+
+  /** Returns the APIs of the recorded writes, as far back as the newest one of v2. */
+  private static Set<String> apisInHistory(Client client) throws Failure {
+    Set<String> apis = new HashSet<>();
+    var page = new ChangeListResponse();
+    do {
+      var request =
+          new ChangeListRequest()
+              .key(ALL_KEYS)
+              .rangeEnd(ALL_KEYS)
+              .newestFirst(true)
+              .maxRevision(page.nextRevision())
+              .skip(page.nextSkip());
+      page = client.call(HistoryService.CHANGE_LIST, request);
+      page.changes().forEach(change -> apis.add(change.api()));
+    } while (page.more() && !apis.contains("v2"));
+    apis.remove("");
+    return apis;
   }
 
   public void disable() throws Failure {
