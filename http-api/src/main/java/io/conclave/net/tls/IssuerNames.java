@@ -15,9 +15,9 @@ import org.bouncycastle.asn1.x509.NameConstraints;
 import org.bouncycastle.asn1.x509.PKIXNameConstraintValidator;
 
 /**
- * Enforces the name constraints of a trusted CA with Bouncy Castle, because the JDK's path
- * validation ignores those of a trust anchor. The class is loaded only for a CA that has such
- * constraints.
+ * Enforces the name constraints of a CA with Bouncy Castle, because the JDK's path validation
+ * ignores those of a trust anchor, and applies the others to users' names. The class is loaded only
+ * for a CA that has such constraints.
  */
 final class IssuerNames {
   /** The object identifier of the extension {@code nameConstraints}. */

@@ -98,7 +98,7 @@ final class Trust implements X509TrustManager {
     Optional<CertificateException> refusal = Optional.empty();
     for (List<X509Certificate> chain : chains(presented, trusted)) {
       try {
-        validate(chain);
+        validateInParts(chain);
         checkLimits(chain, uses.equals(SERVER));
         for (X509Certificate one : chain) {
           checkUse(one, uses, whom);
@@ -179,12 +179,12 @@ final class Trust implements X509TrustManager {
   }
 
   /**
-   * Checks the path lengths, and the name constraints of the trusted CA. Unlike the JDK, Go also
-   * counts an intermediate that has the same subject as its issuer.
+   * Checks the path lengths, and the name constraints of all CAs. Unlike the JDK, Go also counts an
+   * intermediate that has the same subject as its issuer.
    */
   private static void checkLimits(List<X509Certificate> chain, boolean isServer)
       throws CertificateException {
-    boolean limitsNames = chain.getLast().getExtensionValue(IssuerNames.CONSTRAINTS) != null;
+
     for (int depth = 0; depth < chain.size() - 1; depth++) {
       X509Certificate issuer = chain.get(depth + 1);
       if (isCa(issuer) && depth > issuer.getBasicConstraints()) {
@@ -193,8 +193,26 @@ final class Trust implements X509TrustManager {
                 .formatted(
                     name(issuer), issuer.getBasicConstraints(), name(chain.getFirst()), depth));
       }
-      if (limitsNames) {
-        IssuerNames.check(chain.getLast(), chain.get(depth), isServer && depth == 0);
+      for (int below = 0; below <= depth && limitsNames(issuer); below++) {
+        IssuerNames.check(issuer, chain.get(below), isServer && below == 0);
+      }
+    }
+  }
+
+  private static boolean limitsNames(X509Certificate authority) {
+    return authority.getExtensionValue(IssuerNames.CONSTRAINTS) != null;
+  }
+
+  /**
+   * Makes each CA with name constraints the trust anchor of the part below it. The JDK then leaves
+   * the constraints to {@link #checkLimits}; it would take a user's common name for a host.
+   */
+  private void validateInParts(List<X509Certificate> chain) throws CertificateException {
+    int from = 0;
+    for (int to = 1; to < chain.size(); to++) {
+      if (to == chain.size() - 1 || limitsNames(chain.get(to))) {
+        validate(chain.subList(from, to + 1));
+        from = to;
       }
     }
   }
