@@ -3,11 +3,13 @@ package io.conclave.api.auth;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -19,7 +21,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Runs slow tasks that any client can trigger, namely password hashing, on one thread. Client
  * addresses are served round-robin, so a client with many requests delays only itself, and a task
- * that would wait too long is refused at once.
+ * that would wait too long is refused.
  *
  * <p>After a wasted task (a wrong password), its address must pause before its next turn. That
  * limits the address to an eighth of a processor, provided a check takes no more than 0.14 s.
@@ -28,10 +30,13 @@ final class FairQueue {
   private static final Logger LOG = LoggerFactory.getLogger(FairQueue.class);
 
   /**
-   * Maximum number of queued tasks of one address. They take a few hundred milliseconds, or a few
-   * seconds if all are wasted.
+   * Maximum number of queued tasks of an address that is guessing, which take a few seconds. Any
+   * other address may fill the queue, since it may be a load balancer with many users.
    */
-  static final int WAITING_EACH_MAX = 8;
+  static final int GUESSES_MAX = 8;
+
+  /** An address counts as guessing after this many wasted tasks in a row. */
+  static final int WASTED_IN_A_ROW = 3;
 
   /** Maximum number of queued tasks of all addresses together. */
   static final int WAITING_MAX = 128;
@@ -99,6 +104,11 @@ final class FairQueue {
   private static final class SenderQueue {
     final Deque<Work<?>> works = new ArrayDeque<>();
     long pausedUntilNanos = System.nanoTime();
+    int wastedInARow;
+
+    int capacity() {
+      return wastedInARow < WASTED_IN_A_ROW ? WAITING_MAX : GUESSES_MAX;
+    }
   }
 
   private record Work<T>(
@@ -143,7 +153,7 @@ final class FairQueue {
   /** Queues a task. Returns the task that is refused as a result, possibly the new one, or null. */
   private synchronized Work<?> put(Work<?> work) {
     SenderQueue own = queues.computeIfAbsent(work.from(), sender -> new SenderQueue());
-    if (own.works.size() >= WAITING_EACH_MAX || !ensureWorker()) {
+    if (own.works.size() >= own.capacity() || !ensureWorker()) {
       refused++;
       return work;
     }
@@ -180,7 +190,10 @@ final class FairQueue {
       for (Work<?> next = next(); next != null; next = next()) {
         long begun = System.nanoTime();
         if (next.run()) {
-          pause(next.from(), System.nanoTime() - begun);
+          pause(next.from(), System.nanoTime() - begun)
+              .forEach(excess -> excess.result().completeExceptionally(new Full()));
+        } else {
+          succeeded(next.from());
         }
       }
     } catch (InterruptedException unexpected) {
@@ -188,10 +201,26 @@ final class FairQueue {
     }
   }
 
-  private synchronized void pause(Sender sender, long workedNanos) {
+  private synchronized void succeeded(Sender sender) {
+    SenderQueue queue = queues.get(sender);
+    if (queue != null) {
+      queue.wastedInARow = 0;
+    }
+  }
+
+  /** Pauses a sender after a wasted task, and returns the tasks for which it has no more room. */
+  private synchronized List<Work<?>> pause(Sender sender, long workedNanos) {
     SenderQueue queue = queues.computeIfAbsent(sender, none -> new SenderQueue());
     queue.pausedUntilNanos =
         System.nanoTime() + Math.min(PAUSE_FACTOR * workedNanos, PAUSE_NANOS_MAX);
+    queue.wastedInARow++;
+    List<Work<?>> excess = new ArrayList<>();
+    while (queue.works.size() > queue.capacity()) {
+      excess.add(queue.works.removeLast());
+      waiting--;
+      refused++;
+    }
+    return excess;
   }
 
   /**

@@ -14,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -71,29 +72,54 @@ final class FairQueueTest {
 
   @Test
   void anAddressHasOnlySoMuchRoom() {
-    for (int i = 0; i < FairQueue.WAITING_EACH_MAX; i++) {
+    for (int i = 0; i < FairQueue.WAITING_MAX; i++) {
       assertFalse(add("1a", false).isDone());
     }
     CompletableFuture<String> tooMuch = add("1b", false);
     assertFull(tooMuch);
     assertFalse(add("2a", false).isDone());
-    assertEquals(1, queue.refused());
+    assertEquals(2, queue.refused());
   }
 
   /** Providers give one household more IPv6 addresses than the queue has slots. */
   @Test
   void aHouseholdOfIpv6IsOneAddress() throws UnknownHostException {
-    for (int i = 0; i <= FairQueue.WAITING_EACH_MAX; i++) {
-      var result = queue.add(InetAddress.getByName("2001:db8:0:70" + i + "::1"), () -> "");
-      assertEquals(i == FairQueue.WAITING_EACH_MAX, result.toCompletableFuture().isDone());
-    }
+    queue.add(InetAddress.getByName("2001:db8:0:701::1"), () -> done.add("first"));
+    var second = queue.add(InetAddress.getByName("2001:db8:0:702::1"), () -> done.add("second"));
+    add("1a", false);
+    busy.countDown();
+    second.toCompletableFuture().join();
+    assertEquals(List.of("first", "1a", "second"), done);
+  }
+
+  @Test
+  void fiftyUsersOfOneAddressAreServedAlthoughSomeMistype() {
+    var all =
+        IntStream.range(0, 50)
+            .mapToObj(user -> queue.add(address(1), () -> user, n -> n % 5 == 0))
+            .toList();
+    busy.countDown();
+    all.forEach(login -> login.toCompletableFuture().join());
+    assertEquals(0, queue.refused());
+  }
+
+  @Test
+  void anAddressThatGuessesLosesMostOfItsRoom() {
+    var all =
+        IntStream.range(0, 50)
+            .mapToObj(guess -> queue.add(address(1), () -> "", wrong -> true))
+            .toList();
+    busy.countDown();
+    int served = FairQueue.WASTED_IN_A_ROW + FairQueue.GUESSES_MAX;
+    assertFull(all.get(served).toCompletableFuture());
+    assertEquals(50 - served, queue.refused());
   }
 
   /** An example is hashing a new password for an address from which passwords are being guessed. */
   @Test
   void whatIsNeverInVainDoesNotWaitForGuesses() {
     add("1a", true);
-    for (int i = 1; i < FairQueue.WAITING_EACH_MAX; i++) {
+    for (int i = 1; i < FairQueue.WAITING_MAX; i++) {
       add("1b", true);
     }
     assertFull(add("1b", true));
@@ -108,7 +134,7 @@ final class FairQueueTest {
   void manyAddressesLeaveRoomForOneMore() {
     List<CompletableFuture<String>> all = new ArrayList<>();
     for (int i = 0; i < FairQueue.WAITING_MAX; i++) {
-      all.add(add((1 + i / FairQueue.WAITING_EACH_MAX) + "a", false));
+      all.add(add((1 + i / FairQueue.GUESSES_MAX) + "a", false));
     }
     assertEquals(FairQueue.WAITING_MAX, queue.waiting());
     assertFalse(add("100a", false).isDone());
