@@ -52,6 +52,7 @@ import io.conclave.metrics.RecentRates;
 import io.conclave.net.grpc.CallCounters;
 import io.conclave.net.grpc.GrpcServer;
 import io.conclave.net.grpc.LongResponses;
+import io.conclave.net.grpc.ReadLimits;
 import io.conclave.net.http.HeldConnections;
 import io.conclave.net.http.HttpSettings;
 import io.conclave.net.http.OtherProtocol;
@@ -222,13 +223,15 @@ public final class Apis {
     this.v3 = settings.v3();
     this.servesGateway = v3 && settings.v3Api().gateway();
     var callCounters = new CallCounters(metrics.grpc, settings.v3Api().extensiveMetrics());
+    var messageLimits =
+        new GrpcServer.Limits(
+            settings.messageBytesMax(), ReadLimits.valuesMax(settings.v3Api().txnOperationsMax()));
     this.gateway =
-        new GatewayRoute(
-            calls, bodies, responseBudget, longResponses, callCounters, settings.messageBytesMax());
+        new GatewayRoute(calls, bodies, responseBudget, longResponses, callCounters, messageLimits);
     this.grpc =
         new GrpcServer(
             slow.timed(calls),
-            new GrpcServer.Limits(settings.messageBytesMax()),
+            messageLimits,
             bodies.budget(),
             responseBudget,
             longResponses,

@@ -7,6 +7,7 @@ import io.conclave.net.grpc.CallCounters;
 import io.conclave.net.grpc.Calls;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.EtcdError;
+import io.conclave.net.grpc.GrpcServer;
 import io.conclave.net.grpc.LongReply;
 import io.conclave.net.grpc.LongResponses;
 import io.conclave.net.grpc.MalformedMessage;
@@ -57,6 +58,8 @@ public final class GatewayRoute {
    */
   private final int requestBytesMax;
 
+  private final long valuesMax;
+
   /** The streaming responses that are currently open. */
   private final Set<GatewayStream> open = ConcurrentHashMap.newKeySet();
 
@@ -68,13 +71,14 @@ public final class GatewayRoute {
       ResponseBudget budget,
       LongResponses longResponses,
       CallCounters counters,
-      int requestBytesMax) {
+      GrpcServer.Limits limits) {
     this.counters = counters;
     this.longResponses = longResponses;
     this.calls = calls;
     this.bodies = bodies;
     this.budget = budget;
-    this.requestBytesMax = requestBytesMax;
+    this.requestBytesMax = limits.requestBytesMax();
+    this.valuesMax = limits.valuesMax();
   }
 
   /** Handles a request for the URL of {@code call}. */
@@ -132,7 +136,7 @@ public final class GatewayRoute {
       if (call.streams()) {
         return stream(call, MessageJson.readAll(call.request(), body.get().bytes()), from, opened);
       }
-      Message parsed = MessageJson.read(call.request(), body.get().bytes());
+      Message parsed = MessageJson.read(call.request(), body.get().bytes(), valuesMax);
       if (parsed.encodedBytes() > requestBytesMax) {
         return tooLarge();
       }

@@ -268,7 +268,8 @@ final class GrpcCall implements StreamHandler {
     server.counters().countReceivedBytes(wantedBytes);
     calling = true;
     try {
-      Message request = Protobuf.decode(method.request(), Bytes.adopt(whole));
+      Message request =
+          Protobuf.decode(method.request(), Bytes.adopt(whole), server.limits().valuesMax());
       if (streamed == null) {
         CompletionStage<Reply> reply = server.calls().handle(method, request, from);
         if (reply instanceof LongReply longReply) {

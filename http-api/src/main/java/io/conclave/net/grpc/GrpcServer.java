@@ -37,8 +37,9 @@ public final class GrpcServer implements OtherProtocol {
    * The limits of a gRPC server.
    *
    * @param requestBytesMax maximum size of a request message
+   * @param valuesMax maximum number of values in it
    */
-  public record Limits(int requestBytesMax) {}
+  public record Limits(int requestBytesMax, long valuesMax) {}
 
   /**
    * @param requestBudget the budget for request messages while they are received

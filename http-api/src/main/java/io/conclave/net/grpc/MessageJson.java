@@ -24,18 +24,23 @@ public final class MessageJson {
 
   /** Reads the first message of the text. An empty text and {@code null} are empty messages. */
   public static Message read(MessageType type, Bytes text) throws MalformedMessage {
-    return read(type, text, 1).stream().findFirst().orElseGet(type::create);
+    return read(type, text, ReadLimits.VALUES_MAX);
+  }
+
+  /** Reads the first message of the text, which may have {@code valuesMax} values. */
+  public static Message read(MessageType type, Bytes text, long valuesMax) throws MalformedMessage {
+    return read(type, text, 1, valuesMax).stream().findFirst().orElseGet(type::create);
   }
 
   /** Reads all of the concatenated messages of a streaming call. */
   public static List<Message> readAll(MessageType type, Bytes text) throws MalformedMessage {
-    return read(type, text, Integer.MAX_VALUE);
+    return read(type, text, Integer.MAX_VALUE, ReadLimits.VALUES_MAX);
   }
 
-  private static List<Message> read(MessageType type, Bytes text, int messagesMax)
+  private static List<Message> read(MessageType type, Bytes text, int messagesMax, long valuesMax)
       throws MalformedMessage {
     List<Message> messages = new ArrayList<>();
-    ReadLimits limits = new ReadLimits();
+    ReadLimits limits = new ReadLimits(valuesMax);
     try (JsonParser parser = JSON.createParser(text.unsafeArray())) {
       while (messages.size() < messagesMax && parser.nextToken() != null) {
         limits.count();

@@ -4,32 +4,56 @@ package io.conclave.net.grpc;
  * Limits the number of values and the nesting depth of a client's message while it is parsed. An
  * empty nested message takes two bytes on the wire, but fifty on the heap.
  */
-final class ReadLimits {
+public final class ReadLimits {
   /**
    * Maximum nesting depth. etcd allows 128 operations in a transaction, and each nested transaction
    * counts as one.
    */
   static final int DEPTH_MAX = 300;
 
-  private static final int VALUES_MAX = 50_000;
+  /** The limit on values, unless transactions may be so large that they need more. */
+  static final int VALUES_MAX = 50_000;
+
+  /** Covers one comparison and one operation in each branch, with all their fields. */
+  private static final int OPERATION_VALUES = 40;
+
+  /** Keeps one parsed message below about a quarter of the heap. */
+  private static final int HEAP_BYTES_PER_VALUE = 256;
 
   /** Allows 256 nested transactions in etcd's log, twice its default, and protects the stack. */
   private static final int TRUSTED_DEPTH_MAX = 515;
 
-  private long left = VALUES_MAX;
+  private final long valuesMax;
+  private long values;
   private int depthMax = DEPTH_MAX;
+
+  ReadLimits(long valuesMax) {
+    this.valuesMax = valuesMax;
+  }
+
+  /** Returns the limit on values that admits transactions of this size, if the heap holds them. */
+  public static long valuesMax(long txnOperationsMax) {
+    return Math.max(VALUES_MAX, Math.min(txnOperationsMax, operationsInHeap()) * OPERATION_VALUES);
+  }
+
+  /** Returns the number of operations that the heap allows, even if they set all their fields. */
+  public static long operationsInHeap() {
+    return Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_VALUE / OPERATION_VALUES;
+  }
 
   /** Returns the limits for a server's response or a file, which may list any number of keys. */
   static ReadLimits trusted() {
-    var limits = new ReadLimits();
-    limits.left = Long.MAX_VALUE;
+    var limits = new ReadLimits(Long.MAX_VALUE);
     limits.depthMax = TRUSTED_DEPTH_MAX;
     return limits;
   }
 
   void count() throws MalformedMessage {
-    if (--left < 0) {
-      throw new MalformedMessage("the message has more than " + VALUES_MAX + " fields");
+    if (++values > valuesMax) {
+      throw new MalformedMessage(
+          "the message has more than "
+              + valuesMax
+              + " fields: split it, or raise --max-txn-ops and the heap");
     }
   }
 

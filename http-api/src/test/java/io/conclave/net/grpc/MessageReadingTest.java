@@ -86,6 +86,19 @@ final class MessageReadingTest {
   }
 
   @Test
+  void theLimitOnValuesFollowsTheSizeOfTransactions() throws MalformedMessage {
+    String put = "{\"requestPut\":{\"key\":\"YQ==\",\"value\":\"YQ==\"}}";
+    Bytes json = Bytes.utf8("{\"success\":[" + (put + ",").repeat(12_999) + put + "]}");
+    long valuesMax = ReadLimits.valuesMax(13_000);
+    Bytes wire = Protobuf.encode(MessageJson.read(TxnRequest.TYPE, json, valuesMax));
+    assertEquals(
+        13_000, ((TxnRequest) Protobuf.decode(TxnRequest.TYPE, wire, valuesMax)).success().size());
+    assertThrows(
+        MalformedMessage.class,
+        () -> Protobuf.decode(TxnRequest.TYPE, wire, ReadLimits.valuesMax(128)));
+  }
+
+  @Test
   void base64MayHaveLineEndsButNoOtherJunk() throws MalformedMessage {
     assertEquals(
         "foob",

@@ -65,7 +65,7 @@ final class StreamedCallTest {
     server =
         new GrpcServer(
             new Counting(),
-            new GrpcServer.Limits(1 << 20),
+            new GrpcServer.Limits(1 << 20, ReadLimits.VALUES_MAX),
             new TransferBudget(1 << 20, minute, System::nanoTime),
             answers,
             new LongResponses(answers, () -> KeySpace.initial(1), 1 << 20, new ReadThreads(2)),

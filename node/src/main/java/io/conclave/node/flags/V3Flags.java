@@ -1,6 +1,7 @@
 package io.conclave.node.flags;
 
 import io.conclave.go.GoText;
+import io.conclave.net.grpc.ReadLimits;
 import io.conclave.node.log.StartupLog;
 import io.conclave.raft.core.Membership;
 import io.conclave.raft.core.Sizes;
@@ -14,9 +15,6 @@ import java.util.Map;
  * accepted. A value beyond our limits is replaced by the limit, with a warning.
  */
 public final class V3Flags {
-  /** A request may have 50,000 fields, and a put with a lease takes five of them. */
-  private static final int TXN_OPERATIONS_REACHABLE = 10_000;
-
   private V3Flags() {}
 
   /** Returns the values of the flags that were given, by their keys in the configuration. */
@@ -88,10 +86,10 @@ public final class V3Flags {
 
   private static int txnOperationsMax(FlagValues values, StartupLog log) {
     long wanted = values.number(Flag.MAX_TXN_OPS);
-    if (wanted > TXN_OPERATIONS_REACHABLE) {
+    if (wanted > ReadLimits.operationsInHeap()) {
       log.warn(
-          "--max-txn-ops=%d: the limit on the fields of a request allows about %d operations"
-              .formatted(wanted, TXN_OPERATIONS_REACHABLE));
+          "--max-txn-ops=%d: more than %d operations may need a larger heap (-Xmx)"
+              .formatted(wanted, ReadLimits.operationsInHeap()));
     }
     return (int) Math.min(wanted, Integer.MAX_VALUE);
   }
