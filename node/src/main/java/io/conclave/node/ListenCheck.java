@@ -12,11 +12,15 @@ import java.io.UncheckedIOException;
 import java.net.BindException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.IntPredicate;
 import java.util.stream.Stream;
 
 /**
@@ -35,11 +39,16 @@ final class ListenCheck {
    * @throws StartRefused naming the first address that can't be bound, and why
    */
   static List<InetSocketAddress> check(List<MemberUrl> urls) throws StartRefused {
+    Set<String> seen = new HashSet<>();
     List<Socket> bound = new ArrayList<>();
     List<InetSocketAddress> addresses = new ArrayList<>();
     checkSocketFiles(urls.stream().filter(MemberUrl::isUnix).toList());
     try {
-      for (MemberUrl url : urls.stream().filter(url -> !url.isUnix()).distinct().toList()) {
+      for (MemberUrl url : urls) {
+        // An http and an https URL of one address share a socket.
+        if (url.isUnix() || !seen.add(url.hostPort())) {
+          continue;
+        }
         InetSocketAddress address = address(url);
         if (addresses.stream().anyMatch(other -> conflict(address, other))) {
           throw refused(address, new BindException("Address already in use"));
@@ -70,6 +79,22 @@ final class ListenCheck {
   /** Whether one of the listen URLs has this port, on whatever address. */
   static boolean isListenedOn(NodeSettings settings, int port) {
     return all(settings).stream().anyMatch(url -> url.portNumber().equals(Optional.of(port)));
+  }
+
+  /**
+   * Returns a free loopback port chosen by the system, other than those this member is about to
+   * listen on.
+   *
+   * @param own whether a port is one of the member's own; such a port is held until another one is
+   *     found
+   */
+  static int freeLoopbackPort(IntPredicate own) throws StartRefused {
+    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      int port = socket.getLocalPort();
+      return own.test(port) ? freeLoopbackPort(own) : port;
+    } catch (IOException e) {
+      throw StartRefused.because("cannot listen on loopback: %s", e.getMessage());
+    }
   }
 
   /** Returns all listen URLs of a member, the peer URLs first. */

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.loopback.FreePort;
+import io.conclave.net.http.MemberUrl;
 import io.conclave.node.flags.CommandLine;
 import io.conclave.node.flags.CommandLine.Request;
 import io.conclave.node.flags.NodeSettings;
@@ -95,7 +96,7 @@ final class ListenCheckTest {
   @Test
   void arteryGetsNoneOfTheMembersOwnPorts() throws Exception {
     Set<Integer> own = new HashSet<>();
-    int port = RunningMember.freeLoopbackPort(found -> own.size() < 3 && own.add(found));
+    int port = ListenCheck.freeLoopbackPort(found -> own.size() < 3 && own.add(found));
     assertEquals(3, own.size());
     assertFalse(own.contains(port));
   }
@@ -112,5 +113,12 @@ final class ListenCheckTest {
     assertEquals(
         "listen tcp: address 99999: invalid port",
         refused("http://127.0.0.1:0", "http://127.0.0.1:99999"));
+  }
+
+  @Test
+  void httpAndHttpsShareAnAddress() throws Exception {
+    String address = "127.0.0.1:" + FreePort.take();
+    var urls = MemberUrl.parseList("http://" + address + ",https://" + address);
+    assertEquals(1, ListenCheck.check(urls).size());
   }
 }

@@ -116,6 +116,9 @@ public final class HttpServer {
     CompletionStage<HttpServer> started = CompletableFuture.completedFuture(server);
     for (Service service : services) {
       for (URI url : service.urls()) {
+        if (hasTwin(url, "http", "https", service)) {
+          continue; // the socket of the https URL serves both
+        }
         started = started.thenCompose(so -> so.bind(url, service, tls));
       }
     }
@@ -160,9 +163,18 @@ public final class HttpServer {
             });
   }
 
+  /** Whether {@code url} has the scheme {@code own}, and its address also has {@code other}. */
+  private static boolean hasTwin(URI url, String own, String other, Service service) {
+    return url.getScheme().equals(own)
+        && url.getPort() != 0
+        && service.urls().contains(URI.create(other + "://" + url.getRawAuthority()));
+  }
+
   private CompletionStage<HttpServer> bind(URI url, Service service, Optional<ServerTls> tls) {
     Consumer<Channel> secure =
-        url.getScheme().endsWith("s") ? tls.orElseThrow()::secure : plain -> {};
+        hasTwin(url, "https", "http", service)
+            ? tls.orElseThrow()::secureOnDemand
+            : url.getScheme().endsWith("s") ? tls.orElseThrow()::secure : plain -> {};
     Consumer<Channel> accepted = channel -> accept(channel, secure, service, true);
     return MemberUrl.socketFileOf(url)
         .map(path -> loops.listen(path, BACKLOG, accepted))

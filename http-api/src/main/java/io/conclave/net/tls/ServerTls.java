@@ -78,6 +78,7 @@ public final class ServerTls implements AutoCloseable {
       AttributeKey.valueOf("offered-http-1");
 
   private static final int DIGITAL_SIGNATURE = 0;
+  private static final byte HANDSHAKE_RECORD = 22;
 
   private final LongAdder refused = new LongAdder();
   private final LogInterval refusals = new LogInterval(Duration.ofMinutes(1));
@@ -140,6 +141,24 @@ public final class ServerTls implements AutoCloseable {
       connection.pipeline().addFirst(new Http1Offer());
     }
     connection.pipeline().addFirst(plain);
+  }
+
+  /** Adds TLS to a new connection only if its first byte begins a handshake. */
+  public void secureOnDemand(Channel connection) {
+    connection
+        .pipeline()
+        .addFirst(
+            new ChannelInboundHandlerAdapter() {
+              @Override
+              public void channelRead(ChannelHandlerContext context, Object message) {
+                ByteBuf first = (ByteBuf) message;
+                connection.pipeline().remove(this);
+                if (first.getByte(first.readerIndex()) == HANDSHAKE_RECORD) {
+                  secure(connection);
+                }
+                connection.pipeline().fireChannelRead(first);
+              }
+            });
   }
 
   private static void recordOffer(Channel connection) {

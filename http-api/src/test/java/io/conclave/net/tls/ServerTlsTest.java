@@ -17,6 +17,7 @@ import io.conclave.client.ClusterClient;
 import io.conclave.client.ClusterClient.NoResponse;
 import io.conclave.client.ClusterClient.Request;
 import io.conclave.client.ClusterClient.Response;
+import io.conclave.loopback.FreePort;
 import io.conclave.net.http.ClientAddress;
 import io.conclave.net.http.HttpServer;
 import io.conclave.net.http.HttpSettings;
@@ -47,6 +48,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
@@ -151,6 +153,21 @@ final class ServerTlsTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void oneAddressServesHttpAndHttps(boolean demandsCertificate) throws Exception {
+    String urls = "http://127.0.0.1:%1$d,https://127.0.0.1:%1$d".formatted(FreePort.take());
+    byte[] request = "GET / HTTP/1.1\r\nHost: a\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
+    try (Served served = Served.at(urls, demandsCertificate, made);
+        Socket plain = served.connect(request)) {
+      assertEquals(
+          "HTTP/1.1 200",
+          new String(plain.getInputStream().readNBytes(12), StandardCharsets.US_ASCII));
+      assertEquals(
+          demandsCertificate ? "alice" : "", served.ask("127.0.0.1", made, "alice").body().utf8());
+    }
+  }
+
   /** Serves until it is closed. */
   private record Served(ServerTls tls, HttpServer http, int port, AtomicInteger handled)
       implements AutoCloseable {
@@ -160,13 +177,18 @@ final class ServerTlsTest {
     }
 
     static Served by(boolean demandsCertificate, Certificates own) throws UnusableFile {
+      return at("https://0.0.0.0:0,http://127.0.0.1:0", demandsCertificate, own);
+    }
+
+    static Served at(String urls, boolean demandsCertificate, Certificates own)
+        throws UnusableFile {
       ServerTls tls = ServerTls.open(filesIn(own), demandsCertificate, TlsPolicy.DEFAULT);
       AtomicInteger handled = new AtomicInteger();
       HttpServer http =
           HttpServer.start(
                   kit.system(),
                   HttpSettings.from(kit.system().settings().config()),
-                  List.of(URI.create("https://0.0.0.0:0"), URI.create("http://127.0.0.1:0")),
+                  Stream.of(urls.split(",")).map(URI::create).toList(),
                   Optional.of(tls),
                   (request, target) -> {
                     handled.incrementAndGet();
