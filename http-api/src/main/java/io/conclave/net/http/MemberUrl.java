@@ -16,9 +16,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A URL on which a member listens or can be reached: scheme, host and port, nothing else. A client
- * URL may instead name a Unix socket, as {@code unix://name:0}, {@code unix:///path} or {@code
- * unix:path}.
+ * A URL on which a member listens or can be reached: scheme, host and port, nothing else. A URL may
+ * instead name a Unix socket, as {@code unix://name:0}, {@code unix:///path} or {@code unix:path}.
  *
  * @param scheme {@code http} or {@code https}; {@code unix} or {@code unixs} for a Unix socket
  * @param host name or address, IPv6 without brackets; empty for all addresses of the machine. For a
@@ -29,6 +28,11 @@ import java.util.regex.Pattern;
 public record MemberUrl(String scheme, String host, String port) implements Comparable<MemberUrl> {
   /** Maximum number of URLs in one list. */
   public static final int LIST_MAX = 64;
+
+  /** The error for a Unix socket at which other members would have to reach a member. */
+  public static final String PEERS_NEED_TCP =
+      "members reach each other only over TCP, so a Unix socket for peers suits only a lone member:"
+          + " use a loopback address, such as http://127.0.0.1:2380";
 
   /**
    * Maximum total length of the URLs in a list. A snapshot's header holds those of every member.

@@ -134,9 +134,12 @@ public final class Relocation {
     return isolatedChecks < ISOLATED_CHECKS
         ? List.of()
         : FallbackUrls.of(
-            urls(this::isSelf),
-            settings.advertisePeerUrlsGiven() ? settings.advertisePeerUrls() : List.of(),
-            settings.listenPeerUrls());
+                urls(this::isSelf),
+                settings.advertisePeerUrlsGiven() ? settings.advertisePeerUrls() : List.of(),
+                settings.listenPeerUrls())
+            .stream()
+            .filter(url -> !url.isUnix())
+            .toList();
   }
 
   private boolean leadsHere(List<MemberUrl> urls) {

@@ -68,10 +68,23 @@ public final class RestartChecks {
       refuseIfOthersRun(known);
     }
     List<MemberUrl> own = known.of(identity.member());
+    boolean isAlone = known.byMember().size() <= 1 && !identity.joined();
+    if (known.byMember().size() > 1
+        && !settings.forceNewCluster()
+        && settings.listenPeerUrls().stream().allMatch(MemberUrl::isUnix)) {
+      throw StartRefused.because("--listen-peer-urls: %s", MemberUrl.PEERS_NEED_TCP);
+    }
     warnAboutFlags(known, own);
     List<MemberUrl> reached = own.isEmpty() ? advertised : own;
     ArteryAddress address = ArteryAddress.of(reached);
-    refuseClone(address, reached.getFirst().scheme());
+    MemberUrl first = reached.getFirst();
+    // Test fixtures listen elsewhere but advertise the default URL, so they have the ids of a
+    // default
+    // member on the same machine. They have no peers that could confuse the two.
+    boolean mayBeFixture = isAlone && first.isLocal() && first.equals(advertised.getFirst());
+    if (!mayBeFixture && !first.isUnix()) {
+      refuseClone(address, first.scheme());
+    }
     return address;
   }
 

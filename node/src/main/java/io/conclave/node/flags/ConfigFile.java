@@ -254,11 +254,7 @@ final class ConfigFile {
       case DURATION -> integer(text).map(nanos -> nanos + "ns").orElse(text); // as Go stores it
       // A long list is often folded over several lines.
       default ->
-          flag.kind() == FlagKind.URLS
-                  || flag.kind() == FlagKind.CLIENT_URLS
-                  || flag == Flag.INITIAL_CLUSTER
-              ? withoutSpaces(text)
-              : text;
+          flag.kind() == FlagKind.URLS || flag == Flag.INITIAL_CLUSTER ? withoutSpaces(text) : text;
     };
   }
 

@@ -3,7 +3,6 @@ package io.conclave.node.flags;
 import static io.conclave.node.flags.FlagKind.ADDRESS;
 import static io.conclave.node.flags.FlagKind.BOOLEAN;
 import static io.conclave.node.flags.FlagKind.CHOICE;
-import static io.conclave.node.flags.FlagKind.CLIENT_URLS;
 import static io.conclave.node.flags.FlagKind.DURATION;
 import static io.conclave.node.flags.FlagKind.GATES;
 import static io.conclave.node.flags.FlagKind.IGNORED;
@@ -74,19 +73,19 @@ public enum Flag {
   LISTEN_CLIENT_URLS(
       Section.MEMBER,
       OBEYED,
-      CLIENT_URLS,
+      URLS,
       Defaults.CLIENT_URLS,
       "The URLs on which to listen for clients: http, https, unix or unixs."),
   LISTEN_CLIENT_HTTP_URLS(
       Section.MEMBER,
       OBEYED,
-      CLIENT_URLS,
+      URLS,
       "",
       "URLs that serve clients HTTP only. The client URLs then serve only gRPC."),
   LISTEN_METRICS_URLS(
       Section.MEMBER,
       OBEYED,
-      CLIENT_URLS,
+      URLS,
       "",
       "URLs that serve only /metrics, /health, /livez and /readyz."),
   MAX_SNAPSHOTS(
@@ -234,7 +233,7 @@ public enum Flag {
   ADVERTISE_CLIENT_URLS(
       Section.CLUSTERING,
       OBEYED,
-      CLIENT_URLS,
+      URLS,
       Defaults.CLIENT_URLS,
       "The URLs at which clients reach this member."),
   DISCOVERY(Section.CLUSTERING, OBEYED, TEXT, "", "The URL of a v2 discovery service."),

@@ -114,7 +114,7 @@ final class FlagHelp {
       case NUMBER, SIGNED_NUMBER -> "N";
       case DURATION -> "TIME";
       case GATES -> "NAME=true|false,...";
-      case URLS, CLIENT_URLS -> "URL,...";
+      case URLS -> "URL,...";
       case CHOICE -> String.join("|", flag.choices());
       case ADDRESS -> "IP:PORT";
       case TEXT, RELEASE, IGNORED, REMOVED -> "TEXT";

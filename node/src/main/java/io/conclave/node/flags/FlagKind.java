@@ -25,8 +25,7 @@ enum FlagKind {
   RELEASE,
   /** URLs separated by commas. The list may be empty only if that is the flag's default. */
   URLS,
-  /** Like {@link #URLS}, but they may also name Unix sockets. */
-  CLIENT_URLS,
+
   /** One word of a fixed set. */
   CHOICE,
   /** {@code ip:port}. */
@@ -58,21 +57,12 @@ enum FlagKind {
       case CHOICE -> flag.choices().contains(text) ? Optional.empty() : INVALID;
       case RELEASE -> V3Settings.problemOfVersion(text);
       case GATES -> FeatureGate.problemOf(text);
-      case URLS -> text.equals(flag.defaultText()) ? Optional.empty() : problemOfPeerUrls(text);
-      case CLIENT_URLS ->
+      case URLS ->
           text.equals(flag.defaultText()) ? Optional.empty() : MemberUrl.problemOfClientList(text);
       case ADDRESS -> problemOfAddress(text.strip());
       case REMOVED ->
           Optional.of("flag \"-%s\" is no longer supported.".formatted(flag.flagName()));
     };
-  }
-
-  private static Optional<String> problemOfPeerUrls(String text) {
-    return MemberUrl.hasUnix(text)
-        ? Optional.of(
-            "members reach each other only over TCP, so a peer URL cannot be a Unix socket: use a"
-                + " loopback address, such as http://127.0.0.1:2380")
-        : MemberUrl.problemOfList(text);
   }
 
   private static Optional<String> problemOfNumber(String text) {

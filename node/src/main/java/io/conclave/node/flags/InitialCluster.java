@@ -30,8 +30,13 @@ public record InitialCluster(SortedMap<String, List<MemberUrl>> members) {
 
   /** Returns why {@code text} is invalid, in the words of etcd 2.3.8, or empty if it is valid. */
   public static Optional<String> problem(String text) {
-    return items(text).stream()
-        .map(item -> MemberUrl.problemOfList(item.url()))
+    List<Item> items = items(text);
+    if (items.stream().map(Item::name).distinct().count() > 1
+        && items.stream().map(Item::url).anyMatch(MemberUrl::isUnix)) {
+      return Optional.of(MemberUrl.PEERS_NEED_TCP);
+    }
+    return items.stream()
+        .map(item -> MemberUrl.problemOfClientList(item.url()))
         .flatMap(Optional::stream)
         .findFirst();
   }

@@ -167,4 +167,30 @@ final class RestartChecksTest {
     directory.write(identity(9));
     assertEquals("127.0.0.1:" + peer.port(), address(), "another cluster's is another matter");
   }
+
+  @Test
+  void onlyALoneMemberStartsBesideOneThatAdvertisesTheSameUrl() throws Exception {
+    know(Map.of(SELF, List.of(peer.url())));
+    assertEquals("127.0.0.1:" + peer.port(), address(peer.url()));
+    know(Map.of(SELF, List.of(peer.url()), OTHER, List.of("http://127.0.0.1:6")));
+    assertEquals(13, refused(peer.url()).exitCode());
+  }
+
+  @Test
+  void onlyALoneMemberListensJustOnAUnixSocket() throws Exception {
+    var flags =
+        List.of(
+            "--data-dir=" + root,
+            "--listen-peer-urls=unix://p:0",
+            "--initial-advertise-peer-urls=unix://p:0");
+    var start = (Request.Start) CommandLine.read(flags, Map.of(), log.log());
+    NodeSettings settings = NodeSettings.from(start.values(), log.log());
+    know(Map.of(SELF, List.of("unix://p:0")));
+    assertEquals("localhost:1", RestartChecks.address(settings, directory, log.log()).toString());
+    know(Map.of(SELF, List.of("unix://p:0"), OTHER, List.of(peer.url())));
+    var refused =
+        assertThrows(
+            StartRefused.class, () -> RestartChecks.address(settings, directory, log.log()));
+    assertTrue(refused.getMessage().contains("only over TCP"));
+  }
 }

@@ -41,7 +41,7 @@ final class ListenFlagsTest {
 
   @ParameterizedTest
   @CsvSource({
-    "--listen-peer-urls=unix://a:1,use a loopback address",
+    "'--initial-cluster=a=unix://a:1,b=unix://b:1',use a loopback address",
     "--listen-metrics-urls=unix://,lacks the path",
     "--listen-metrics-urls=unix:a?b,must not contain",
     "--listen-client-http-urls=https://localhost:2379,cannot bind both"
