@@ -20,6 +20,8 @@ import io.conclave.node.flags.TlsSide;
 import io.conclave.node.peerport.AddressUnavailable;
 import io.conclave.node.peerport.FrameGuard;
 import io.conclave.node.peerport.PeerPort;
+import io.conclave.node.peerport.PeerRoutes;
+import io.conclave.node.peerport.PeerTls;
 import io.conclave.raft.core.Membership;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -34,6 +36,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.remote.artery.tcp.SSLEngineProviderSetup;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -119,9 +122,12 @@ final class Listeners {
     member
         .peerTls()
         .ifPresent(tls -> metrics.certificateExpiry.read(TlsSide.PEER.text(), tls::secondsLeft));
+    // No member connects to a Unix socket, so it serves only the HTTP paths of a peer URL.
+    List<URI> sockets =
+        MemberUrl.bindable(settings.listenPeerUrls().stream().filter(MemberUrl::isUnix).toList());
     return HttpServer.start(
-            system, http, List.of(), Optional.empty(), handlers.peers(), Optional.empty())
-        .thenCompose(
+            system, http, sockets, certificates.peers(), handlers.peers(), Optional.empty())
+        .thenComposeAsync(
             peers -> {
               PeerPort port =
                   openPeerPort(system, member, certificates, budget, peers, handlers, events);
@@ -158,7 +164,8 @@ final class Listeners {
                         metrics.headBytes.read(clients::headBytes);
                         return new Listeners(clients, monitoring.join(), peers, port);
                       });
-            });
+            },
+            system.executionContext());
   }
 
   /** As in etcd, URLs for HTTP leave the client URLs only gRPC. */
@@ -268,7 +275,9 @@ final class Listeners {
     try {
       List<PeerPort.Listen> urls = new ArrayList<>();
       for (MemberUrl url : member.settings().listenPeerUrls()) {
-        urls.add(new PeerPort.Listen(ListenCheck.address(url), url.isHttps()));
+        if (!url.isUnix()) {
+          urls.add(new PeerPort.Listen(ListenCheck.address(url), url.isHttps()));
+        }
       }
       InetSocketAddress artery =
           new InetSocketAddress(
@@ -302,7 +311,12 @@ final class Listeners {
     }
   }
 
-  static FrameGuard.Limits frames(Config config) {
+  static SSLEngineProviderSetup arteryTls(PeerTls tls, Config config) {
+    return SSLEngineProviderSetup.create(
+        system -> tls.engines(frames(config), PeerRoutes.of(system)));
+  }
+
+  private static FrameGuard.Limits frames(Config config) {
     return new FrameGuard.Limits(
         Math.toIntExact(config.getBytes(FRAMES + "frame-size")),
         Math.toIntExact(config.getBytes(FRAMES + "large-frame-size")));

@@ -11,6 +11,7 @@ import io.conclave.member.Publications;
 import io.conclave.member.RaftSupervisor;
 import io.conclave.member.loop.Clocks;
 import io.conclave.member.loop.ClusterNow;
+import io.conclave.member.peer.ArteryConnections;
 import io.conclave.member.peer.PeerAddress;
 import io.conclave.net.http.HttpSettings;
 import io.conclave.net.http.MemberUrl;
@@ -19,6 +20,7 @@ import io.conclave.net.http.Responses;
 import io.conclave.net.transport.MemberThreads;
 import io.conclave.node.bootstrap.ArteryAddress;
 import io.conclave.node.bootstrap.Relocation;
+import io.conclave.node.bootstrap.RouteSearch;
 import io.conclave.node.directory.DataDirectory;
 import io.conclave.node.directory.OriginNote;
 import io.conclave.node.directory.PeerUrls;
@@ -26,6 +28,7 @@ import io.conclave.node.directory.TakeoverNote;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.peerport.MessageStreams;
 import io.conclave.node.peerport.PeerPort;
+import io.conclave.node.peerport.PeerRoutes;
 import io.conclave.node.peerport.PeerTls;
 import io.conclave.persistence.ClusterOrigin;
 import io.conclave.raft.core.MemberId;
@@ -77,6 +80,8 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
   private final Apis apis;
   private final PeerUrls knownAtStart;
   private final Relocation relocation;
+  private final RouteSearch routeSearch;
+  private final MessageStreams messages;
   private volatile List<ClusterMember> savedMembers = List.of();
 
   /** Chains the tasks that use the peer URL file, so that they run one at a time. */
@@ -100,11 +105,14 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
 
   private record Bound(Listeners listeners) implements Command {}
 
+  private record RoutesFound(Map<String, String> routes) implements Command {}
+
   private record NotBound(Throwable cause) implements Command {}
 
   private enum Event implements Command {
     CHECK_READY,
     SAVE_PEER_URLS,
+    FIND_ROUTES,
     HANDED_OVER,
     HTTP_STOPPED,
     RAFT_STOPPED
@@ -140,8 +148,11 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
     this.timers = timers;
     this.member = member;
     member.host().starting(context.getSystem());
-    MessageStreams messages =
+    this.routeSearch =
+        new RouteSearch(member.settings(), member.directory().identity().orElseThrow());
+    this.messages =
         new MessageStreams(
+            PeerRoutes.of(context.getSystem().classicSystem()),
             MemberThreads.loops(context.getSystem().classicSystem()),
             member.peerTls(),
             context.getSystem().settings().config().getString(NodeConfig.CONNECT_FROM));
@@ -182,6 +193,8 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
     return switch (command) {
       case Bound(Listeners bound) -> onBound(bound);
       case NotBound(Throwable cause) -> onNotBound(cause);
+      case Event.FIND_ROUTES -> onFindRoutes();
+      case RoutesFound(Map<String, String> routes) -> onRoutesFound(routes);
       case Event.CHECK_READY -> onCheckReady();
       case Event.SAVE_PEER_URLS -> onSavePeerUrls();
       case Stop(ActorRef<Done> replyTo) -> onStop(replyTo);
@@ -295,6 +308,7 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
     } else if (stopping.isEmpty()) {
       timers.startTimerWithFixedDelay(Event.CHECK_READY, READY_CHECK);
       timers.startTimerWithFixedDelay(Event.SAVE_PEER_URLS, PEER_URLS_CHECK);
+      timers.startSingleTimer(Event.FIND_ROUTES, PEER_URLS_CHECK);
     }
     return this;
   }
@@ -344,6 +358,35 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
     if (saving.isDone() && relocation.isDue()) {
       saving = saving.thenRunAsync(() -> relocation.target().ifPresent(member.move()), blocking());
     }
+    return this;
+  }
+
+  /** The search has its own thread, because it would delay name lookups on the blocking pool. */
+  private Behavior<Command> onFindRoutes() {
+    PeerUrls known = savedMembers.isEmpty() ? knownAtStart : PeerUrls.of(savedMembers);
+    getContext()
+        .pipeToSelf(
+            CompletableFuture.supplyAsync(
+                () -> routeSearch.find(known), Thread.ofVirtual().name("peer-routes")::start),
+            (routes, failure) -> new RoutesFound(failure == null ? routes : Map.of()));
+    return this;
+  }
+
+  private Behavior<Command> onRoutesFound(Map<String, String> found) {
+    if (stopping.isPresent()) {
+      return this;
+    }
+    var system = getContext().getSystem().classicSystem();
+    PeerRoutes routes = PeerRoutes.of(system);
+    for (String peer : routes.replace(found)) {
+      LOG.atWarn()
+          .addKeyValue("peer", PeerAddress.forDisplay(peer))
+          .addKeyValue("via", PeerAddress.forDisplay(routes.to(peer)))
+          .log("the connections to a peer change to another of its URLs");
+      ArteryConnections.renew(system, peer);
+      messages.reconnect(peer);
+    }
+    timers.startSingleTimer(Event.FIND_ROUTES, PEER_URLS_CHECK);
     return this;
   }
 

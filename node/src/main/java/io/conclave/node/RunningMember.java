@@ -34,8 +34,6 @@ import io.conclave.node.peerport.PeerTls;
 import io.conclave.persistence.ClusterOrigin;
 import io.conclave.settings.InvalidSettings;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -46,7 +44,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.IntPredicate;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.BootstrapSetup;
 import org.apache.pekko.actor.setup.ActorSystemSetup;
@@ -54,7 +51,6 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
 import org.apache.pekko.http.javadsl.server.Route;
 import org.apache.pekko.remote.RemoteTransportException;
-import org.apache.pekko.remote.artery.tcp.SSLEngineProviderSetup;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -91,9 +87,7 @@ public final class RunningMember implements AutoCloseable {
   private volatile ArteryAddress address;
   private volatile boolean closing;
 
-  /**
-   * The actor system that was terminated for a {@link #restart}. Its end does not end the member.
-   */
+  /** The actor system that a {@link #restart} terminated. Its end does not end the member. */
   private volatile Optional<ActorSystem<?>> replacedSystem = Optional.empty();
 
   private RunningMember(
@@ -218,6 +212,10 @@ public final class RunningMember implements AutoCloseable {
       throw StartRefused.because(
           "the data directory is that of a proxy: choose another one, or delete it yourself");
     }
+    if (values.isGiven(Flag.DISCOVERY)
+        && MemberUrl.hasUnix(values.text(Flag.INITIAL_ADVERTISE_PEER_URLS))) {
+      throw StartRefused.because("--discovery: %s", MemberUrl.PEERS_NEED_TCP);
+    }
     if (values.isOn(Flag.EXPERIMENTAL_V3DEMO)) {
       throw StartRefused.because(
           "--experimental-v3demo is not supported: the v3 API is served at the client URLs");
@@ -285,7 +283,7 @@ public final class RunningMember implements AutoCloseable {
     }
     List<MemberUrl> urls = settings.listenPeerUrls();
     try {
-      boolean takesPlain = !urls.stream().allMatch(MemberUrl::isHttps);
+      boolean takesPlain = urls.stream().anyMatch(url -> url.scheme().equals("http"));
       return Optional.of(
           PeerTls.open(
               tls.files(),
@@ -323,7 +321,7 @@ public final class RunningMember implements AutoCloseable {
             to -> Thread.ofPlatform().name("move").start(() -> move(to)),
             route::replace);
     for (int attempt = 1; ; attempt++) {
-      int port = freeLoopbackPort(own -> ListenCheck.isListenedOn(settings, own));
+      int port = ListenCheck.freeLoopbackPort(own -> ListenCheck.isListenedOn(settings, own));
       Config config =
           NodeConfig.of(host.config(), settings, directory, at, port, peerTls.isPresent());
       try {
@@ -405,25 +403,8 @@ public final class RunningMember implements AutoCloseable {
             BootstrapSetup.create(config).withClassloader(new PekkoClassLoader()));
     return member
         .peerTls()
-        .map(tls -> tls.engines(Listeners.frames(config)))
-        .map(engines -> setup.withSetup(SSLEngineProviderSetup.create(system -> engines)))
+        .map(tls -> setup.withSetup(Listeners.arteryTls(tls, config)))
         .orElse(setup);
-  }
-
-  /**
-   * Returns a free loopback port chosen by the system, other than those this member is about to
-   * listen on.
-   *
-   * @param own whether a port is one of the member's own; such a port is held until another one is
-   *     found
-   */
-  static int freeLoopbackPort(IntPredicate own) throws StartRefused {
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      int port = socket.getLocalPort();
-      return own.test(port) ? freeLoopbackPort(own) : port;
-    } catch (IOException e) {
-      throw StartRefused.because("cannot listen on loopback: %s", e.getMessage());
-    }
   }
 
   /**

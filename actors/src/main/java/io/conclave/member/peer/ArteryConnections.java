@@ -34,7 +34,7 @@ public final class ArteryConnections {
    * Lifts any quarantine of the peer at {@code address} and closes the connections to it, if there
    * are any.
    */
-  static void renew(ActorSystem system, String address) {
+  public static void renew(ActorSystem system, String address) {
     association(system, parse(address)).ifPresent(ArteryConnections::renew);
   }
 

@@ -51,6 +51,7 @@ public final class MessageStreams implements PeerStreams, PeerPort.Messages {
    */
   private final EventLoop largeLoop;
 
+  private final PeerRoutes routes;
   private final Optional<PeerTls> tls;
   private final Optional<InetSocketAddress> from;
   private final Map<String, Pair> peers = new ConcurrentHashMap<>();
@@ -70,7 +71,8 @@ public final class MessageStreams implements PeerStreams, PeerPort.Messages {
    * @param tls the peer TLS configuration, if this member has one
    * @param host the local address to connect from; if empty, the operating system chooses
    */
-  public MessageStreams(EventLoops loops, Optional<PeerTls> tls, String host) {
+  public MessageStreams(PeerRoutes routes, EventLoops loops, Optional<PeerTls> tls, String host) {
+    this.routes = routes;
     this.urgentLoop = loops.all().getFirst();
     this.largeLoop = tls.isEmpty() ? urgentLoop : loops.all().getLast();
     this.tls = tls;
@@ -106,24 +108,33 @@ public final class MessageStreams implements PeerStreams, PeerPort.Messages {
 
   @Override
   public void connect(String address, Boot boot, Traffic traffic) {
-    var target = new OutgoingStream.Target(address, boot, tls, from, traffic);
-    Pair before =
-        peers.put(
-            address,
-            new Pair(
-                boot,
-                traffic,
-                new OutgoingStream(target, urgentLoop),
-                new OutgoingStream(target, largeLoop)));
-    if (before != null) {
-      before.end();
-    }
+    peers.compute(
+        address,
+        (same, before) -> {
+          if (before != null) {
+            before.end();
+          }
+          return open(address, boot, traffic);
+        });
   }
 
   @Override
   public void reconnect(String address) {
-    Optional.ofNullable(peers.get(address))
-        .ifPresent(known -> connect(address, known.boot(), known.traffic()));
+    peers.computeIfPresent(
+        address,
+        (same, before) -> {
+          before.end();
+          return open(address, before.boot(), before.traffic());
+        });
+  }
+
+  private Pair open(String address, Boot boot, Traffic traffic) {
+    var target = new OutgoingStream.Target(routes.to(address), boot, tls, from, traffic);
+    return new Pair(
+        boot,
+        traffic,
+        new OutgoingStream(target, urgentLoop),
+        new OutgoingStream(target, largeLoop));
   }
 
   @Override

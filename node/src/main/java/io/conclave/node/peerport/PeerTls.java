@@ -13,6 +13,7 @@ import io.conclave.node.flags.TlsRules.WrongAddress;
 import io.netty.channel.ChannelHandler;
 import io.netty.handler.ssl.SslHandler;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
@@ -173,8 +174,8 @@ public final class PeerTls implements AutoCloseable {
   }
 
   /** Returns the provider from which Artery gets its TLS engines. */
-  public SSLEngineProvider engines(FrameGuard.Limits frames) {
-    return new Engines(frames);
+  public SSLEngineProvider engines(FrameGuard.Limits frames, PeerRoutes routes) {
+    return new Engines(frames, routes);
   }
 
   /**
@@ -348,13 +349,19 @@ public final class PeerTls implements AutoCloseable {
   private final class Engines implements SSLEngineProvider {
     private final FrameGuard.Limits frames;
 
-    Engines(FrameGuard.Limits frames) {
+    private final PeerRoutes routes;
+
+    Engines(FrameGuard.Limits frames, PeerRoutes routes) {
+      this.routes = routes;
       this.frames = frames;
     }
 
     /** Strips the brackets of an IPv6 host, because certificates name it without them. */
     @Override
-    public SSLEngine createClientSSLEngine(String host, int port) {
+    public SSLEngine createClientSSLEngine(String peerHost, int peerPort) {
+      InetSocketAddress route = routes.to(peerHost, peerPort);
+      String host = route.getHostString();
+      int port = route.getPort();
       String name = PeerAddress.hostName(host).replaceAll("[\\[\\]]", "");
       SSLEngine tls = engine(name, port, true, PROTOCOL);
       return PeerEngine.ofClient(tls, connectsInPlainText(host + ":" + port));

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -22,7 +23,6 @@ import org.apache.pekko.actor.BootstrapSetup;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Props;
 import org.apache.pekko.actor.setup.ActorSystemSetup;
-import org.apache.pekko.remote.artery.tcp.SSLEngineProvider;
 import org.apache.pekko.remote.artery.tcp.SSLEngineProviderSetup;
 
 /**
@@ -43,14 +43,21 @@ final class ArteryMember {
   private final ActorSystem system;
   private final EventLoops loops = new EventLoops(true);
   private final PeerPort port;
+  private final InetSocketAddress second = new InetSocketAddress(KNOWN, FreePort.take());
+  private final boolean onlySecond;
 
-  private ArteryMember(Optional<PeerTls> tls, boolean https) throws IOException {
+  private ArteryMember(Optional<PeerTls> tls, boolean https, boolean onlySecond)
+      throws IOException {
+    this.onlySecond = onlySecond;
     var bound = behind();
     ActorSystemSetup setup =
         ActorSystemSetup.create(BootstrapSetup.create(config(bound, tls.isPresent())));
     if (tls.isPresent()) {
-      SSLEngineProvider engines = tls.get().engines(FRAMES);
-      setup = setup.withSetup(SSLEngineProviderSetup.create(system -> engines));
+
+      setup =
+          setup.withSetup(
+              SSLEngineProviderSetup.create(
+                  system -> tls.get().engines(FRAMES, PeerRoutes.of(system))));
     }
     system = ActorSystem.create("conclave", setup);
     system.actorOf(Props.create(Collector.class, () -> new Collector(received)), "member");
@@ -60,23 +67,32 @@ final class ArteryMember {
 
   /** As in production, Artery is bound to a private address behind the peer port. */
   static ArteryMember behindPeerPort() throws IOException {
-    return new ArteryMember(Optional.empty(), false);
+    return new ArteryMember(Optional.empty(), false, false);
+  }
+
+  /** Starts a member that listens only at a second URL, and routes {@code peer} to that. */
+  static ArteryMember atSecondUrlFor(ArteryMember peer) throws IOException {
+    var member = new ArteryMember(Optional.empty(), false, true);
+    PeerRoutes.of(peer.system)
+        .replace(
+            Map.of(KNOWN + ":" + member.address.getPort(), KNOWN + ":" + member.second.getPort()));
+    return member;
   }
 
   /** With certificates, at a URL that is https or still http; it is reached at 127.0.0.2. */
   static ArteryMember with(PeerTls tls, boolean https) throws IOException {
-    return new ArteryMember(Optional.of(tls), https);
+    return new ArteryMember(Optional.of(tls), https, false);
   }
 
   private PeerPort openPort(InetSocketAddress bound, Optional<PeerTls> tls, boolean https)
       throws IOException {
     return PeerPort.open(
         loops,
-        List.of(new PeerPort.Listen(address, https)),
+        List.of(new PeerPort.Listen(onlySecond ? second : address, https)),
         new PeerPort.Targets(
             bound,
             Channel::close,
-            new MessageStreams(loops, Optional.empty(), ""),
+            new MessageStreams(new PeerRoutes(), loops, Optional.empty(), ""),
             tls.map(engines -> new PeerPort.Secured(Channel::close, engines))),
         new PeerPort.Limits(
             64, 32, Duration.ofSeconds(10), Duration.ofSeconds(10), FRAMES, 8 << 20),

@@ -73,6 +73,15 @@ final class ArteryThroughPeerPortTest {
     await(two.closed());
   }
 
+  @Test
+  void arteryFollowsTheRouteToASecondUrl() throws Exception {
+    ArteryMember one = start();
+    ArteryMember two = ArteryMember.atSecondUrlFor(one);
+    members.add(two);
+    one.ref(two, "/user/member").tell("there", ActorRef.noSender());
+    assertEquals("there", await(two.received()));
+  }
+
   private ArteryMember start() throws IOException {
     ArteryMember member = ArteryMember.behindPeerPort();
     members.add(member);

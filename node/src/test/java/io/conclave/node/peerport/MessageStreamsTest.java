@@ -78,14 +78,14 @@ final class MessageStreamsTest {
   @Test
   void messagesArriveInTheirOrderOnTheirLane() throws Exception {
     PeerPort port = port(Optional.empty());
-    MessageStreams streams = new MessageStreams(loops, Optional.empty(), "");
+    MessageStreams streams = new MessageStreams(new PeerRoutes(), loops, Optional.empty(), "");
     assertArrive(streams, port);
   }
 
   @Test
   void theSenderCountsItsBytesAndMeasuresTheRoundTrip() throws Exception {
     String address = address(port(Optional.empty()));
-    MessageStreams streams = new MessageStreams(loops, Optional.empty(), "");
+    MessageStreams streams = new MessageStreams(new PeerRoutes(), loops, Optional.empty(), "");
     streams.connect(address, BOOT, traffic);
     await(() -> streams.send(address, PeerLane.MEMBER, message(1)));
     assertEquals(PeerEnvelopeCodec.encode(message(1)).length(), traffic.sentBytes().sum());
@@ -97,7 +97,7 @@ final class MessageStreamsTest {
   void theyArriveOnNewConnectionsWhenTheOldOnesHaveEnded() throws Exception {
     PeerPort port = port(Optional.empty());
     String address = address(port);
-    MessageStreams streams = new MessageStreams(loops, Optional.empty(), "");
+    MessageStreams streams = new MessageStreams(new PeerRoutes(), loops, Optional.empty(), "");
     assertArrive(streams, port);
     streams.reconnect(address);
     assertArrive(streams, port);
@@ -111,10 +111,13 @@ final class MessageStreamsTest {
   @Test
   void membersWithCertificatesHearEachOtherAndNobodyElse() throws Exception {
     PeerPort port = port(Optional.of(tls("ours/m1")));
-    assertArrive(new MessageStreams(loops, Optional.of(tls("ours/m1")), "127.0.0.3"), port);
+    assertArrive(
+        new MessageStreams(new PeerRoutes(), loops, Optional.of(tls("ours/m1")), "127.0.0.3"),
+        port);
     for (String stranger : List.of("strangers/m1", "ours/alice")) {
       long before = port.refused(ResetReason.TLS);
-      MessageStreams streams = new MessageStreams(loops, Optional.of(tls(stranger)), "");
+      MessageStreams streams =
+          new MessageStreams(new PeerRoutes(), loops, Optional.of(tls(stranger)), "");
       streams.connect(address(port), BOOT, traffic);
       assertFalse(streams.send(address(port), PeerLane.MEMBER, message(0)));
       await(() -> port.refused(ResetReason.TLS) > before);
@@ -128,7 +131,7 @@ final class MessageStreamsTest {
   void aConnectionThatLeadsNowhereIsGivenUp() throws Exception {
     try (ServerSocket frozen = new ServerSocket(0, 1, HERE)) {
       frozen.setSoTimeout((int) TimeUnit.SECONDS.toMillis(PATIENCE_SECONDS));
-      MessageStreams streams = new MessageStreams(loops, Optional.empty(), "");
+      MessageStreams streams = new MessageStreams(new PeerRoutes(), loops, Optional.empty(), "");
       String address = "127.0.0.1:" + frozen.getLocalPort();
       streams.connect(address, BOOT, traffic);
       assertFalse(streams.send(address, PeerLane.MEMBER, message(1)));
@@ -154,7 +157,7 @@ final class MessageStreamsTest {
   @Test
   void arteryCarriesWhatAnEarlierReleaseIsSent() throws Exception {
     try (ServerSocket earlier = new ServerSocket(0, 1, HERE)) {
-      MessageStreams streams = new MessageStreams(loops, Optional.empty(), "");
+      MessageStreams streams = new MessageStreams(new PeerRoutes(), loops, Optional.empty(), "");
       String address = "127.0.0.1:" + earlier.getLocalPort();
       streams.connect(address, BOOT, traffic);
       assertFalse(streams.send(address, PeerLane.BULK, message(1)));
@@ -177,14 +180,15 @@ final class MessageStreamsTest {
     PeerCertificates.makeFor(directory.resolve("hosts"), "far", "IP:127.0.0.99");
     PeerCertificates.makeFor(directory.resolve("hosts"), "named", "DNS:localhost");
     PeerPort strict = port(Optional.of(tls("hosts/m1", WrongAddress.REFUSE)));
-    var far = new MessageStreams(loops, Optional.of(tls("hosts/far")), "");
+    var far = new MessageStreams(new PeerRoutes(), loops, Optional.of(tls("hosts/far")), "");
     far.connect(address(strict), BOOT, traffic);
     await(
         () -> {
           assertFalse(far.send(address(strict), PeerLane.BULK, message(1)));
           return strict.refused(ResetReason.TLS) > 0;
         });
-    assertArrive(new MessageStreams(loops, Optional.of(tls("hosts/named")), ""), strict);
+    assertArrive(
+        new MessageStreams(new PeerRoutes(), loops, Optional.of(tls("hosts/named")), ""), strict);
     assertArrive(far, port(Optional.of(tls("hosts/m1", WrongAddress.WARN))));
   }
 

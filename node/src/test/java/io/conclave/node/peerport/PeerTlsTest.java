@@ -195,8 +195,12 @@ final class PeerTlsTest {
 
   private static void assertRefused(PeerTls member, PeerTls stranger, String reason)
       throws IOException {
-    SSLEngine server = member.engines(ArteryMember.FRAMES).createServerSSLEngine("", 0);
-    SSLEngine client = stranger.engines(ArteryMember.FRAMES).createClientSSLEngine("127.0.0.2", 1);
+    SSLEngine server =
+        member.engines(ArteryMember.FRAMES, new PeerRoutes()).createServerSSLEngine("", 0);
+    SSLEngine client =
+        stranger
+            .engines(ArteryMember.FRAMES, new PeerRoutes())
+            .createClientSSLEngine("127.0.0.2", 1);
     ByteBuffer word = ByteBuffer.wrap(PLAIN_FRAME);
     ByteBuffer nothing = ByteBuffer.allocate(0);
     ByteBuffer hello = answer(client, nothing, word);
