@@ -58,7 +58,7 @@ await() {
 }
 
 healthy() {
-  [ "$(curl -s --max-time 2 "$(client_url "$1")/health")" = '{"health": "true"}' ]
+  curl -s --max-time 2 "$(client_url "$1")/health" | grep -q '"health": *"true"'
 }
 
 # await_healthy N...: until all of them serve and know a leader.
