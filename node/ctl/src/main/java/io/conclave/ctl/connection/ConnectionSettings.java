@@ -24,18 +24,6 @@ public record ConnectionSettings(
     Duration keepAliveTime,
     Duration keepAliveTimeout,
     Optional<PrintStream> debug) {
-  public ConnectionSettings withCredentials(Optional<Credentials> user) {
-    return new ConnectionSettings(
-        tls,
-        tlsByDefault,
-        user,
-        dialTimeout,
-        commandTimeout,
-        keepAliveTime,
-        keepAliveTimeout,
-        debug);
-  }
-
   public ConnectionSettings withTls(Optional<SSLContext> other) {
     return new ConnectionSettings(
         other,
