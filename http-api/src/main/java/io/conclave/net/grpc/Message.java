@@ -14,6 +14,9 @@ import java.util.Optional;
 /**
  * A protobuf message of a {@link MessageType}, whose generated subclass has the accessors. It is
  * mutable while one thread builds it. Unset fields read as 0, false or empty.
+ *
+ * <p>A message may be changed and sent again. It does not know the messages that contain it, so set
+ * it in those again after a change.
  */
 public abstract class Message {
   private final MessageType type;
@@ -164,7 +167,7 @@ public abstract class Message {
     }
   }
 
-  /** Returns the length of its binary form. The message must not change any more. */
+  /** Returns the length of its binary form. */
   public long encodedBytes() {
     return Protobuf.size(this);
   }
@@ -179,6 +182,7 @@ public abstract class Message {
 
   /** Stores a parsed value: appends it to a repeated field, or replaces the value of any other. */
   void read(Field field, Object value) {
+    forgetEncoding();
     if (field.inOneof()) {
       clearOneof();
     }
@@ -196,18 +200,25 @@ public abstract class Message {
 
   final void put(int slot, Object value) {
     values[slot] = value;
+    forgetEncoding();
+  }
+
+  private void forgetEncoding() {
+    encodedBytes = -1;
+    encoded = null;
+    originalOrNull = null;
   }
 
   /** Sets the value of a {@link KeyValue}, which may be on disk. */
   final void putValue(int slot, Value content) {
     storedBytes += ValueReads.storedBytes(content);
-    values[slot] = content;
+    put(slot, content);
   }
 
   /** Sets a message or a list, which may be lazy or contain values on disk. */
   final void putNested(int slot, Object value) {
     include(value);
-    values[slot] = value;
+    put(slot, value);
   }
 
   final boolean isSet(int slot) {
@@ -249,7 +260,7 @@ public abstract class Message {
   }
 
   void clear(Field field) {
-    values[field.slot()] = null;
+    put(field.slot(), null);
   }
 
   /** Returns a Long, Value or Message, or a list of them; null if the field is not set. */
