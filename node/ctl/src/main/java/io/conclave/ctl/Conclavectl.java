@@ -13,6 +13,7 @@ import io.conclave.ctl.operator.Top;
 import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.process.Words;
+import io.conclave.ctl.process.WorkerFailures;
 import io.conclave.ctl.syntax.Arguments;
 import io.conclave.ctl.syntax.Command;
 import io.conclave.ctl.syntax.Completion;
@@ -63,9 +64,11 @@ public final class Conclavectl {
     LogbackFile.selectForCommand();
     var out = new PrintStream(new BufferedOutputStream(new Output()), false, UTF_8);
     var err = new PrintStream(new FileOutputStream(FileDescriptor.err), true, UTF_8);
+    WorkerFailures.endProcess(err);
     var console = new Console(System.in, out, err, System.getenv());
     int status =
         run(Words.ofProcess(words), Boolean.getBoolean(ETCD_3) ? console.asEtcd37() : console);
+
     if (status == 0 && out.checkError()) {
       err.println("cannot write the output");
       status = Failure.REFUSED;

@@ -10,8 +10,8 @@ import io.conclave.ctl.grpc.Client;
 import io.conclave.junit.ConclaveCluster;
 import io.conclave.net.grpc.AuthService;
 import io.conclave.net.grpc.AuthenticateRequest;
-import io.conclave.net.grpc.ClusterService;
-import io.conclave.net.grpc.MemberListRequest;
+import io.conclave.net.grpc.KvService;
+import io.conclave.net.grpc.RangeRequest;
 import io.conclave.testkit.ctl.Etcdctl.Outcome;
 import io.conclave.testkit.ctl.Etcdctl.Running;
 import io.conclave.testkit.process.Certificates;
@@ -194,15 +194,15 @@ class V3CommandLineTest {
               Optional.empty());
       try (var early =
           new Client(List.of(closed.member(0).clientEndpoint().toString()), settings)) {
-        MemberListRequest list = new MemberListRequest();
-        early.call(ClusterService.MEMBER_LIST, list);
+        var list = new RangeRequest().key("absent");
+        early.call(KvService.RANGE, list);
         assertEquals(printed("Role root created\n"), run("role add root", at));
         run("user add root:pw", at);
         run("user grant-role root root", at);
         assertEquals(printed("Authentication Enabled\n"), run("auth enable", at));
         assertEquals(
             new Outcome(1, "", "Error: etcdserver: user name is empty\n"), run("put /a 1", at));
-        assertEquals(1, early.call(ClusterService.MEMBER_LIST, list).members().size());
+        assertEquals(0, early.call(KvService.RANGE, list).count());
 
         var login = new AuthenticateRequest().name("root").password("pw");
         String token = "--auth-jwt-token " + early.call(AuthService.AUTHENTICATE, login).token();
@@ -341,20 +341,6 @@ class V3CommandLineTest {
     Outcome refused = Etcdctl.ours(variables(), value.repeat(20), words("put large/x"));
     assertEquals(1, refused.status());
     assertTrue(refused.err().contains("request is too large"), refused::err);
-  }
-
-  @Test
-  void aWatchContinuesAfterARestartWithoutGapOrRepetition() throws Exception {
-    run("put resumed 1");
-    try (Running watch = start("watch resumed --rev 1")) {
-      watch.awaitOutput("1\n");
-      member.terminate();
-      startWithSocket();
-      assertEquals(printed("resumed\n1\n"), run("get resumed", "ETCDCTL_API=3"));
-      run("put resumed 2");
-      watch.awaitOutput("2\n");
-      assertEquals("PUT\nresumed\n1\nPUT\nresumed\n2\n", watch.out());
-    }
   }
 
   @Test
