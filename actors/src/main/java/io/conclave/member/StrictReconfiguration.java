@@ -17,7 +17,8 @@ import java.util.Set;
  * few of them. {@link #explain} describes such a refusal.
  */
 public final class StrictReconfiguration {
-  private static final String NOT_ENOUGH =
+  /** The words of etcd, with which each refusal for too few members begins. */
+  public static final String NOT_ENOUGH =
       "re-configuration failed due to not enough started members";
 
   private StrictReconfiguration() {}

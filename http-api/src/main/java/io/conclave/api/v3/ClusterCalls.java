@@ -6,6 +6,7 @@ import io.conclave.api.MemberGateways;
 import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.MemberReply;
+import io.conclave.member.StrictReconfiguration;
 import io.conclave.net.grpc.Calls;
 import io.conclave.net.grpc.ClusterService;
 import io.conclave.net.grpc.Credentials;
@@ -33,6 +34,7 @@ import io.conclave.raft.core.Membership.Change;
 import io.conclave.raft.core.ProposalTracker.Failure;
 import io.conclave.raft.core.Refusal;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.slf4j.Logger;
@@ -162,26 +164,36 @@ public final class ClusterCalls implements Calls {
   private Reply reply(Change change, Result result) {
     return switch (result) {
       case Result.Done() -> Reply.of(changed(change));
-      case Result.TooFew(String problem) -> EtcdError.REFUSED.reply(problem);
-      case Result.Unhealthy(String problem) -> {
-        // Clients recognize this error by its exact text, so the numbers go to the log.
-        LOG.atWarn().addKeyValue("cause", problem).log("refused to remove a member");
-        yield EtcdError.UNHEALTHY.reply();
-      }
+      case Result.TooFew(String problem) ->
+          logged(change, problem, EtcdError.REFUSED.reply(StrictReconfiguration.NOT_ENOUGH));
+      case Result.Unhealthy(String problem) -> logged(change, problem, EtcdError.UNHEALTHY.reply());
       case Result.Refused(Refusal why) -> refused(why);
       case Result.Undecided(Failure why) -> EtcdError.UNAVAILABLE_PLAIN.reply(why.cause());
     };
+  }
+
+  /** Clients recognize a refusal by its exact text, so the counts go to the log. */
+  private static Reply logged(Change change, String problem, Reply refusal) {
+    LOG.atWarn()
+        .addKeyValue("cause", problem)
+        .log(
+            change instanceof Change.Add
+                ? "refused to add a member"
+                : "refused to remove a member");
+    return refusal;
   }
 
   private Message changed(Change change) {
     List<Member> all = members();
     ResponseHeader head = header.withoutRevision();
     return switch (change) {
-      case Change.Add add ->
-          new MemberAddResponse()
-              .header(head)
-              .members(all)
-              .member(all.stream().filter(each -> each.id() == add.id().value()).findFirst());
+      case Change.Add add -> {
+        Optional<Member> added =
+            all.stream().filter(each -> each.id() == add.id().value()).findFirst();
+        // Clients take a learner for a member that they have to promote.
+        added.ifPresent(member -> member.isLearner(add.member().standby()));
+        yield new MemberAddResponse().header(head).members(all).member(added);
+      }
       case Change.UpdatePeerUrls update -> new MemberUpdateResponse().header(head).members(all);
       case Change.Remove remove -> new MemberRemoveResponse().header(head).members(all);
       case Change.Promote promote -> new MemberPromoteResponse().header(head).members(all);
