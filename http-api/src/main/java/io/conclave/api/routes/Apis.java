@@ -173,7 +173,8 @@ public final class Apis {
     this.diagnosis = new DiagnosisRoute(gateways, statuses, settings.v3Api());
     ReplyHeader header = new ReplyHeader(gateways);
     var executor = system.executionContext();
-    var v3Access = new V3Access(gateways, access, tokens(settings));
+    boolean isStatusPublic = servesV2 && !settings.v3Api().etcd3Conventions();
+    var v3Access = new V3Access(gateways, access, tokens(settings), isStatusPublic);
     var keyCalls = new KeyCalls(gateway, limits, v3Access, responseBudget, oldTrees, header);
     this.watchCalls =
         new WatchCalls(

@@ -33,9 +33,17 @@ public final class V3Access {
   private final MemberGateways gateways;
   private final AccessControl control;
   private final Tokens tokens;
+  private final boolean isStatusPublic;
   private final LogInterval ignoredCertificates = new LogInterval(Duration.ofMinutes(1));
 
-  public V3Access(MemberGateways gateways, AccessControl control, Tokens tokens) {
+  /**
+   * Creates the access rules of a member.
+   *
+   * @param isStatusPublic whether anybody may read the members, status and alarms, as v2 allows
+   */
+  public V3Access(
+      MemberGateways gateways, AccessControl control, Tokens tokens, boolean isStatusPublic) {
+    this.isStatusPublic = isStatusPublic;
     this.gateways = gateways;
     this.control = control;
     this.tokens = tokens;
@@ -131,7 +139,7 @@ public final class V3Access {
    */
   Optional<Status> userRefusal(Credentials from, ClientView tree) {
     Caller caller = caller(from, tree);
-    return isUser(tree, caller) ? Optional.empty() : Optional.of(refusal(caller));
+    return isStatusPublic || isUser(tree, caller) ? Optional.empty() : Optional.of(refusal(caller));
   }
 
   /** Whether {@code caller} may make the calls that need a user, but no permission. */

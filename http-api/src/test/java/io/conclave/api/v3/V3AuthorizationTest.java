@@ -155,7 +155,8 @@ final class V3AuthorizationTest {
     Set<String> served =
         EtcdApi.grpcCalls().values().stream().map(call -> name(call)).collect(Collectors.toSet());
     assertEquals(served, ROWS.keySet());
-    try (var server = TestServer.start("conclave.http { v3 = on, " + limits + " }");
+    try (var server =
+            TestServer.start("conclave.http { v3 = on, etcd3-conventions = on, " + limits + " }");
         var client = new GrpcClient(server.clientPort())) {
       String ofNobody = protect(client);
       KeySpace before = server.gateways().published().tree().get();
@@ -325,9 +326,26 @@ final class V3AuthorizationTest {
   }
 
   @Test
+  void theStateThatV2ShowsToAnybodyIsPublicInV3Too() throws Exception {
+    try (var server = TestServer.start("conclave.http.v3 = on");
+        var client = new GrpcClient(server.clientPort())) {
+      protect(client);
+      for (String token : List.of(NO_TOKEN, "expired")) {
+        for (String path :
+            List.of("maintenance/status", "maintenance/alarm", "cluster/member/list")) {
+          assertFalse(byJson(server, path, token, "{}").contains(json("'code'")), path);
+        }
+      }
+      String disarm = json("{'action':'DEACTIVATE'}");
+      assertTrue(DENIED.matcher(byJson(server, "maintenance/alarm", NO_TOKEN, disarm)).find());
+    }
+  }
+
+  @Test
   void aMemberThatIsCutOffShowsItsStateToUsersOnly() throws Exception {
     AtomicLong nanos = new AtomicLong();
-    try (var server = TestServer.start("conclave.http.v3 = on", nanos::get);
+    try (var server =
+            TestServer.start("conclave.http { v3 = on, etcd3-conventions = on }", nanos::get);
         var client = new GrpcClient(server.clientPort())) {
       String token = protect(client);
       server.loseLeader();
