@@ -571,17 +571,22 @@ final class HistoryAndUndoTest extends HistoryFixture {
   }
 
   @Test
-  void aMemberThatReportsNoLimitsNeverGetsAnAtomicPlanInParts() throws Exception {
+  void theLimitsOfAMemberThatReportsNoneAreProbed() throws Exception {
     Store.Transport older = editingPlan(response -> response.maxTxnOps(0).maxRequestBytes(0));
     undoThrough(older, fillAndDelete(3), PATIENCE);
     assertEquals(3, keys().size());
 
-    long before = fillAndDelete(9);
-    var refused = assertThrows(StoreFailure.class, () -> undoThrough(older, before, PATIENCE));
-    assertTrue(refused.getMessage().contains("does not report its limits"), refused::getMessage);
-    assertEquals(0, keys().size());
+    undoThrough(older, fillAndDelete(9), PATIENCE);
+    assertPrinted("several transactions of up to 4 keys");
+    assertEquals(9, keys().size());
 
-    undoThrough(older, fillAndDelete(129), PATIENCE);
-    assertEquals(129, keys().size());
+    put("a", "a".repeat(15_000));
+    put("b", "b".repeat(15_000));
+    Map<String, String> large = keys();
+    long before = revision();
+    put("a", "x");
+    put("b", "x");
+    undoThrough(older, before, PATIENCE);
+    assertEquals(large, keys());
   }
 }

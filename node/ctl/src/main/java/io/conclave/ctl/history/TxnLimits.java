@@ -14,9 +14,6 @@ record TxnLimits(int operations, int bytes) {
   /** The size of each transaction if a plan needs several, so that other clients wait little. */
   static final TxnLimits BATCH = new TxnLimits(1000, 1 << 20);
 
-  /** The defaults of Conclave 1.0.0, which does not report its limits. */
-  static final TxnLimits ASSUMED = new TxnLimits(128, 10 << 20);
-
   /** Returns the limits that the member reports, but not more than {@link #LARGEST}. */
   static Optional<TxnLimits> reportedIn(ChangeListResponse response) {
     if (response.maxTxnOps() == 0 && response.maxRequestBytes() == 0) {

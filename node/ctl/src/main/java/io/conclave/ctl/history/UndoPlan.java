@@ -41,7 +41,7 @@ final class UndoPlan {
   long revision;
 
   TxnLimits limits = TxnLimits.BATCH;
-  boolean knowsLimits;
+  private boolean knowsLimits;
   boolean isAtomic = true;
   boolean hasV2Changes;
 
@@ -73,7 +73,7 @@ final class UndoPlan {
     plan.directoryTtlsFrom =
         plan.source instanceof SnapshotHistory ? 0 : extent.directoryTtlsFrom();
     plan.knowsLimits = extent.limits().isPresent();
-    plan.limits = extent.limits().orElse(TxnLimits.ASSUMED);
+    plan.limits = extent.limits().orElse(TxnLimits.BATCH);
     plan.steps.values().removeIf(plan::isUnchanged);
     plan.leaveOutDenied(plan.matching(Step::isPending));
     plan.findEndedLeases();
@@ -273,9 +273,8 @@ final class UndoPlan {
 
   private void fitIntoTransactions() throws StoreFailure {
     TxnLimits pending = sizeOf(matching(Step::isPending));
-    if (store.isEtcd() && pending.operations() > 0) {
+    if (!knowsLimits && pending.operations() > 0) {
       limits = EtcdLimits.probe(store, pending);
-      knowsLimits = true;
     }
     matching(step -> step.isPending() && step.requestBytes() > limits.bytes())
         .forEach(step -> step.state = State.TOO_LARGE);

@@ -272,12 +272,6 @@ final class UndoRun {
         limits = new TxnLimits(batch.size() / 2, limits.bytes());
         return;
       }
-      if (!plan.knowsLimits) {
-        throw new StoreFailure(
-            failure.getMessage()
-                + "; this member does not report its limits, and they are below the defaults:"
-                + " upgrade it, or use the conclavectl of its release");
-      }
     }
     throw failure;
   }
