@@ -32,6 +32,12 @@ public final class MessageJson {
     return read(type, text, 1, valuesMax).stream().findFirst().orElseGet(type::create);
   }
 
+  /** Reads the object at the parser's current token, without the limit on the number of fields. */
+  public static Message readResponse(MessageType type, JsonParser parser)
+      throws IOException, MalformedMessage {
+    return readMessage(parser, type, ReadLimits.trusted(), 0);
+  }
+
   /** Reads all of the concatenated messages of a streaming call. */
   public static List<Message> readAll(MessageType type, Bytes text) throws MalformedMessage {
     return read(type, text, Integer.MAX_VALUE, ReadLimits.VALUES_MAX);

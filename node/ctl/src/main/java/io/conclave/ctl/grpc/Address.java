@@ -58,6 +58,16 @@ record Address(String text, String host, int port, boolean usesTls) {
     return file.contains(":") ? file.substring(0, file.lastIndexOf(':')) : "localhost";
   }
 
+  /** Returns the URL of a TCP endpoint without its path. */
+  MemberUrl url() {
+    return MemberUrl.parse(List.of((usesTls ? "https://" : "http://") + authority())).getFirst();
+  }
+
+  /** Returns the path below which a proxy serves the member, without a final slash. */
+  String path() {
+    return text.replaceFirst("^([^/]*//)?[^/]*", "").replaceFirst("/$", "");
+  }
+
   String authority() {
     return port == UNIX ? "localhost" : (host.contains(":") ? "[" + host + "]" : host) + ":" + port;
   }

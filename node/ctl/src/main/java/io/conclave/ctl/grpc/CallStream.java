@@ -1,11 +1,11 @@
 package io.conclave.ctl.grpc;
 
+import static io.conclave.ctl.grpc.Channel.PREFIX_BYTES;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.conclave.base.Bytes;
 import io.conclave.net.grpc.MalformedMessage;
 import io.conclave.net.grpc.Message;
-import io.conclave.net.grpc.Protobuf;
 import io.conclave.net.grpc.Rpc;
 import io.conclave.net.grpc.Status.Code;
 import java.io.ByteArrayOutputStream;
@@ -14,7 +14,6 @@ import java.net.SocketTimeoutException;
 import java.net.URLDecoder;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,9 +22,8 @@ import org.jspecify.annotations.Nullable;
 
 /** One gRPC call in progress. One thread may send while another receives; any may close it. */
 public final class CallStream<Q extends Message, R extends Message> implements AutoCloseable {
-  private static final int PREFIX_BYTES = 5;
 
-  private final Connection connection;
+  private final Channel connection;
   private final Rpc<Q, R> call;
   private final CallOptions options;
   private final Map<String, String> headers = new HashMap<>();
@@ -35,19 +33,14 @@ public final class CallStream<Q extends Message, R extends Message> implements A
   /** The unread bytes of a response that is being read by {@link #nextField}. */
   private long responseBytes;
 
-  CallStream(Connection connection, Rpc<Q, R> call, List<String> metadata, CallOptions options)
+  CallStream(Channel connection, Rpc<Q, R> call, List<String> metadata, CallOptions options)
       throws CallFailure {
     this.connection = connection;
     this.call = call;
     this.options = options;
-    Address address = connection.address();
-    List<String> all = new ArrayList<>(List.of(":method", "POST", ":path", "/" + call.path()));
-    all.addAll(List.of(":scheme", address.usesTls() ? "https" : "http"));
-    all.addAll(List.of(":authority", address.authority(), "user-agent", "conclavectl"));
-    all.addAll(List.of("content-type", "application/grpc", "te", "trailers"));
-    all.addAll(metadata);
+
     try {
-      connection.begin(all);
+      connection.begin(call, metadata);
     } catch (IOException failed) {
       throw failure(failed);
     }
@@ -64,11 +57,9 @@ public final class CallStream<Q extends Message, R extends Message> implements A
   }
 
   synchronized void send(Q request, boolean isLast) throws CallFailure {
-    Bytes body = Protobuf.encode(request);
-    options.checkRequest(body.length());
-    byte[] prefix = ByteBuffer.allocate(PREFIX_BYTES).put((byte) 0).putInt(body.length()).array();
+    options.checkRequest(Math.toIntExact(request.encodedBytes()));
     try {
-      connection.send(Bytes.adopt(prefix).concat(body), isLast);
+      connection.send(request, isLast);
     } catch (IOException failed) {
       throw failure(failed);
     }
@@ -191,9 +182,9 @@ public final class CallStream<Q extends Message, R extends Message> implements A
         bytes.write(data.array(), data.position(), count);
         data.position(data.position() + count);
       } else {
-        Connection.Part part = connection.receive();
+        Channel.Part part = connection.receive();
         headers.putAll(part.headers());
-        data = ByteBuffer.wrap(part.data());
+        data = ByteBuffer.wrap(part.data().unsafeArray());
         ended = part.isLast();
       }
     }

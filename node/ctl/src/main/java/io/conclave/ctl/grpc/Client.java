@@ -15,7 +15,6 @@ import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.RangeRequest;
 import io.conclave.net.grpc.Rpc;
 import io.conclave.net.grpc.Status.Code;
-import io.conclave.net.http.MemberUrl;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -24,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -48,16 +48,25 @@ public final class Client implements AutoCloseable {
   private static final Set<Rpc<?, ?>> REPEATABLE =
       Set.of(AuthService.AUTHENTICATE, MaintenanceService.HASH_KV);
 
+  private enum Protocol {
+    GRPC,
+    JSON
+  }
+
   @FunctionalInterface
   private interface Attempt<T> {
-    T on(Connection connection) throws CallFailure;
+    T on(Channel connection) throws CallFailure;
   }
 
   private final List<Address> addresses = new ArrayList<>();
   private final ConnectionSettings settings;
   private final CallOptions options;
-  private final AtomicReference<Connection> idle = new AtomicReference<>();
+  private final AtomicReference<Channel> idle = new AtomicReference<>();
   private final AtomicLong connectionsOpened = new AtomicLong();
+
+  /** The protocol of each probed endpoint; empty unless {@link #reachesMember} has succeeded. */
+  private final Map<Address, Protocol> protocols = new ConcurrentHashMap<>();
+
   private volatile int current;
 
   /** The token; empty if authentication is disabled, and null if none has been requested yet. */
@@ -112,10 +121,10 @@ public final class Client implements AutoCloseable {
     if (address.port() == Address.UNIX) {
       return Optional.empty();
     }
-    String url = (address.usesTls() ? "https://" : "http://") + address.authority();
+
     return Optional.of(
         new ClusterClient(
-            MemberUrl.parse(List.of(url)),
+            List.of(address.url()),
             new ClusterClient.Settings(
                 settings.dialTimeout(),
                 settings.commandTimeout(),
@@ -135,33 +144,49 @@ public final class Client implements AutoCloseable {
   }
 
   /**
-   * Returns whether gRPC reaches a member, which a proxy for HTTP/1 prevents. Unlike a call, this
-   * tries each endpoint only once.
+   * Returns whether v3 reaches a member. Unlike a call, this tries each endpoint only once. After a
+   * success, the client uses the JSON gateway at endpoints that do not pass on gRPC.
    */
   public boolean reachesMember() {
-    Duration timeout = settings.commandTimeout();
     for (int index = 0; index < addresses.size(); index++) {
       current = index;
       try {
-        Connection connection = connect(addresses.get(index), timeout);
-        var timer = connection.failAfter(timeout);
-        try {
-          // A member refuses the missing key without a quorum or credentials.
-          unary(connection, KvService.RANGE, new RangeRequest(), List.of());
-          return true;
-        } finally {
-          timer.complete(false);
-          connection.close();
-        }
-      } catch (CallFailure refused) {
-        if (EtcdError.isOfStore(refused.description())) {
-          return true;
-        }
+        probe(addresses.get(index), settings.commandTimeout());
+        return true;
       } catch (IOException unreachable) {
         // Try the next endpoint.
       }
     }
     return false;
+  }
+
+  /** Records the first protocol in which a member responds at the address. */
+  private void probe(Address address, Duration timeout) throws IOException {
+    long deadlineNanos = System.nanoTime() + timeout.toNanos();
+    try {
+      probe(Connection.open(address, settings, timeout), deadlineNanos);
+      protocols.put(address, Protocol.GRPC);
+    } catch (IOException noGrpc) {
+      if (address.port() == Address.UNIX || System.nanoTime() - deadlineNanos >= 0) {
+        throw noGrpc;
+      }
+      probe(new GatewayChannel(address, settings), deadlineNanos);
+      protocols.put(address, Protocol.JSON);
+    }
+  }
+
+  private void probe(Channel channel, long deadlineNanos) throws IOException {
+    var timer = channel.failAfter(Duration.ofNanos(deadlineNanos - System.nanoTime()));
+    try (channel) {
+      // A member refuses the missing key without a quorum or credentials.
+      unary(channel, KvService.RANGE, new RangeRequest(), List.of());
+    } catch (CallFailure refused) {
+      if (!EtcdError.isOfStore(refused.description())) {
+        throw new IOException(refused.description(), refused);
+      }
+    } finally {
+      timer.complete(false);
+    }
   }
 
   /** Sends a request and returns its response, within {@code --command-timeout}. */
@@ -297,7 +322,7 @@ public final class Client implements AutoCloseable {
       if (!left.isPositive() || Thread.currentThread().isInterrupted()) {
         throw timedOut(problems);
       }
-      Connection connection;
+      Channel connection;
       try {
         connection = connect(addresses.get(index), left);
       } catch (IOException failed) {
@@ -348,8 +373,8 @@ public final class Client implements AutoCloseable {
         String.join("\n", problems.values()));
   }
 
-  private Connection connect(Address address, Duration left) throws IOException {
-    Connection kept = idle.getAndSet(null);
+  private Channel connect(Address address, Duration left) throws IOException {
+    Channel kept = idle.getAndSet(null);
     if (kept != null && kept.isUsable() && kept.address() == address) {
       return kept;
     }
@@ -359,16 +384,22 @@ public final class Client implements AutoCloseable {
     Duration dial = settings.dialTimeout();
     boolean limited = addresses.size() > 1 && dial.isPositive() && dial.compareTo(left) < 0;
     connectionsOpened.incrementAndGet();
-    return Connection.open(address, settings, limited ? dial : left);
+    Duration timeout = limited ? dial : left;
+    if (!protocols.isEmpty() && !protocols.containsKey(address)) {
+      probe(address, timeout);
+    }
+    return protocols.get(address) == Protocol.JSON
+        ? new GatewayChannel(address, settings)
+        : Connection.open(address, settings, timeout);
   }
 
-  private void keep(Connection connection) {
+  private void keep(Channel connection) {
     if (!idle.compareAndSet(null, connection)) {
       connection.close();
     }
   }
 
-  private void authenticate(Connection connection) throws CallFailure {
+  private void authenticate(Channel connection) throws CallFailure {
     if (!options.token().isEmpty() && !maySendSecrets(connection.address())) {
       throw new CallFailure(Code.UNAVAILABLE, NO_SECRETS_WITHOUT_TLS);
     }
@@ -399,7 +430,7 @@ public final class Client implements AutoCloseable {
     return address.usesTls() || addresses.stream().noneMatch(Address::usesTls);
   }
 
-  private List<String> metadata(Connection connection) {
+  private List<String> metadata(Channel connection) {
     String token = tokenOrNull;
     return token == null || token.isEmpty() || !maySendSecrets(connection.address())
         ? List.of()
@@ -407,7 +438,7 @@ public final class Client implements AutoCloseable {
   }
 
   private <Q extends Message, R extends Message> R unary(
-      Connection connection, Rpc<Q, R> call, Q request, List<String> metadata) throws CallFailure {
+      Channel connection, Rpc<Q, R> call, Q request, List<String> metadata) throws CallFailure {
     var stream = new CallStream<>(connection, call, metadata, options);
     stream.send(request, true);
     Optional<R> response = stream.next();
@@ -420,7 +451,7 @@ public final class Client implements AutoCloseable {
   /** Closes the idle connection. A later call connects again. */
   @Override
   public void close() {
-    Connection kept = idle.getAndSet(null);
+    Channel kept = idle.getAndSet(null);
     if (kept != null) {
       kept.close();
     }

@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.conclave.base.Bytes;
 import io.conclave.ctl.connection.ConnectionSettings;
+import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.Rpc;
 import io.conclave.net.tls.SystemAuthorities;
 import io.conclave.net.tls.TlsPolicy;
 import java.io.BufferedInputStream;
@@ -23,6 +25,7 @@ import java.net.UnknownHostException;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
@@ -37,7 +40,7 @@ import javax.net.ssl.SSLSocket;
  * frames, so that pings are answered while the command is busy. Flow control limits what it queues.
  * One thread may send while another receives, and any thread may close the connection.
  */
-final class Connection implements AutoCloseable {
+final class Connection implements Channel {
   private static final int DATA = 0;
   private static final int HEADERS = 1;
   private static final int RST_STREAM = 3;
@@ -65,10 +68,7 @@ final class Connection implements AutoCloseable {
   /** Servers close the connections of clients that ping more often. gRPC for Go does the same. */
   private static final Duration PING_INTERVAL_MIN = Duration.ofSeconds(10);
 
-  /** A part of a response: headers or data. */
-  record Part(Map<String, String> headers, byte[] data, int frameBytes, boolean isLast) {}
-
-  private static final Part FAILED = new Part(Map.of(), new byte[0], 0, true);
+  private static final Part FAILED = new Part(Map.of(), Bytes.EMPTY, 0, true);
 
   private final Address address;
   private final ConnectionSettings settings;
@@ -112,20 +112,6 @@ final class Connection implements AutoCloseable {
     }
     Thread.ofPlatform().daemon().name("grpc-reader").start(connection::readFrames);
     return connection;
-  }
-
-  /** Fails the connection after the timeout, unless the result is completed with false before. */
-  CompletableFuture<Boolean> failAfter(Duration timeout) {
-    var timer = new CompletableFuture<Boolean>();
-    timer
-        .completeOnTimeout(true, timeout.toNanos(), TimeUnit.NANOSECONDS)
-        .thenAccept(
-            expired -> {
-              if (expired) {
-                fail(new SocketTimeoutException("no response in time"));
-              }
-            });
-    return timer;
   }
 
   private void connect() throws IOException {
@@ -203,17 +189,23 @@ final class Connection implements AutoCloseable {
     return secured;
   }
 
-  Address address() {
+  @Override
+  public Address address() {
     return address;
   }
 
-  /** Returns whether another stream can be started. */
-  boolean isUsable() {
+  @Override
+  public boolean isUsable() {
     return failureOrNull == null && !goingAway;
   }
 
-  /** Starts the next stream with these headers, given as names and values in turn. */
-  void begin(List<String> headers) throws IOException {
+  @Override
+  public void begin(Rpc<?, ?> call, List<String> metadata) throws IOException {
+    List<String> headers = new ArrayList<>(List.of(":method", "POST", ":path", "/" + call.path()));
+    headers.addAll(List.of(":scheme", address.usesTls() ? "https" : "http"));
+    headers.addAll(List.of(":authority", address.authority(), "user-agent", "conclavectl"));
+    headers.addAll(List.of("content-type", "application/grpc", "te", "trailers"));
+    headers.addAll(metadata);
     var block = new ByteArrayOutputStream();
     for (int i = 0; i < headers.size(); i++) {
       if (i % 2 == 0) {
@@ -237,8 +229,10 @@ final class Connection implements AutoCloseable {
     write(HEADERS, END_HEADERS, stream, block.toByteArray());
   }
 
-  /** Sends data on the stream. The rest is dropped if the server has already ended its response. */
-  void send(Bytes data, boolean isLast) throws IOException {
+  /** Sends a request. The rest is dropped if the server has already ended its response. */
+  @Override
+  public void send(Message request, boolean isLast) throws IOException {
+    Bytes data = Channel.framed(request);
     for (int at = 0; at < data.length(); ) {
       int length = reserve(Math.min(FRAME_BYTES_MAX, data.length() - at));
       if (length == 0) {
@@ -271,13 +265,14 @@ final class Connection implements AutoCloseable {
     return 0;
   }
 
-  /** Returns whether {@link #receive} would return or fail at once. */
-  boolean hasPart() {
+  @Override
+  public boolean hasPart() {
     return !parts.isEmpty();
   }
 
   /** Waits for the next part of the response. Pings detect a server that has disappeared. */
-  Part receive() throws IOException {
+  @Override
+  public Part receive() throws IOException {
     try {
       Part part = parts.poll();
       while (part == null) {
@@ -406,7 +401,11 @@ final class Connection implements AutoCloseable {
       case DATA -> {
         responseEnded = (flags & END_STREAM) != 0;
         parts.add(
-            new Part(Map.of(), content(flags & PADDED, payload), payload.limit(), responseEnded));
+            new Part(
+                Map.of(),
+                Bytes.adopt(content(flags & PADDED, payload)),
+                payload.limit(),
+                responseEnded));
       }
       case HEADERS, CONTINUATION -> {
         headersEndStream = type == HEADERS ? (flags & END_STREAM) != 0 : headersEndStream;
@@ -419,7 +418,7 @@ final class Connection implements AutoCloseable {
           parts.add(
               new Part(
                   ResponseHeaders.decode(headerBlock.toByteArray()),
-                  new byte[0],
+                  Bytes.EMPTY,
                   0,
                   responseEnded));
           headerBlock.reset();
@@ -442,8 +441,8 @@ final class Connection implements AutoCloseable {
     return content;
   }
 
-  /** Ends the connection, and returns the first of the reasons for that. */
-  private synchronized IOException fail(IOException why) {
+  @Override
+  public synchronized IOException fail(IOException why) {
     if (failureOrNull == null) {
       failureOrNull = why;
       parts.add(FAILED);
@@ -455,10 +454,5 @@ final class Connection implements AutoCloseable {
       failureOrNull.addSuppressed(broken);
     }
     return failureOrNull;
-  }
-
-  @Override
-  public void close() {
-    fail(new IOException("the connection was closed"));
   }
 }

@@ -73,7 +73,7 @@ final class ComparedCluster implements AutoCloseable {
     client = cluster.v3Client();
     if (hasV3 && !client.reachesMember()) {
       throw cluster.failure(
-          "cannot read the v3 keys, because gRPC does not reach %s: name a member instead of a proxy"
+          "cannot read the v3 keys, because neither gRPC nor /v3 reaches %s: name a member instead of a proxy"
               .formatted(cluster.list(",")));
     }
   }

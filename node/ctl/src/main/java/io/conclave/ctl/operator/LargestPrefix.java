@@ -40,7 +40,7 @@ record LargestPrefix(Bytes prefix, boolean isKey, long keys, long bytes, long to
   static Optional<LargestPrefix> find(Cluster cluster) throws Failure {
     try (Client client = cluster.v3Client()) {
       if (!client.reachesMember()) {
-        throw cluster.failure("gRPC reaches no member");
+        throw cluster.failure("v3 reaches no member");
       }
       return descend(client);
     }

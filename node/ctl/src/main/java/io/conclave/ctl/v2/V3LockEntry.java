@@ -77,7 +77,7 @@ final class V3LockEntry implements LockEntry {
 
         throw Failure.error(
             Failure.SERVER,
-            ("gRPC reaches no member, so the lock '%s' cannot exclude v3 clients: name the members"
+            ("v3 reaches no member, so the lock '%s' cannot exclude v3 clients: name the members"
                     + " as endpoints, or use '%s' in all clients")
                 .formatted(lock, KeyRequestBuilder.clean("/" + lock + "/.")));
       }
