@@ -37,7 +37,7 @@
     <scala.binary>2.13</scala.binary>
     <scala.version>2.13.18</scala.version>
     <pekko.version>1.7.0</pekko.version>
-    <pekko.http.version>1.3.0</pekko.http.version>
+    <pekko.http.version>1.4.2</pekko.http.version>
     <wire.version>5.4.0</wire.version>
     <jetcd.version>0.8.6</jetcd.version>
     <netty.version>4.2.22.Final</netty.version>

@@ -21,7 +21,6 @@ import org.apache.pekko.http.javadsl.model.HttpMethod;
 import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
-import org.apache.pekko.http.javadsl.model.RequestEntityAcceptances;
 import org.apache.pekko.http.javadsl.model.headers.Connection;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 import org.apache.pekko.util.ByteString;
@@ -128,9 +127,7 @@ final class PekkoExchanges implements Exchanges {
 
   private static HttpMethod method(String name) {
     HttpMethod known = METHODS.get(name);
-    return known != null
-        ? known
-        : HttpMethods.custom(name, false, false, RequestEntityAcceptances.Expected);
+    return known != null ? known : org.apache.pekko.http.scaladsl.model.HttpMethod.custom(name);
   }
 
   /** Adapts a route's response to the interface through which the connection sends it. */

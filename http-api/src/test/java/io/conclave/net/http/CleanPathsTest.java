@@ -9,7 +9,6 @@ import org.apache.pekko.http.javadsl.model.HttpMethod;
 import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
-import org.apache.pekko.http.javadsl.model.RequestEntityAcceptances;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -56,8 +55,7 @@ final class CleanPathsTest {
   /** As in Go's server, CONNECT is not redirected: the handler of the path refuses it. */
   @Test
   void connectIsNotLedElsewhere() {
-    HttpMethod connect =
-        HttpMethods.custom("CONNECT", false, false, RequestEntityAcceptances.Expected);
+    HttpMethod connect = org.apache.pekko.http.scaladsl.model.HttpMethod.custom("CONNECT");
     HttpRequest request = HttpRequest.create().withMethod(connect);
     assertEquals(204, answer(request, "/v2/keys//a").status().intValue());
   }
