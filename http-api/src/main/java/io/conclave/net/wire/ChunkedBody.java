@@ -1,10 +1,10 @@
 package io.conclave.net.wire;
 
 /**
- * An incremental decoder for a chunked request body. It locates the data in the input as it
- * arrives, and discards extensions and trailers.
+ * An incremental decoder for a chunked body. It locates the data in the input as it arrives, and
+ * discards extensions and trailers.
  */
-final class ChunkedBody {
+public final class ChunkedBody {
   private static final int LINE_BYTES_MAX = 4 << 10;
   private static final int TRAILER_BYTES_MAX = 64 << 10;
 
@@ -15,6 +15,7 @@ final class ChunkedBody {
 
   private enum Part {
     SIZE,
+    AFTER_SIZE,
     EXTENSION,
     DATA,
     DATA_END,
@@ -44,8 +45,13 @@ final class ChunkedBody {
     return malformed;
   }
 
+  /** Returns how many data bytes of the current chunk have not been read yet. */
+  public long missingBytes() {
+    return part == Part.DATA && !malformed ? chunkBytes : 0;
+  }
+
   /** Returns the input offset at which the last {@link #read} stopped. */
-  int end() {
+  public int end() {
     return end;
   }
 
@@ -54,7 +60,7 @@ final class ChunkedBody {
    *
    * @return the number of data bytes that begin at {@link #end}
    */
-  int read(byte[] input, int from, int to) {
+  public int read(byte[] input, int from, int to) {
     int at = from;
     while (at < to && part != Part.DATA && !last && !malformed) {
       readFraming(input[at++]);
@@ -90,7 +96,8 @@ final class ChunkedBody {
   private boolean acceptByte(byte b) {
     return switch (part) {
       case SIZE -> isSize(b);
-      case EXTENSION -> true;
+      case AFTER_SIZE -> mayFollowSize(b);
+      case EXTENSION -> b == '\t' || !Character.isISOControl(b);
       case TRAILER -> ++trailerBytes <= TRAILER_BYTES_MAX;
       case DATA_END, DATA -> false;
     };
@@ -102,13 +109,18 @@ final class ChunkedBody {
       chunkBytes = chunkBytes << 4 | digit;
       return true;
     }
-    part = Part.EXTENSION;
-    return lineBytes > 1 && (b == ';' || b == ' ' || b == '\t');
+    return lineBytes > 1 && mayFollowSize(b);
+  }
+
+  /** Only white space may stand between a size and its extension or the end of the line. */
+  private boolean mayFollowSize(byte b) {
+    part = b == ';' ? Part.EXTENSION : Part.AFTER_SIZE;
+    return b == ';' || b == ' ' || b == '\t';
   }
 
   private void endLine() {
     switch (part) {
-      case SIZE, EXTENSION -> {
+      case SIZE, AFTER_SIZE, EXTENSION -> {
         malformed = lineBytes == 0;
         part = chunkBytes == 0 ? Part.TRAILER : Part.DATA;
       }

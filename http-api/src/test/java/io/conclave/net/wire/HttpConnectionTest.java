@@ -196,6 +196,9 @@ final class HttpConnectionTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
+        "5 0\r\n",
+        "5\tx;a\r\n",
+        "5;a\0\r\n",
         "x",
         "\r\n",
         "1\r\nab",
