@@ -228,7 +228,15 @@ public final class Apis {
         new GrpcServer.Limits(
             settings.messageBytesMax(), ReadLimits.valuesMax(settings.v3Api().txnOperationsMax()));
     this.gateway =
-        new GatewayRoute(calls, bodies, responseBudget, longResponses, callCounters, messageLimits);
+        new GatewayRoute(
+            calls,
+            bodies,
+            responseBudget,
+            longResponses,
+            callCounters,
+            messageLimits,
+            version,
+            () -> gateways.published().view().get().hasLeader());
     this.grpc =
         new GrpcServer(
             slow.timed(calls),
@@ -282,6 +290,9 @@ public final class Apis {
     watchCalls.sweep();
     longResponses.sweep();
     grpc.sweep();
+    if (grpc.hasLostLeader()) {
+      gateway.onLeaderLost();
+    }
   }
 
   /** Returns the gRPC server that shares the client port, if v3 is served. */

@@ -1,7 +1,9 @@
 package io.conclave.api.v3;
 
 import io.conclave.metrics.GrpcMetrics;
+import io.conclave.net.grpc.CallCounters;
 import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.Rpc;
 import io.conclave.net.grpc.Status;
 import io.conclave.net.grpc.StreamedCall;
 import java.util.Optional;
@@ -9,6 +11,7 @@ import java.util.Optional;
 /** Counts the messages and the status of a streaming call at the JSON gateway. */
 final class CountedStream extends StreamedCall.Filter {
   private final GrpcMetrics.Method counters;
+  private final CallCounters traffic;
   private final long start;
 
   /** Whether the last response is not counted yet, because it may still be taken back. */
@@ -19,15 +22,17 @@ final class CountedStream extends StreamedCall.Filter {
 
   private boolean closed;
 
-  CountedStream(StreamedCall call, GrpcMetrics.Method counters) {
+  CountedStream(StreamedCall call, Rpc<?, ?> method, CallCounters traffic) {
     super(call);
-    this.counters = counters;
+    this.traffic = traffic;
+    this.counters = traffic.of(method);
     this.start = counters.started();
   }
 
   @Override
   public void receive(Message request) {
     counters.received();
+    traffic.countReceivedBytes(request.encodedBytes());
     call.receive(request);
   }
 
@@ -37,6 +42,16 @@ final class CountedStream extends StreamedCall.Filter {
     Optional<Message> next = call.next();
     hasUncounted = next.isPresent();
     return next;
+  }
+
+  /** Counts the protobuf size of a response. May be called from any thread. */
+  void countSentBytes(long bytes) {
+    traffic.countSentBytes(bytes);
+  }
+
+  /** Records the status of a call that the gateway ends itself. */
+  void countAs(Status status) {
+    code = status.code();
   }
 
   private void countSent() {

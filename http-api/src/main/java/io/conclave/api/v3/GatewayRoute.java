@@ -1,5 +1,6 @@
 package io.conclave.api.v3;
 
+import io.conclave.api.EtcdVersion;
 import io.conclave.base.Bytes;
 import io.conclave.json.JsonBytes;
 import io.conclave.metrics.GrpcMetrics;
@@ -25,6 +26,7 @@ import io.conclave.net.http.RequestBodies;
 import io.conclave.net.http.RequestBody;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.http.Responses;
+import io.conclave.net.wire.Header;
 import io.conclave.net.wire.TransferBudget.Reservation;
 import java.util.List;
 import java.util.Optional;
@@ -32,7 +34,9 @@ import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.apache.pekko.http.javadsl.model.HttpHeader;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
@@ -52,6 +56,9 @@ public final class GatewayRoute {
   private final ResponseBudget budget;
   private final LongResponses longResponses;
   private final CallCounters counters;
+  private final GatewayFormat format;
+  private final MessageJson parser;
+  private final BooleanSupplier hasLeader;
 
   /**
    * Maximum size of a request in its protobuf encoding. Members cannot forward much larger ones.
@@ -71,7 +78,12 @@ public final class GatewayRoute {
       ResponseBudget budget,
       LongResponses longResponses,
       CallCounters counters,
-      GrpcServer.Limits limits) {
+      GrpcServer.Limits limits,
+      EtcdVersion version,
+      BooleanSupplier hasLeader) {
+    this.format = new GatewayFormat(version.isAtLeast37());
+    this.parser = new MessageJson(version.isAtLeast37());
+    this.hasLeader = hasLeader;
     this.counters = counters;
     this.longResponses = longResponses;
     this.calls = calls;
@@ -87,13 +99,14 @@ public final class GatewayRoute {
     if (GatewaySocket.isHandshake(request)) {
       GatewaySocket.Gateway gateway =
           (body, sent, opened) -> budget.counted(respond(call, Optional.of(body), sent, opened));
-      return Responses.now(GatewaySocket.open(call, request, gateway, bodies.budget(), bytesMax));
+      return Responses.now(
+          GatewaySocket.open(call, request, gateway, parser, bodies.budget(), bytesMax));
     }
     // HTTP/1.1 has no response before the end of the request, so the body has all requests.
     return request.method().value().equals("POST")
         ? bodies.read(
             request, bytesMax, body -> respond(call, body, request, StreamedCall::clientEnds))
-        : Responses.now(Responses.methodNotAllowed("POST"));
+        : Responses.now(format.wrongMethod());
   }
 
   /**
@@ -103,8 +116,8 @@ public final class GatewayRoute {
   public CompletionStage<HttpResponse> read(Rpc<?, ?> call, Bytes json, HttpRequest request) {
     try {
       return calls
-          .handle(call, MessageJson.read(call.request(), json), credentials(request))
-          .thenApply(reply -> response(call, reply));
+          .handle(call, parser.first(call.request(), json, valuesMax), credentials(request))
+          .thenApply(reply -> response(call, reply, uncounted -> {}));
     } catch (MalformedMessage malformed) {
       return failed(EtcdError.INVALID_PLAIN.status(malformed.getMessage()));
     }
@@ -116,8 +129,22 @@ public final class GatewayRoute {
     if (request.getHeader("X-Forwarded-For").isPresent()) {
       client = client.withoutName();
     }
-    String token = request.getHeader("authorization").map(HttpHeader::value).orElse("");
+    String token =
+        request
+            .getHeader(Header.METADATA_TOKEN.title())
+            .or(() -> request.getHeader(Header.AUTHORIZATION.title()))
+            .or(() -> request.getHeader(Header.METADATA_AUTHORIZATION.title()))
+            .map(HttpHeader::value)
+            .orElse("");
     return new Credentials(token, client, ClientGone.of(request));
+  }
+
+  private static boolean needsLeader(HttpRequest request) {
+    return GatewaySocket.header(request, Header.METADATA_HAS_LEADER).equals("true");
+  }
+
+  private boolean lacksLeader(HttpRequest request) {
+    return needsLeader(request) && !hasLeader.getAsBoolean();
   }
 
   private CompletionStage<HttpResponse> respond(
@@ -131,32 +158,35 @@ public final class GatewayRoute {
     if (body.get().length() > JSON_GROWTH * requestBytesMax) {
       return tooLarge();
     }
-    Credentials from = credentials(request);
     try {
       if (call.streams()) {
-        return stream(call, MessageJson.readAll(call.request(), body.get().bytes()), from, opened);
+        return stream(call, parser.all(call.request(), body.get().bytes()), request, opened);
       }
-      Message parsed = MessageJson.read(call.request(), body.get().bytes(), valuesMax);
+      Message parsed = parser.first(call.request(), body.get().bytes(), valuesMax);
       if (parsed.encodedBytes() > requestBytesMax) {
         return tooLarge();
       }
-      CompletionStage<Reply> reply = handleCounted(call, parsed, from);
+      CompletionStage<Reply> reply = handleCounted(call, parsed, request);
       if (reply instanceof LongReply longReply) {
         request
             .getAttribute(ClientGone.KEY)
             .ifPresent(client -> client.onDisconnect(() -> longReply.cancel(false)));
       }
-      return reply.thenApply(given -> response(call, given));
+      return reply.thenApply(given -> response(call, given, counters::countSentBytes));
     } catch (MalformedMessage malformed) {
       return failed(EtcdError.INVALID_PLAIN.status(malformed.getMessage()));
     }
   }
 
-  private CompletionStage<Reply> handleCounted(Rpc<?, ?> call, Message request, Credentials from) {
+  private CompletionStage<Reply> handleCounted(Rpc<?, ?> call, Message request, HttpRequest http) {
     GrpcMetrics.Method method = counters.of(call);
     long start = method.started();
     method.received();
-    CompletionStage<Reply> reply = calls.handle(call, request, from);
+    counters.countReceivedBytes(request.encodedBytes());
+    CompletionStage<Reply> reply =
+        lacksLeader(http)
+            ? Reply.now(EtcdError.NO_LEADER.reply())
+            : calls.handle(call, request, credentials(http));
     reply.whenComplete(
         (given, failure) -> {
           if (given instanceof Reply.Done) {
@@ -176,29 +206,34 @@ public final class GatewayRoute {
     };
   }
 
-  private static CompletionStage<HttpResponse> tooLarge() {
+  private CompletionStage<HttpResponse> tooLarge() {
     return failed(EtcdError.REQUEST_TOO_LARGE.status());
   }
 
-  private static CompletionStage<HttpResponse> failed(Status status) {
-    return Responses.now(error(status));
+  private CompletionStage<HttpResponse> failed(Status status) {
+    return Responses.now(format.error(status));
   }
 
   private CompletionStage<HttpResponse> stream(
-      Rpc<?, ?> call, List<Message> requests, Credentials from, Consumer<StreamedCall> opened) {
-    GatewayStream stream = new GatewayStream(budget, longResponses, open::remove);
-    StreamedCall streamed =
-        new CountedStream(calls.open(call, from, stream::wakeUp), counters.of(call));
+      Rpc<?, ?> call, List<Message> requests, HttpRequest http, Consumer<StreamedCall> opened) {
+    String lineEnd = GatewaySocket.isHandshake(http) ? "" : "\n";
+    var stream =
+        new GatewayStream(budget, longResponses, format, lineEnd, needsLeader(http), open::remove);
+    StreamedCall begun =
+        lacksLeader(http)
+            ? StreamedCall.failed(EtcdError.NO_LEADER.status())
+            : calls.open(call, credentials(http), stream::wakeUp);
+    var streamed = new CountedStream(begun, call, counters);
     requests.forEach(streamed::receive);
     opened.accept(streamed);
     return streamed.decided().thenApply(decided -> attach(stream, streamed));
   }
 
-  private HttpResponse attach(GatewayStream stream, StreamedCall streamed) {
+  private HttpResponse attach(GatewayStream stream, CountedStream streamed) {
     Optional<Status> failure = stream.attach(streamed);
     if (failure.isPresent()) {
       streamed.close();
-      return error(failure.get());
+      return stream.refusal(failure.get());
     }
     open.add(stream);
     if (stopped) {
@@ -207,23 +242,28 @@ public final class GatewayRoute {
     return Responses.streamed(HttpResponse.create(), Responses.JSON, stream);
   }
 
+  /** Ends the streams that require a leader, so that their clients move to another member. */
+  public void onLeaderLost() {
+    open.forEach(GatewayStream::onLeaderLost);
+  }
+
   /** Ends all open streams and any opened later. Call this before stopping the server. */
   public void stop() {
     stopped = true;
     open.forEach(GatewayStream::stop);
   }
 
-  private HttpResponse response(Rpc<?, ?> call, Reply reply) {
+  private HttpResponse response(Rpc<?, ?> call, Reply reply, LongConsumer sentBytes) {
     return switch (reply) {
       case Reply.Done(Message message, Optional<Reservation> reservation) ->
           (longResponses.needsPieces(message, reservation)
                   ? longResponses
-                      .open(message, reservation, MessageJsonWriter.between("", ""))
+                      .openJson(message, reservation, "", "", sentBytes)
                       .map(body -> Responses.streamed(HttpResponse.create(), Responses.JSON, body))
-                  : whole(call, message, reservation))
-              .orElseGet(() -> error(EtcdError.TOO_MANY_REQUESTS.status()));
-      case Reply.OverBudget overBudget -> error(EtcdError.TOO_MANY_REQUESTS.status());
-      case Reply.Failed(Status status) -> error(status);
+                  : whole(call, message, reservation, sentBytes))
+              .orElseGet(() -> format.error(EtcdError.TOO_MANY_REQUESTS.status()));
+      case Reply.OverBudget overBudget -> format.error(EtcdError.TOO_MANY_REQUESTS.status());
+      case Reply.Failed(Status status) -> format.error(status);
     };
   }
 
@@ -232,7 +272,8 @@ public final class GatewayRoute {
    * reserved for the response.
    */
   private Optional<HttpResponse> whole(
-      Rpc<?, ?> call, Message message, Optional<Reservation> reserved) {
+      Rpc<?, ?> call, Message message, Optional<Reservation> reserved, LongConsumer sentBytes) {
+    sentBytes.accept(message.encodedBytes());
     JsonBytes json = new JsonBytes(256);
     MessageJsonWriter.write(json, message);
     HttpResponse response = Responses.of(200, Responses.JSON, json.toByteString());
@@ -242,13 +283,5 @@ public final class GatewayRoute {
     return reserved
         .or(() -> budget.reserve(json.length()))
         .map(reservation -> ResponseBudget.withReservation(response, reservation));
-  }
-
-  private static HttpResponse error(Status status) {
-    JsonBytes json = new JsonBytes(256);
-    json.raw("{\"error\":").string(status.message());
-    json.raw(",\"message\":").string(status.message());
-    json.raw(",\"code\":").number(status.code().number()).raw('}');
-    return Responses.of(status.code().http(), Responses.JSON, json.toByteString());
   }
 }

@@ -6,7 +6,6 @@ import io.conclave.net.grpc.MessageJson;
 import io.conclave.net.grpc.Rpc;
 import io.conclave.net.grpc.StreamedCall;
 import io.conclave.net.http.RequestBody;
-import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.http.Responses;
 import io.conclave.net.wire.Header;
 import io.conclave.net.wire.Response;
@@ -32,7 +31,7 @@ import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 
 /**
  * One call of the JSON gateway over a WebSocket, as etcd serves it. The first message of the client
- * is handled like the body of a POST, and each line of the response is a text message. A streaming
+ * is handled like the body of a POST, and each message of the response is a text frame. A streaming
  * call takes further messages while it responds. The socket closes when the response ends.
  */
 final class GatewaySocket implements WebSocket.Endpoint {
@@ -58,6 +57,7 @@ final class GatewaySocket implements WebSocket.Endpoint {
   private final Rpc<?, ?> call;
   private final HttpRequest request;
   private final Gateway gateway;
+  private final MessageJson json;
 
   /** The gateway's response. It may be completed by any thread. */
   private final CompletableFuture<Response> response = new CompletableFuture<>();
@@ -69,7 +69,8 @@ final class GatewaySocket implements WebSocket.Endpoint {
   private boolean readerGone;
   private boolean closed;
 
-  private GatewaySocket(Rpc<?, ?> call, HttpRequest request, Gateway gateway) {
+  private GatewaySocket(Rpc<?, ?> call, HttpRequest request, Gateway gateway, MessageJson json) {
+    this.json = json;
     this.call = call;
     this.request = request;
     this.gateway = gateway;
@@ -88,6 +89,7 @@ final class GatewaySocket implements WebSocket.Endpoint {
       Rpc<?, ?> call,
       HttpRequest handshake,
       Gateway gateway,
+      MessageJson json,
       TransferBudget budget,
       int messageBytesMax) {
     if (!header(handshake, Header.WEBSOCKET_VERSION).equals(VERSION)) {
@@ -110,11 +112,13 @@ final class GatewaySocket implements WebSocket.Endpoint {
       request = request.removeHeader(name).addHeader(RawHeader.create(name, bearer.group(1)));
       head = head.addHeader(RawHeader.create(Header.WEBSOCKET_PROTOCOL.title(), "Bearer"));
     }
-    var socket = new WebSocket(new GatewaySocket(call, request, gateway), budget, messageBytesMax);
+    var socket =
+        new WebSocket(new GatewaySocket(call, request, gateway, json), budget, messageBytesMax);
     return Responses.streamed(head, ContentTypes.NO_CONTENT_TYPE, socket);
   }
 
-  private static String header(HttpRequest request, Header name) {
+  /** Returns the value of a header, or "" if the request lacks it. */
+  static String header(HttpRequest request, Header name) {
     return request.getHeader(name.title()).map(HttpHeader::value).orElse("");
   }
 
@@ -142,7 +146,7 @@ final class GatewaySocket implements WebSocket.Endpoint {
           .thenRun(wakeUp);
     } else if (streamed.isPresent() && stream().isPresent()) {
       try {
-        MessageJson.readAll(call.request(), message).forEach(streamed.get()::receive);
+        json.all(call.request(), message).forEach(streamed.get()::receive);
       } catch (MalformedMessage malformed) {
         return Optional.of(malformed.getMessage());
       }
@@ -170,19 +174,16 @@ final class GatewaySocket implements WebSocket.Endpoint {
     if (!responding && response.isDone()) {
       responding = true;
       if (stream().isEmpty()) {
-        return Optional.of(asLine(response.join().body()));
+        return Optional.of(response.join().body());
       }
       stream().get().begin(wakeUp);
     }
     return responding ? stream().flatMap(StreamedBody::next) : Optional.empty();
   }
 
-  /** With a line end, a short response fits into one frame. A long one is not copied for that. */
-  private static ByteBuffer asLine(ByteBuffer body) {
-    int length = body.remaining();
-    return length > ResponseBudget.SMALL_BYTES || length > 0 && body.get(body.limit() - 1) == '\n'
-        ? body
-        : ByteBuffer.allocate(length + 1).put(body).put((byte) '\n').flip();
+  @Override
+  public long bytesToFollow() {
+    return stream().map(StreamedBody::bytesToFollow).orElse(0L);
   }
 
   @Override

@@ -7,7 +7,6 @@ import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.MessageJsonWriter;
 import io.conclave.net.grpc.PiecewiseBody;
 import io.conclave.net.grpc.Status;
-import io.conclave.net.grpc.StreamedCall;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.wire.StreamedBody;
 import io.conclave.net.wire.TransferBudget.Reservation;
@@ -15,17 +14,20 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.util.ByteString;
 
 /** The HTTP body of a streaming call on the JSON gateway: one line of JSON for each response. */
 final class GatewayStream implements StreamedBody {
   private static final String BEFORE = "{\"result\":";
-  private static final String AFTER = "}\n";
 
   private final ResponseBudget budget;
   private final LongResponses longResponses;
   private final Consumer<GatewayStream> closed;
-  private StreamedCall call;
+  private final GatewayFormat format;
+  private final String lineEnd;
+  private final boolean needsLeader;
+  private CountedStream call;
 
   /** The reservation for the line that is being sent. */
   private Optional<Reservation> reservation = Optional.empty();
@@ -42,12 +44,22 @@ final class GatewayStream implements StreamedBody {
   private volatile Runnable wakeUp = () -> {};
 
   private volatile boolean stopped;
+  private volatile boolean leaderLost;
 
   /**
+   * @param lineEnd the text after each message; a WebSocket has none
    * @param closed called when the stream is closed
    */
   GatewayStream(
-      ResponseBudget budget, LongResponses longResponses, Consumer<GatewayStream> closed) {
+      ResponseBudget budget,
+      LongResponses longResponses,
+      GatewayFormat format,
+      String lineEnd,
+      boolean needsLeader,
+      Consumer<GatewayStream> closed) {
+    this.format = format;
+    this.lineEnd = lineEnd;
+    this.needsLeader = needsLeader;
     this.longResponses = longResponses;
     this.budget = budget;
     this.closed = closed;
@@ -59,7 +71,7 @@ final class GatewayStream implements StreamedBody {
    * @param begun a call that has already received the client's requests
    * @return the call's status, if it failed before its first response
    */
-  Optional<Status> attach(StreamedCall begun) {
+  Optional<Status> attach(CountedStream begun) {
     call = begun;
     if (call.next().isPresent()) {
       call.takeBack();
@@ -85,6 +97,14 @@ final class GatewayStream implements StreamedBody {
     wakeUp.run();
   }
 
+  /** Ends a stream that needs a leader after its current line. May be called from any thread. */
+  void onLeaderLost() {
+    if (needsLeader) {
+      leaderLost = true;
+      wakeUp.run();
+    }
+  }
+
   @Override
   public long length() {
     return -1;
@@ -102,7 +122,7 @@ final class GatewayStream implements StreamedBody {
     if (failure.isPresent()) {
       releaseLine();
       end = failure;
-      return end.map(GatewayStream::error);
+      return end.map(this::error);
     }
     if (longLine.isPresent() && longLine.get().state() != State.WHOLE) {
       return stopped ? Optional.empty() : longLine.get().next();
@@ -111,33 +131,44 @@ final class GatewayStream implements StreamedBody {
     if (stopped || end.isPresent()) {
       return Optional.empty();
     }
+    if (leaderLost) {
+      end = Optional.of(EtcdError.NO_LEADER.status());
+      return end.map(this::error);
+    }
     Optional<Message> message = call.next();
     if (message.isEmpty()) {
       end = call.end();
-      return end.filter(GatewayStream::isFailure).map(GatewayStream::error);
+      return end.filter(GatewayStream::isFailure).map(this::error);
     }
     if (message.get().isLazy()) {
-      var encoding = MessageJsonWriter.between(BEFORE, AFTER);
-      longLine = longResponses.open(message.get(), Optional.empty(), encoding);
+      longLine =
+          longResponses.openJson(
+              message.get(), Optional.empty(), BEFORE, "}" + lineEnd, call::countSentBytes);
       longLine.ifPresentOrElse(
           line -> line.begin(this::wakeUp), () -> waitForBudget(LongResponses.SEND_BYTES_MIN));
       return Optional.empty();
     }
     JsonBytes json = new JsonBytes(256).raw(BEFORE);
     MessageJsonWriter.write(json, message.get());
-    ByteString line = json.raw(AFTER).toByteString();
+    ByteString line = json.raw('}').raw(lineEnd).toByteString();
     if (line.length() > ResponseBudget.SMALL_BYTES) {
       reservation = budget.reserve(line.length());
       if (reservation.isEmpty() && !budget.canEverFit(line.length())) {
         end = Optional.of(EtcdError.EXHAUSTED_PLAIN.status(budget.refusalMessage(line.length())));
-        return end.map(GatewayStream::error);
+        return end.map(this::error);
       }
       if (reservation.isEmpty()) {
         waitForBudget(line.length());
         return Optional.empty();
       }
     }
+    call.countSentBytes(message.get().encodedBytes());
     return Optional.of(line.asByteBuffer());
+  }
+
+  @Override
+  public long bytesToFollow() {
+    return longLine.map(PiecewiseBody::bytesToFollow).orElse(0L);
   }
 
   private void waitForBudget(long bytes) {
@@ -147,17 +178,14 @@ final class GatewayStream implements StreamedBody {
         this::wakeUp, Thread::startVirtualThread); // never from within next()
   }
 
-  private static ByteBuffer error(Status status) {
-    return new JsonBytes(256)
-        .raw("{\"error\":{\"grpc_code\":")
-        .number(status.code().number())
-        .raw(",\"http_code\":")
-        .number(status.code().http())
-        .raw(",\"message\":")
-        .string(status.message())
-        .raw("}}\n")
-        .toByteString()
-        .asByteBuffer();
+  private ByteBuffer error(Status status) {
+    call.countAs(status);
+    return format.streamError(status, lineEnd).asByteBuffer();
+  }
+
+  /** Returns the whole response of a call that failed before its first message. */
+  HttpResponse refusal(Status status) {
+    return format.refusedStream(status, lineEnd);
   }
 
   @Override

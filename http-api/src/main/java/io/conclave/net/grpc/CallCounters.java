@@ -43,11 +43,11 @@ public final class CallCounters {
     return byIndex[call.index()];
   }
 
-  void countReceivedBytes(int bytes) {
+  public void countReceivedBytes(long bytes) {
     metrics.receivedBytes.add(bytes);
   }
 
-  void countSentBytes(long bytes) {
+  public void countSentBytes(long bytes) {
     metrics.sentBytes.add(bytes);
   }
 }

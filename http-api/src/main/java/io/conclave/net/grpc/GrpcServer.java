@@ -99,9 +99,14 @@ public final class GrpcServer implements OtherProtocol {
    */
   public void sweep() {
     secondsWithoutLeader = hasLeader() ? 0 : secondsWithoutLeader + 1;
-    if (secondsWithoutLeader >= SECONDS_WITHOUT_LEADER) {
+    if (hasLostLeader()) {
       needLeader.forEach(GrpcCall::failWithoutLeader);
     }
+  }
+
+  /** Whether the latest {@link #sweep} found that there has been no leader for too long. */
+  public boolean hasLostLeader() {
+    return secondsWithoutLeader >= SECONDS_WITHOUT_LEADER;
   }
 
   Calls calls() {

@@ -11,6 +11,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 
 /**
@@ -103,6 +105,12 @@ public final class LongResponses {
   /** Like {@link #open(Message, Optional, PiecewiseBody.Encoding)}, for any content. */
   public Optional<PiecewiseBody> open(
       Optional<Reservation> reserved, PiecewiseBody.Content content) {
+    return open(reserved, content, new AtomicLong());
+  }
+
+  /** Opens a body whose content may set {@code length} before it writes its first piece. */
+  private Optional<PiecewiseBody> open(
+      Optional<Reservation> reserved, PiecewiseBody.Content content, AtomicLong length) {
     PiecewiseBody.Content checked =
         (pieceBytes, values, pieces) -> {
           try {
@@ -121,10 +129,32 @@ public final class LongResponses {
                       : SMALL_PIECE_BYTES;
               var body =
                   new PiecewiseBody(
-                      checked, pieceBytes, budget, threads, reservation, open::remove);
+                      checked, length, pieceBytes, budget, threads, reservation, open::remove);
               open.put(body, Source.of(newest.get()));
               return body;
             });
+  }
+
+  /**
+   * Opens the body of a message in JSON between two ASCII texts, and counts it as traffic. The
+   * message is measured first, so that its pieces can form one chunk or frame.
+   */
+  public Optional<PiecewiseBody> openJson(
+      Message message,
+      Optional<Reservation> reserved,
+      String before,
+      String after,
+      LongConsumer sentBytes) {
+    var length = new AtomicLong();
+    return open(
+        reserved,
+        (pieceBytes, values, pieces) -> {
+          length.set(MessageJsonWriter.length(message) + before.length() + after.length());
+          sentBytes.accept(message.encodedBytes());
+          MessageJsonWriter.between(before, after)
+              .encode(message.loading(values), pieceBytes, pieces);
+        },
+        length);
   }
 
   /**

@@ -8,6 +8,7 @@ import io.conclave.base.Bytes;
 import io.conclave.net.grpc.MessageType.Field;
 import io.conclave.net.grpc.MessageType.Kind;
 import java.io.IOException;
+import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -20,30 +21,45 @@ import java.util.Optional;
 public final class MessageJson {
   private static final JsonFactory JSON = new JsonFactory();
 
-  private MessageJson() {}
+  /** Longer numbers with a fraction or exponent are refused, because their parser is quadratic. */
+  private static final int DECIMAL_CHARS_MAX = 100;
+
+  private static final int INTEGER_DIGITS_MAX = 20;
+
+  private final boolean skipsUnknownEnums;
+
+  /** Creates a parser that either skips or refuses the names that an enum lacks. */
+  public MessageJson(boolean skipsUnknownEnums) {
+    this.skipsUnknownEnums = skipsUnknownEnums;
+  }
 
   /** Reads the first message of the text. An empty text and {@code null} are empty messages. */
   public static Message read(MessageType type, Bytes text) throws MalformedMessage {
-    return read(type, text, ReadLimits.VALUES_MAX);
+    return new MessageJson(false).first(type, text, ReadLimits.VALUES_MAX);
   }
 
   /** Reads the first message of the text, which may have {@code valuesMax} values. */
-  public static Message read(MessageType type, Bytes text, long valuesMax) throws MalformedMessage {
+  public Message first(MessageType type, Bytes text, long valuesMax) throws MalformedMessage {
     return read(type, text, 1, valuesMax).stream().findFirst().orElseGet(type::create);
   }
 
   /** Reads the object at the parser's current token, without the limit on the number of fields. */
   public static Message readResponse(MessageType type, JsonParser parser)
       throws IOException, MalformedMessage {
-    return readMessage(parser, type, ReadLimits.trusted(), 0);
+    return new MessageJson(true).readMessage(parser, type, ReadLimits.trusted(), 0);
   }
 
   /** Reads all of the concatenated messages of a streaming call. */
   public static List<Message> readAll(MessageType type, Bytes text) throws MalformedMessage {
+    return new MessageJson(false).all(type, text);
+  }
+
+  /** Like {@link #readAll}, with this parser's rule for enums. */
+  public List<Message> all(MessageType type, Bytes text) throws MalformedMessage {
     return read(type, text, Integer.MAX_VALUE, ReadLimits.VALUES_MAX);
   }
 
-  private static List<Message> read(MessageType type, Bytes text, int messagesMax, long valuesMax)
+  private List<Message> read(MessageType type, Bytes text, int messagesMax, long valuesMax)
       throws MalformedMessage {
     List<Message> messages = new ArrayList<>();
     ReadLimits limits = new ReadLimits(valuesMax);
@@ -61,8 +77,7 @@ public final class MessageJson {
     }
   }
 
-  private static Message readMessage(
-      JsonParser parser, MessageType type, ReadLimits limits, int depth)
+  private Message readMessage(JsonParser parser, MessageType type, ReadLimits limits, int depth)
       throws IOException, MalformedMessage {
     limits.checkDepth(depth);
     if (parser.currentToken() != JsonToken.START_OBJECT) {
@@ -84,12 +99,14 @@ public final class MessageJson {
     return message;
   }
 
-  private static void readField(
+  private void readField(
       JsonParser parser, Message message, Field field, ReadLimits limits, int depth)
       throws IOException, MalformedMessage {
     if (!field.repeated()) {
       limits.count();
-      message.read(field, readValue(parser, field, limits, depth));
+      if (!isSkipped(parser, field)) {
+        message.read(field, readValue(parser, field, limits, depth));
+      }
       return;
     }
     if (parser.currentToken() != JsonToken.START_ARRAY) {
@@ -97,11 +114,20 @@ public final class MessageJson {
     }
     while (parser.nextToken() != JsonToken.END_ARRAY) {
       limits.count();
-      message.read(field, readValue(parser, field, limits, depth));
+      if (!isSkipped(parser, field)) {
+        message.read(field, readValue(parser, field, limits, depth));
+      }
     }
   }
 
-  private static Object readValue(JsonParser parser, Field field, ReadLimits limits, int depth)
+  private boolean isSkipped(JsonParser parser, Field field) throws IOException {
+    return skipsUnknownEnums
+        && field.kind() == Kind.ENUM
+        && parser.currentToken() == JsonToken.VALUE_STRING
+        && !field.values().contains(parser.getText());
+  }
+
+  private Object readValue(JsonParser parser, Field field, ReadLimits limits, int depth)
       throws IOException, MalformedMessage {
     if (field.kind() == Kind.MESSAGE) {
       return readMessage(parser, Schema.type(field.type()), limits, depth + 1);
@@ -143,7 +169,9 @@ public final class MessageJson {
     }
     try {
       // Go skips the line ends that MIME encoders write. Java's MIME decoder would skip any junk.
-      return Bytes.adopt(Base64.getDecoder().decode(text.replace("\n", "").replace("\r", "")));
+      String joined = text.replace("\n", "").replace("\r", "");
+      boolean isUrlSafe = joined.indexOf('-') >= 0 || joined.indexOf('_') >= 0;
+      return Bytes.adopt((isUrlSafe ? Base64.getUrlDecoder() : Base64.getDecoder()).decode(joined));
     } catch (IllegalArgumentException malformed) {
       throw new MalformedMessage("illegal base64 data in " + field.name());
     }
@@ -151,9 +179,21 @@ public final class MessageJson {
 
   private static Long number(Field field, String text) throws MalformedMessage {
     try {
-      return field.kind() == Kind.UINT64 ? Long.parseUnsignedLong(text) : Long.parseLong(text);
-    } catch (NumberFormatException none) {
+      String digits = asInteger(text);
+      return field.kind() == Kind.UINT64 ? Long.parseUnsignedLong(digits) : Long.parseLong(digits);
+    } catch (NumberFormatException | ArithmeticException none) {
       throw new MalformedMessage("json: %s is not a number".formatted(field.name()));
     }
+  }
+
+  /** Rewrites a whole number such as {@code 30.0}, {@code 3e1} or {@code -0} in plain digits. */
+  private static String asInteger(String text) {
+    if (text.length() > DECIMAL_CHARS_MAX) {
+      return text;
+    }
+    BigDecimal number = new BigDecimal(text).stripTrailingZeros();
+    return number.scale() <= 0 && number.scale() > -INTEGER_DIGITS_MAX
+        ? number.toPlainString()
+        : text;
   }
 }

@@ -1,10 +1,13 @@
 package io.conclave.net.grpc;
 
 import io.conclave.base.Bytes;
+import io.conclave.base.Value;
 import io.conclave.json.JsonBytes;
 import io.conclave.net.grpc.MessageType.Field;
 import java.util.Base64;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 
 /** Writes messages in the JSON form that {@link MessageJson} reads, whole or in pieces. */
@@ -19,6 +22,11 @@ public final class MessageJsonWriter {
   private final int fullBytes;
   private final Consumer<Bytes> pieces;
 
+  /**
+   * Present if the writer only measures. It then adds the length of base64 instead of writing it.
+   */
+  private Optional<LongAdder> measured = Optional.empty();
+
   private MessageJsonWriter(JsonBytes json, int fullBytes, Consumer<Bytes> pieces) {
     this.json = json;
     this.fullBytes = fullBytes;
@@ -28,6 +36,23 @@ public final class MessageJsonWriter {
   /** Appends a whole message to {@code json}. */
   public static void write(JsonBytes json, Message message) {
     new MessageJsonWriter(json, Integer.MAX_VALUE, piece -> {}).write(message);
+  }
+
+  /** Returns the length of a message in JSON. It reads no value from disk, but may take long. */
+  static long length(Message message) {
+    var length = new LongAdder();
+    var json = new JsonBytes(2 * SPARE_BYTES);
+    var writer =
+        new MessageJsonWriter(
+            json,
+            SPARE_BYTES,
+            piece -> {
+              length.add(piece.length());
+              Protobuf.yieldToOthers();
+            });
+    writer.measured = Optional.of(length);
+    writer.write(message);
+    return length.sum() + json.length();
   }
 
   /** Returns the encoding that writes a message between two texts. */
@@ -67,7 +92,7 @@ public final class MessageJsonWriter {
   private static boolean isEmpty(Object value) {
     return switch (value) {
       case Long number -> number == 0;
-      case Bytes bytes -> bytes.isEmpty();
+      case Value bytes -> bytes.length() == 0;
       case List<?> list -> list.isEmpty();
       default -> false;
     };
@@ -80,10 +105,25 @@ public final class MessageJsonWriter {
       case INT64 -> json.raw('"').raw(Long.toString((Long) value)).raw('"');
       case UINT64 -> json.raw('"').raw(Long.toUnsignedString((Long) value)).raw('"');
       case UINT32 -> json.number((Long) value);
-      case ENUM -> json.string(field.values().get(((Long) value).intValue()));
+      case ENUM -> writeEnum(field, (Long) value);
       case STRING -> json.raw('"').escaped((Bytes) value).raw('"');
-      case BYTES -> writeBase64((Bytes) value);
+      case BYTES -> {
+        if (measured.isPresent()) {
+          json.raw("\"\"");
+          measured.get().add(4L * Math.ceilDiv(((Value) value).length(), 3));
+        } else {
+          writeBase64((Bytes) value);
+        }
+      }
       case MESSAGE -> write((Message) value);
+    }
+  }
+
+  private void writeEnum(Field field, long number) {
+    if (number >= 0 && number < field.values().size()) {
+      json.string(field.values().get((int) number));
+    } else {
+      json.raw(Long.toString(number));
     }
   }
 

@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
 /**
@@ -35,6 +36,9 @@ public final class PiecewiseBody implements StreamedBody, LongResponses.Evictabl
   private volatile Optional<Status> failure = Optional.empty();
   private boolean begun;
 
+  /** The bytes that the connection has yet to take. It is positive only for measured content. */
+  private final AtomicLong untaken;
+
   /** A wire format. */
   @FunctionalInterface
   public interface Encoding {
@@ -57,6 +61,7 @@ public final class PiecewiseBody implements StreamedBody, LongResponses.Evictabl
 
   PiecewiseBody(
       Content content,
+      AtomicLong untaken,
       int pieceBytes,
       ResponseBudget budget,
       ReadThreads threads,
@@ -65,6 +70,7 @@ public final class PiecewiseBody implements StreamedBody, LongResponses.Evictabl
     this.values = new ReadAhead(budget, this::evict, threads);
     this.reservation = reservation;
     this.closed = closed;
+    this.untaken = untaken;
     this.encoder = Thread.ofVirtual().unstarted(() -> encode(content, pieceBytes));
   }
 
@@ -140,7 +146,13 @@ public final class PiecewiseBody implements StreamedBody, LongResponses.Evictabl
     }
     reservation.recordProgress(piece.length());
     values.recordProgress(piece.length());
+    untaken.addAndGet(-piece.length());
     return Optional.of(ByteBuffer.wrap(piece.unsafeArray()));
+  }
+
+  @Override
+  public long bytesToFollow() {
+    return Math.max(0, untaken.get());
   }
 
   @Override

@@ -15,7 +15,7 @@ public record Status(Code code, String message) {
     return "rpc error: code = %s desc = %s".formatted(name, message);
   }
 
-  /** The gRPC status codes in use, each with the HTTP status that etcd's gateway maps it to. */
+  /** The gRPC status codes in use, each with the HTTP status that etcd 3.4's gateway maps it to. */
   public enum Code {
     OK(0, 200),
     CANCELED(1, 408),

@@ -334,6 +334,8 @@ final class HeadReader {
       }
       case UPGRADE -> namesWebSocket |= value(line, from, end).equalsIgnoreCase("websocket");
       case WEBSOCKET_KEY, WEBSOCKET_VERSION, WEBSOCKET_PROTOCOL -> keep(header, line, from, end);
+      case METADATA_AUTHORIZATION, METADATA_TOKEN, METADATA_HAS_LEADER ->
+          keep(header, line, from, end);
       case CONTENT_LENGTH -> {
         long declared = number(value(line, from, end));
         if (declared < 0 || contentLength >= 0 && declared != contentLength) {

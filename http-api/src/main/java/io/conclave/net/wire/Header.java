@@ -14,6 +14,9 @@ public enum Header {
   ORIGIN("Origin"),
   FORWARDED_FOR("X-Forwarded-For"),
   AUTHORIZATION("Authorization"),
+  METADATA_AUTHORIZATION("Grpc-Metadata-Authorization"),
+  METADATA_TOKEN("Grpc-Metadata-Token"),
+  METADATA_HAS_LEADER("Grpc-Metadata-Hasleader"),
 
   /** Routes see this header only for the target {@code /}, so other requests don't pay for it. */
   ACCEPT("Accept"),

@@ -20,8 +20,8 @@ final class ResponseWriter {
    */
   static final int PIECE_BYTES_MAX = 64 << 10;
 
-  /** Maximum framing around the data of a chunk: eight digits and two CRLFs. */
-  private static final int FRAMING_BYTES = 12;
+  /** Maximum framing around the data of a chunk: 16 digits and two CRLFs. */
+  private static final int FRAMING_BYTES = 20;
 
   private static final ByteBuffer NO_BODY = ByteBuffer.allocate(0).asReadOnlyBuffer();
   private static final byte[] LAST_CHUNK = HeadWriter.ascii("0\r\n\r\n");
@@ -36,6 +36,9 @@ final class ResponseWriter {
   private Optional<StreamedBody> stream = Optional.empty();
 
   private boolean inChunks;
+
+  /** The unsent data bytes of the chunk whose size has been sent. */
+  private long chunkBytesLeft;
 
   /** The unsent part of the body, or of the stream's current piece. */
   private ByteBuffer rest = NO_BODY;
@@ -125,7 +128,13 @@ final class ResponseWriter {
         switch (stream.get().state()) {
           case GOING_ON -> {}
           case BROKEN -> connection.cut();
-          case WHOLE -> endStream();
+          case WHOLE -> {
+            if (chunkBytesLeft > 0) {
+              connection.cut();
+            } else {
+              endStream();
+            }
+          }
         }
         if (stream.isPresent()) {
           return;
@@ -159,17 +168,27 @@ final class ResponseWriter {
     return take(piece(count), count);
   }
 
-  /** Encodes one chunk, or several if they are small and already available. */
+  /**
+   * Encodes the next part of a chunk, or several chunks if they are small and already available.
+   */
   private ByteBuf chunks() {
     ByteBuf piece =
         piece(Math.min(rest.remaining(), PIECE_BYTES_MAX - FRAMING_BYTES) + FRAMING_BYTES);
     do {
       int count = Math.min(rest.remaining(), piece.writableBytes() - FRAMING_BYTES);
-      int digits = Math.max(1, (35 - Integer.numberOfLeadingZeros(count)) / 4);
-      for (int shift = 4 * (digits - 1); shift >= 0; shift -= 4) {
-        piece.writeByte(Character.forDigit(count >>> shift & 15, 16));
+      if (chunkBytesLeft == 0) {
+        chunkBytesLeft = rest.remaining() + stream.orElseThrow().bytesToFollow();
+        int digits = (67 - Long.numberOfLeadingZeros(chunkBytesLeft)) / 4;
+        for (int shift = 4 * (digits - 1); shift >= 0; shift -= 4) {
+          piece.writeByte(Character.forDigit((int) (chunkBytesLeft >>> shift) & 15, 16));
+        }
+        piece.writeShort('\r' << 8 | '\n');
       }
-      take(piece.writeShort('\r' << 8 | '\n'), count).writeShort('\r' << 8 | '\n');
+      take(piece, count);
+      chunkBytesLeft -= count;
+      if (chunkBytesLeft == 0) {
+        piece.writeShort('\r' << 8 | '\n');
+      }
     } while (!rest.hasRemaining()
         && pull()
         && rest.remaining() <= piece.writableBytes() - FRAMING_BYTES);

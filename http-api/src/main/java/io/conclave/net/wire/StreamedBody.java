@@ -23,6 +23,15 @@ public interface StreamedBody {
    */
   Optional<ByteBuffer> next();
 
+  /**
+   * Returns how many bytes of later pieces belong to the same message as the latest piece. A
+   * message is sent as one HTTP chunk or WebSocket frame, because many clients parse each of these
+   * on its own.
+   */
+  default long bytesToFollow() {
+    return 0;
+  }
+
   /** Returns why {@link #next} has no data. */
   State state();
 

@@ -11,11 +11,10 @@ import java.util.Optional;
 /**
  * A WebSocket (RFC 6455) as the body of a response with status 101. Its frames are sent like any
  * streamed body, so back-pressure, the idle timeout and the connection limit apply unchanged. Each
- * line of the {@link Endpoint} is one text message, and each piece of a line is one fragment, so a
- * long message is never held whole. Runs on the event loop of the connection.
+ * message of the {@link Endpoint} is one text frame, which is written in pieces, so a long message
+ * is never held whole. Runs on the event loop of the connection.
  */
 public final class WebSocket implements StreamedBody {
-  private static final int CONTINUATION = 0x0;
   private static final int TEXT = 0x1;
   private static final int CLOSE = 0x8;
   private static final int PONG = 0xA;
@@ -24,14 +23,13 @@ public final class WebSocket implements StreamedBody {
   /** Smaller lengths are stored in the second byte. This value announces a two-byte length. */
   private static final int TWO_BYTE_LENGTH = 126;
 
-  private static final int HEADER_BYTES_MAX = 4;
-  private static final int FRAME_BYTES_MAX = 0xFFFF;
+  private static final int TWO_BYTE_LENGTH_MAX = 0xFFFF;
+  private static final int EIGHT_BYTE_LENGTH = 127;
+  private static final int HEADER_BYTES_MAX = 10;
   private static final int REASON_BYTES_MAX = 123;
 
   /** A payload up to this size is copied behind its header, to save a write. */
   private static final int COPIED_BYTES_MAX = 2 << 10;
-
-  private static final ByteBuffer NOTHING = ByteBuffer.allocate(0).asReadOnlyBuffer();
 
   /** The application behind a socket. When its body is complete, the socket is closed. */
   public interface Endpoint extends StreamedBody {
@@ -47,9 +45,6 @@ public final class WebSocket implements StreamedBody {
   private Optional<WebSocketReader> reader = Optional.empty();
   private Runnable wakeUp = () -> {};
 
-  /** The unsent part of the endpoint's latest piece. */
-  private ByteBuffer text = NOTHING;
-
   /** The payload of the frame whose header was sent last, if it was not sent with it. */
   private Optional<ByteBuffer> payload = Optional.empty();
 
@@ -57,7 +52,10 @@ public final class WebSocket implements StreamedBody {
   private Optional<ByteBuffer> pong = Optional.empty();
 
   private Optional<WebSocketCloseStatus> closing = Optional.empty();
-  private boolean inMessage;
+
+  /** Whether the current frame needs further pieces. No control frame may come between them. */
+  private boolean inFrame;
+
   private boolean goingAway;
   private boolean closeSent;
 
@@ -120,6 +118,9 @@ public final class WebSocket implements StreamedBody {
       payload = Optional.empty();
       return rest;
     }
+    if (inFrame) {
+      return nextPiece();
+    }
     if (closeSent) {
       return Optional.empty();
     }
@@ -127,48 +128,26 @@ public final class WebSocket implements StreamedBody {
       return Optional.of(closeFrame(closing.get()));
     }
     if (pong.isPresent()) {
-      ByteBuffer frame = frame(FINAL | PONG, pong.get());
+      ByteBuffer frame = frame(FINAL | PONG, pong.get(), 0);
       pong = Optional.empty();
       return Optional.of(frame);
     }
-    while (!text.hasRemaining()) {
-      text = NOTHING;
-      Optional<ByteBuffer> piece = endpoint.next();
-      if (piece.isEmpty()) {
-        return endpoint.state() == State.WHOLE ? Optional.of(lastFrame()) : Optional.empty();
-      }
-      text = piece.get();
+    Optional<ByteBuffer> piece = nextPiece();
+    if (piece.isEmpty()) {
+      return endpoint.state() == State.WHOLE ? Optional.of(lastFrame()) : Optional.empty();
     }
-    return Optional.of(textFrame());
+    return Optional.of(frame(FINAL | TEXT, piece.get(), endpoint.bytesToFollow()));
   }
 
-  /** Frames the text up to the next newline, which ends the message and is not sent. */
-  private ByteBuffer textFrame() {
-    int from = text.position();
-    int limit = Math.min(text.limit(), from + FRAME_BYTES_MAX);
-    int end = from;
-    while (end < limit && text.get(end) != '\n') {
-      end++;
+  private Optional<ByteBuffer> nextPiece() {
+    Optional<ByteBuffer> piece = endpoint.next();
+    if (piece.isPresent()) {
+      inFrame = endpoint.bytesToFollow() > 0;
     }
-    boolean isLast = end < limit;
-    text.position(isLast ? end + 1 : end);
-    return fragment(text.slice(from, end - from), isLast);
+    return piece;
   }
 
-  private ByteBuffer fragment(ByteBuffer data, boolean isLast) {
-    int opcode = inMessage ? CONTINUATION : TEXT;
-    inMessage = !isLast;
-    return frame(isLast ? FINAL | opcode : opcode, data);
-  }
-
-  /**
-   * Returns the next frame after the endpoint's body has ended: the end of an unfinished message,
-   * then the close frame.
-   */
   private ByteBuffer lastFrame() {
-    if (inMessage) {
-      return fragment(NOTHING, true);
-    }
     return closeFrame(
         goingAway
             ? WebSocketCloseStatus.ENDPOINT_UNAVAILABLE
@@ -180,16 +159,20 @@ public final class WebSocket implements StreamedBody {
     reader.ifPresent(WebSocketReader::stop);
     byte[] reason = status.reasonText().getBytes(StandardCharsets.UTF_8);
     ByteBuffer data = ByteBuffer.allocate(Short.BYTES + reason.length);
-    return frame(FINAL | CLOSE, data.putShort((short) status.code()).put(reason).flip());
+    return frame(FINAL | CLOSE, data.putShort((short) status.code()).put(reason).flip(), 0);
   }
 
-  private ByteBuffer frame(int firstByte, ByteBuffer data) {
-    int length = data.remaining();
+  private ByteBuffer frame(int firstByte, ByteBuffer data, long bytesToFollow) {
+    long length = data.remaining() + bytesToFollow;
     boolean copies = length <= COPIED_BYTES_MAX;
-    ByteBuffer frame = ByteBuffer.allocate(HEADER_BYTES_MAX + (copies ? length : 0));
-    frame.put((byte) firstByte).put((byte) Math.min(length, TWO_BYTE_LENGTH));
-    if (length >= TWO_BYTE_LENGTH) {
-      frame.putShort((short) length);
+    ByteBuffer frame = ByteBuffer.allocate(HEADER_BYTES_MAX + (copies ? data.remaining() : 0));
+    frame.put((byte) firstByte);
+    if (length < TWO_BYTE_LENGTH) {
+      frame.put((byte) length);
+    } else if (length <= TWO_BYTE_LENGTH_MAX) {
+      frame.put((byte) TWO_BYTE_LENGTH).putShort((short) length);
+    } else {
+      frame.put((byte) EIGHT_BYTE_LENGTH).putLong(length);
     }
     if (copies) {
       frame.put(data);

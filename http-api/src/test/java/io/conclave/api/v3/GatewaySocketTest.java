@@ -153,7 +153,7 @@ final class GatewaySocketTest {
   }
 
   @Test
-  void longMessagesTravelInFragments() throws Exception {
+  void longMessagesTravelInBothDirections() throws Exception {
     String value = "v".repeat(150_000);
     try (var client = new Client(server, "kv/put")) {
       client.socket.sendText("{\"key\":\"" + base64("long") + "\",", false).join();

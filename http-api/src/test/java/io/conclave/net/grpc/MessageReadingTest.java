@@ -90,7 +90,7 @@ final class MessageReadingTest {
     String put = "{\"requestPut\":{\"key\":\"YQ==\",\"value\":\"YQ==\"}}";
     Bytes json = Bytes.utf8("{\"success\":[" + (put + ",").repeat(12_999) + put + "]}");
     long valuesMax = ReadLimits.valuesMax(13_000);
-    Bytes wire = Protobuf.encode(MessageJson.read(TxnRequest.TYPE, json, valuesMax));
+    Bytes wire = Protobuf.encode(new MessageJson(false).first(TxnRequest.TYPE, json, valuesMax));
     assertEquals(
         13_000, ((TxnRequest) Protobuf.decode(TxnRequest.TYPE, wire, valuesMax)).success().size());
     assertThrows(
@@ -119,5 +119,22 @@ final class MessageReadingTest {
             parse(MemberAddRequest.TYPE, "{\"peerURLs\":[\"a\"],\"peerURLs\":[\"b\"]}");
     assertEquals(List.of("b"), add.peerUrls());
     assertEquals(List.of(), setFields(parse(PutRequest.TYPE, "{\"lease\":1,\"lease\":null}")));
+  }
+
+  @Test
+  void integersMayHaveAFractionOfZeroOrAnExponent() throws MalformedMessage {
+    for (String number : List.of("30.0", "3e1", "\"3E+1\"", "300e-1")) {
+      assertEquals(30, ((PutRequest) parse(PutRequest.TYPE, "{\"lease\":" + number + "}")).lease());
+    }
+    for (String number : List.of("0.5", "1e19", "1e999999999", "1e-999999999", "\"\"", "true")) {
+      assertThrows(
+          MalformedMessage.class, () -> parse(PutRequest.TYPE, "{\"lease\":" + number + "}"));
+    }
+  }
+
+  @Test
+  void base64MayBeUrlSafeAndUnpadded() throws MalformedMessage {
+    assertEquals(
+        "???>>>a", ((PutRequest) parse(PutRequest.TYPE, "{\"key\":\"Pz8_Pj4-YQ\"}")).key().utf8());
   }
 }
