@@ -16,10 +16,13 @@ final class ForwardedBody implements StreamedBody {
   /** Number of bytes queued for the client above which reading from the member is paused. */
   private static final int WAITING_BYTES_MAX = 32 << 10;
 
+  private record Part(ByteBuf data, long bytesToFollow) {}
+
   private final Forwarding forwarding;
   private final long declaredLength;
-  private final Deque<ByteBuf> waiting = new ArrayDeque<>();
+  private final Deque<Part> waiting = new ArrayDeque<>();
   private int waitingBytes;
+  private long bytesToFollow;
   private ByteBuf sending = Unpooled.EMPTY_BUFFER;
   private State state = State.GOING_ON;
   private boolean receivedData;
@@ -35,13 +38,13 @@ final class ForwardedBody implements StreamedBody {
   }
 
   /** Queues a part of the body, and takes ownership of the buffer. */
-  void add(ByteBuf part) {
+  void add(ByteBuf part, long restOfChunk) {
     if (!part.isReadable() || state != State.GOING_ON) {
       part.release();
       return;
     }
     receivedData = true;
-    waiting.add(part);
+    waiting.add(new Part(part, restOfChunk));
     waitingBytes += part.readableBytes();
     if (waitingBytes > WAITING_BYTES_MAX) {
       forwarding.readMember(false);
@@ -85,12 +88,19 @@ final class ForwardedBody implements StreamedBody {
     if (waiting.isEmpty()) {
       return Optional.empty();
     }
-    sending = waiting.pop();
+    Part part = waiting.pop();
+    sending = part.data();
+    bytesToFollow = part.bytesToFollow();
     waitingBytes -= sending.readableBytes();
     if (waiting.isEmpty() && state == State.GOING_ON) {
       forwarding.readMember(true);
     }
     return Optional.of(sending.nioBuffer());
+  }
+
+  @Override
+  public long bytesToFollow() {
+    return bytesToFollow;
   }
 
   @Override
@@ -111,7 +121,7 @@ final class ForwardedBody implements StreamedBody {
     }
     sending.release();
     sending = Unpooled.EMPTY_BUFFER;
-    waiting.forEach(ByteBuf::release);
+    waiting.forEach(part -> part.data().release());
     waiting.clear();
   }
 }

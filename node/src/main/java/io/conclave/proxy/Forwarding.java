@@ -347,7 +347,7 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
   }
 
   /** Handles a part of the member's response. */
-  void onResponsePart(HttpObject part) {
+  void onResponsePart(HttpObject part, long bytesToFollow) {
     if (part.decoderResult().isFailure()) {
       ReferenceCountUtil.release(part);
       member.orElseThrow().channel().close();
@@ -366,7 +366,7 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
         content.release();
         return;
       }
-      responseBody.orElseThrow().add(content.content());
+      responseBody.orElseThrow().add(content.content(), bytesToFollow);
       if (part instanceof LastHttpContent) {
         endResponse();
       }
@@ -480,6 +480,10 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
     endpoints.failed(broken);
     untried = new ArrayDeque<>(endpoints.inOrder());
     tryNext();
+  }
+
+  boolean isHeadRequest() {
+    return request.method().equals("HEAD");
   }
 
   private boolean isWatch() {

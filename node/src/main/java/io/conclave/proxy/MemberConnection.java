@@ -12,8 +12,8 @@ import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelInitializer;
-import io.netty.handler.codec.http.HttpClientCodec;
 import io.netty.handler.codec.http.HttpObject;
+import io.netty.handler.codec.http.HttpRequestEncoder;
 import io.netty.handler.codec.http.HttpResponse;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.ssl.SslHandler;
@@ -41,14 +41,13 @@ import org.slf4j.LoggerFactory;
  */
 final class MemberConnection extends ChannelInboundHandlerAdapter {
   private static final Logger LOG = LoggerFactory.getLogger(MemberConnection.class);
-  private static final int LINE_BYTES_MAX = 4 << 10;
-  private static final int HEAD_BYTES_MAX = 64 << 10;
-  private static final int PART_BYTES_MAX = 16 << 10;
 
   private final Pool pool;
   private final Endpoint endpoint;
   private Channel channel;
   private Forwarding user;
+  private final ResponseDecoder decoder =
+      new ResponseDecoder(() -> user != null && user.isHeadRequest());
   private boolean reused;
   private boolean ends;
   private boolean timedOut;
@@ -114,7 +113,7 @@ final class MemberConnection extends ChannelInboundHandlerAdapter {
       channel.close();
     } else {
       ends |= message instanceof HttpResponse head && !HttpUtil.isKeepAlive(head);
-      user.onResponsePart((HttpObject) message);
+      user.onResponsePart((HttpObject) message, decoder.bytesToFollow());
     }
   }
 
@@ -260,7 +259,7 @@ final class MemberConnection extends ChannelInboundHandlerAdapter {
           }
           channel
               .pipeline()
-              .addLast(new HttpClientCodec(LINE_BYTES_MAX, HEAD_BYTES_MAX, PART_BYTES_MAX))
+              .addLast(new HttpRequestEncoder(), connection.decoder)
               .addLast(connection);
         }
       };

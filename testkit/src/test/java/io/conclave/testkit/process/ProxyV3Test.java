@@ -119,6 +119,21 @@ final class ProxyV3Test {
   }
 
   @Test
+  void aChunkStaysWholeAndIsPassedOnBeforeItsEnd() throws Exception {
+    try (var client = WireConnection.open(proxy.clientUrl(), ProcessCluster.PATIENCE)) {
+      client.send(WireRequest.form("POST", "/v3/watch", "{}"));
+      var member = REQUESTS.take().getOutputStream();
+      member.write(
+          "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n10001\r\na".getBytes(US_ASCII));
+      client.readHead();
+      assertEquals("a", client.readSome().orElseThrow().utf8());
+      member.write(("b".repeat(0x10000) + "\r\n1\r\nc\r\n").getBytes(US_ASCII));
+      assertEquals(0x10000, client.readChunk().length());
+      assertEquals("c", client.readChunk());
+    }
+  }
+
+  @Test
   void aClientThatOnlyStopsSendingGetsTheResponseToAWrite() throws Exception {
     try (var client = WireConnection.open(proxy.clientUrl(), ProcessCluster.PATIENCE)) {
       client.send(WireRequest.form("POST", "/v3/kv/put", "{}"));
