@@ -79,8 +79,7 @@ public final class RestartChecks {
     ArteryAddress address = ArteryAddress.of(reached);
     MemberUrl first = reached.getFirst();
     // Test fixtures listen elsewhere but advertise the default URL, so they have the ids of a
-    // default
-    // member on the same machine. They have no peers that could confuse the two.
+    // default member on the same machine. They have no peers that could confuse the two.
     boolean mayBeFixture = isAlone && first.isLocal() && first.equals(advertised.getFirst());
     if (!mayBeFixture && !first.isUnix()) {
       refuseClone(address, first.scheme());
