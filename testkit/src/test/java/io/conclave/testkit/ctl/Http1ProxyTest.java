@@ -28,7 +28,7 @@ class Http1ProxyTest {
   private final CountDownLatch watched = new CountDownLatch(1);
 
   @Test
-  void compareAndLockUseTheJsonGateway() throws Exception {
+  void authEnableCompareAndLockUseTheJsonGateway() throws Exception {
     var proxy = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     try (var cluster = ConclaveCluster.start(1)) {
       URI member = cluster.member(0).clientEndpoint();
@@ -38,11 +38,11 @@ class Http1ProxyTest {
       String url = "http://localhost:" + proxy.getAddress().getPort() + PATH;
       String direct = "--command-timeout 60s --user root:pw --endpoints " + member + " ";
       String proxied = "--total-timeout 60s --timeout 60s --no-sync -u root:pw -C " + url + " ";
-      for (String command :
-          List.of(
-              "put key value", "user add root:pw", "user grant-role root root", "auth enable")) {
-        succeeds(start("3", direct + command));
-      }
+      succeeds(start("3", direct + "put key value"));
+      succeeds(start("2", proxied + "user add root:pw"));
+      succeeds(start("", proxied + "auth enable"));
+      Outcome anonymous = start("3", direct.replace("--user root:pw ", "") + "get key").awaitEnd();
+      assertTrue(anonymous.err().contains("user name is empty"), anonymous::toString);
       succeeds(start("2", proxied + "compare " + url + " " + member));
       try (Running holder = start("3", direct + "lock mutex --ttl 600")) {
         holder.awaitOutput("mutex/");

@@ -222,30 +222,30 @@ public final class AuthCommands {
    * @return whether authentication was enabled
    */
   private static boolean enableForV3Keys(Cluster cluster) throws Failure {
-    if (!isOpenStoreOfV3(cluster)) {
-      return false;
-    }
     try (Client client = cluster.v3Client()) {
+      if (!isOpenStoreOfV3(cluster, client)) {
+        return false;
+      }
       client.call(AuthService.AUTH_ENABLE, new AuthEnableRequest());
       return true;
     }
   }
 
-  private static boolean isOpenStoreOfV3(Cluster cluster) {
+  private static boolean isOpenStoreOfV3(Cluster cluster, Client client) {
     try {
-      if (!cluster.hasOneStore() || get(cluster, ENABLE).at("enabled").isTrue()) {
+      if (!cluster.hasOneStore()
+          || get(cluster, ENABLE).at("enabled").isTrue()
+          || !client.reachesMember()) {
         return false;
       }
-      try (Client client = cluster.v3Client()) {
-        Set<String> apis = apisInHistory(client);
-        if (!apis.isEmpty()) {
-          return !apis.contains("v2");
-        }
-        // No API is recorded for keys that were imported from etcd.
-        var count = new RangeRequest().key(ALL_KEYS).rangeEnd(ALL_KEYS).countOnly(true);
-        return get(cluster, Diagnosis.PATH).at("etcd3Conventions").isTrue()
-            && client.call(KvService.RANGE, count).count() > 0;
+      Set<String> apis = apisInHistory(client);
+      if (!apis.isEmpty()) {
+        return !apis.contains("v2");
       }
+      // No API is recorded for keys that were imported from etcd.
+      var count = new RangeRequest().key(ALL_KEYS).rangeEnd(ALL_KEYS).countOnly(true);
+      return get(cluster, Diagnosis.PATH).at("etcd3Conventions").isTrue()
+          && client.call(KvService.RANGE, count).count() > 0;
     } catch (Failure unknown) {
       return false; // The v2 request reports the failure, or is followed by a warning.
     }
