@@ -37,6 +37,8 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The choice between v2 and v3, connections, and the v3 commands that keep running. */
 @Tag("slow")
@@ -476,5 +478,22 @@ class V3CommandLineTest {
       variables.put(variable.split("=", 2)[0], variable.split("=", 2)[1]);
     }
     return variables;
+  }
+
+  @ParameterizedTest
+  @CsvSource({"put old v, 1, no role guest was created", "set /old v, 0, does not show which API"})
+  void authEnableExplainsItsChoiceAfterACompaction(
+      String write, int anonymousStatus, String warning) throws Exception {
+    try (var store = ConclaveCluster.builder().withAdditionalArgs("--bcrypt-cost=4").start()) {
+      String at = "ETCDCTL_ENDPOINTS=" + store.member(0).clientEndpoint();
+      run(write, at);
+      String revision =
+          run("put new v -w json", at).out().replaceAll("(?s).*\"revision\":(\\d+).*", "$1");
+      assertEquals(0, run("compaction " + revision, at).status());
+      run("user add root:pw", at);
+      Outcome enabled = run("auth enable", at);
+      assertTrue(enabled.err().contains(warning), enabled::err);
+      assertEquals(anonymousStatus, run("put /old anonymous", at).status());
+    }
   }
 }

@@ -39,7 +39,8 @@ public final class Cluster {
    */
   private static final String CLUSTER_ID = "x-etcd-cluster-id";
 
-  private static final Pattern WITHOUT_CLUSTER_ID = Pattern.compile("/version|" + Diagnosis.PATH);
+  private static final Pattern WITHOUT_CLUSTER_ID =
+      Pattern.compile("/version|/v2/stats/store|" + Diagnosis.PATH);
 
   private static final String V2_OFF =
       "this command line needs the v2 API, which is switched off (--enable-v2=false):"

@@ -15,24 +15,16 @@ import io.conclave.diagnosis.AccessWarning;
 import io.conclave.diagnosis.Diagnosis;
 import io.conclave.net.grpc.AuthEnableRequest;
 import io.conclave.net.grpc.AuthService;
-import io.conclave.net.grpc.ChangeListRequest;
-import io.conclave.net.grpc.ChangeListResponse;
-import io.conclave.net.grpc.HistoryService;
-import io.conclave.net.grpc.KvService;
-import io.conclave.net.grpc.RangeRequest;
 import java.io.IOException;
 import java.io.PrintStream;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 
 /** Implements the {@code user}, {@code role} and {@code auth} commands with the v2 auth API. */
 public final class AuthCommands {
   private static final String USERS = "/v2/auth/users";
   private static final String ROLES = "/v2/auth/roles";
   private static final String ENABLE = "/v2/auth/enable";
-  private static final Bytes ALL_KEYS = Bytes.utf8("\0");
 
   private final Arguments arguments;
   private final Console console;
@@ -221,53 +213,43 @@ public final class AuthCommands {
    *
    * @return whether authentication was enabled
    */
-  private static boolean enableForV3Keys(Cluster cluster) throws Failure {
+  private boolean enableForV3Keys(Cluster cluster) throws Failure {
     try (Client client = cluster.v3Client()) {
-      if (!isOpenStoreOfV3(cluster, client)) {
-        return false;
+      KeyWriters writers;
+      try {
+        if (!cluster.hasOneStore()
+            || get(cluster, ENABLE).at("enabled").isTrue()
+            || !client.reachesMember()) {
+          return false;
+        }
+        writers = KeyWriters.of(client, get(cluster, "/v2/stats/store"));
+        cluster.restartDeadline();
+        if (writers == KeyWriters.V2_OR_NONE) {
+          return false;
+        }
+        if (writers == KeyWriters.UNKNOWN
+            && !get(cluster, Diagnosis.PATH).at("etcd3Conventions").isTrue()) {
+          console
+              .err()
+              .println(
+                  "Warning: the history does not show which API wrote the keys, so v2's rules"
+                      + " for the role guest apply.");
+          return false;
+        }
+      } catch (Failure unknown) {
+        return false; // The v2 request reports the failure, or is followed by a warning.
       }
       client.call(AuthService.AUTH_ENABLE, new AuthEnableRequest());
+      if (writers != KeyWriters.ONLY_V3) {
+        console
+            .err()
+            .println(
+                "Warning: no role guest was created, because the remaining history shows no"
+                    + " write through v2. If clients of v2 need access without credentials, add"
+                    + " that role and grant it permissions with ETCDCTL_API=2.");
+      }
       return true;
     }
-  }
-
-  private static boolean isOpenStoreOfV3(Cluster cluster, Client client) {
-    try {
-      if (!cluster.hasOneStore()
-          || get(cluster, ENABLE).at("enabled").isTrue()
-          || !client.reachesMember()) {
-        return false;
-      }
-      Set<String> apis = apisInHistory(client);
-      if (!apis.isEmpty()) {
-        return !apis.contains("v2");
-      }
-      // No API is recorded for keys that were imported from etcd.
-      var count = new RangeRequest().key(ALL_KEYS).rangeEnd(ALL_KEYS).countOnly(true);
-      return get(cluster, Diagnosis.PATH).at("etcd3Conventions").isTrue()
-          && client.call(KvService.RANGE, count).count() > 0;
-    } catch (Failure unknown) {
-      return false; // The v2 request reports the failure, or is followed by a warning.
-    }
-  }
-
-  /** Returns the APIs of the recorded writes, as far back as the newest one of v2. */
-  private static Set<String> apisInHistory(Client client) throws Failure {
-    Set<String> apis = new HashSet<>();
-    var page = new ChangeListResponse();
-    do {
-      var request =
-          new ChangeListRequest()
-              .key(ALL_KEYS)
-              .rangeEnd(ALL_KEYS)
-              .newestFirst(true)
-              .maxRevision(page.nextRevision())
-              .skip(page.nextSkip());
-      page = client.call(HistoryService.CHANGE_LIST, request);
-      page.changes().forEach(change -> apis.add(change.api()));
-    } while (page.more() && !apis.contains("v2"));
-    apis.remove("");
-    return apis;
   }
 
   public void disable() throws Failure {
