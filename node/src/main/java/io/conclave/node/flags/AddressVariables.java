@@ -3,6 +3,9 @@ package io.conclave.node.flags;
 import io.conclave.net.http.HostPort;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.node.log.StartupLog;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -17,17 +20,21 @@ final class AddressVariables {
 
   private final Map<Flag, String> given;
   private final Set<Flag> onCommandLine;
+  private final Set<Flag> mentioned;
   private final StartupLog log;
 
-  private AddressVariables(Map<Flag, String> given, Set<Flag> onCommandLine, StartupLog log) {
+  private AddressVariables(
+      Map<Flag, String> given, Set<Flag> onCommandLine, Set<Flag> mentioned, StartupLog log) {
     this.given = given;
     this.onCommandLine = onCommandLine;
+    this.mentioned = mentioned;
     this.log = log;
   }
 
   /** Changes {@code given}, so that no such variable contradicts a setting or widens loopback. */
-  static void restrict(Map<Flag, String> given, Set<Flag> onCommandLine, StartupLog log) {
-    var variables = new AddressVariables(given, onCommandLine, log);
+  static void restrict(
+      Map<Flag, String> given, Set<Flag> onCommandLine, Set<Flag> mentioned, StartupLog log) {
+    var variables = new AddressVariables(given, onCommandLine, mentioned, log);
     variables.restrictSide(
         Flag.ADDR, Flag.BIND_ADDR, Flag.ADVERTISE_CLIENT_URLS, Flag.LISTEN_CLIENT_URLS);
     variables.restrictSide(
@@ -40,12 +47,18 @@ final class AddressVariables {
   private void restrictSide(Flag address, Flag bindAddress, Flag advertiseUrls, Flag listenUrls) {
     dropIfUnusable(bindAddress, List.of(listenUrls));
     dropIfUnusable(address, List.of(listenUrls, advertiseUrls));
-    if (!isVariable(address) || given.containsKey(bindAddress)) {
+    boolean lostBindAddress = mentioned.contains(bindAddress) && given.containsKey(address);
+    if (given.containsKey(bindAddress) || !(isVariable(address) || lostBindAddress)) {
       return;
     }
     HostPort own = addressOf(address);
     if (new MemberUrl("http", own.host(), own.port()).isLocal()) {
       given.put(bindAddress, own.toString());
+    } else if (lostBindAddress) {
+      given.put(bindAddress, "127.0.0.1:" + own.port());
+      log.warn(
+          "port %s is open only on 127.0.0.1: set %s to an IP address of this machine and a port"
+              .formatted(own.port(), bindAddress.variable()));
     } else {
       log.warn(
           "%s, a variable of etcd 0.4, opens port %s on all interfaces: unset it if it is meant for another program"
@@ -65,6 +78,9 @@ final class AddressVariables {
     HostPort own = addressOf(flag);
     if (Long.parseLong(own.port()) > PORT_MAX) {
       return Optional.of("its port is above " + PORT_MAX);
+    }
+    if ((flag == Flag.BIND_ADDR || flag == Flag.PEER_BIND_ADDR) && !canBind(own.host())) {
+      return Optional.of("this machine cannot listen on " + own.host());
     }
     String founders = given.getOrDefault(Flag.INITIAL_CLUSTER, "");
     String name = given.getOrDefault(Flag.NAME, Flag.NAME.defaultText());
@@ -86,5 +102,15 @@ final class AddressVariables {
 
   private HostPort addressOf(Flag flag) {
     return new FlagValues(given).address(flag);
+  }
+
+  /** The port is not tried, because an etcd that is being replaced may still hold it. */
+  private static boolean canBind(String host) {
+    try (var socket = new Socket()) {
+      socket.bind(new InetSocketAddress(host, 0));
+      return true;
+    } catch (IOException unavailable) {
+      return false;
+    }
   }
 }

@@ -92,7 +92,7 @@ public final class CommandLine {
     mentioned.addAll(variables.mentioned());
     String file = given.getOrDefault(Flag.CONFIG_FILE, "");
     if (file.isEmpty()) {
-      AddressVariables.restrict(given, flags.keySet(), log);
+      AddressVariables.restrict(given, flags.keySet(), mentioned, log);
       var values = new FlagValues(given, mentioned);
       given
           .keySet()

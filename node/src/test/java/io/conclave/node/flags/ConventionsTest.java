@@ -73,4 +73,14 @@ final class ConventionsTest {
     assertEquals(10, settings.heartbeatInterval().toMillis());
     assertEquals(50, settings.electionTimeout().toMillis());
   }
+
+  @ParameterizedTest
+  @CsvSource({"localhost:1", "127.0.0.1:99999", "192.0.2.1:1"})
+  void anUnusableBindVariableLeavesLoopback(String bind) throws StartRefused {
+    var variables =
+        Map.of("ETCD_ADDR", "192.0.2.1:1", "ETCD_BIND_ADDR", bind, "ETCD_PEER_BIND_ADDR", bind);
+    var settings = NodeSettings.from(values("--enable-v2=false", variables), log);
+    assertEquals("http://127.0.0.1:1", MemberUrl.join(settings.listenClientUrls()));
+    assertEquals("http://localhost:2380", MemberUrl.join(settings.listenPeerUrls()));
+  }
 }
