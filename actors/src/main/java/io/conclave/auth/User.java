@@ -29,9 +29,13 @@ public record User(Bytes name, Bytes passwordHash, Names roles) {
     return randomHash.concat(NO_PASSWORD_MARK);
   }
 
-  /** Whether the user was added with the option {@code no_password}. */
+  /**
+   * Whether the user was added with the option {@code no_password}, or imported without a hash. An
+   * import cannot use the mark: all members must compute the same hash, and a predictable one would
+   * let anybody sign tokens.
+   */
   public boolean hasNoPassword() {
-    return passwordHash.equals(markedAsNoPassword(bcryptHash()));
+    return passwordHash.isEmpty() || passwordHash.equals(markedAsNoPassword(bcryptHash()));
   }
 
   public boolean hasRole(Bytes role) {

@@ -170,7 +170,8 @@ public final class V3Auth {
     if (!user.noPassword() && !user.hash().isEmpty() && usableHash(user).isEmpty()) {
       warnings.accept(
           "the v3 user %s needs a new password, because the stored one is not a bcrypt hash"
-              .formatted(name.utf8()));
+                  .formatted(name.utf8())
+              + ": delete the user and add it again");
     }
   }
 

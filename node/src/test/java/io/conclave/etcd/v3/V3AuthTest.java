@@ -272,4 +272,13 @@ final class V3AuthTest {
   private static Permission permission(String key, String end) {
     return new Permission(Permission.READ, new Scope(Bytes.utf8(key), Bytes.utf8(end)));
   }
+
+  @Test
+  void anImportedUserKeepsTheOptionNoPassword() {
+    var records = new AuthRecords();
+    records.users.put(User.ROOT, new UserRecord(Bytes.EMPTY, List.of(), true, Bytes.EMPTY));
+    User user = V3Auth.state(records, warnings::add).user(User.ROOT).orElseThrow();
+    assertTrue(user.hasNoPassword());
+    assertEquals(Bytes.EMPTY, user.passwordHash());
+  }
 }
