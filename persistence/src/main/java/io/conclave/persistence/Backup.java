@@ -53,6 +53,12 @@ public record Backup(
     Optional<Long> endedCluster,
     boolean keepsRevisions,
     ClusterOrigin origin) {
+  /**
+   * The {@link SnapshotOwner#cut} that stands for {@link ClusterOrigin#servedOnlyV3}. Release 1.1.0
+   * treats it like 0, whereas an unknown origin code would weaken its TLS rules.
+   */
+  private static final long ONLY_V3_CUT = -1;
+
   /** File name of a backup that is stored as a data directory, relative to {@code member}. */
   public static final String FILE = "backup.snapshot";
 
@@ -89,6 +95,9 @@ public record Backup(
       ClusterOrigin origin =
           ClusterOrigin.ofCode(read.meta().bootstrapHash())
               .orElse(new ClusterOrigin(keepsRevisions, true));
+      if (read.owner().cut() == ONLY_V3_CUT) {
+        origin = ClusterOrigin.ETCD_3_WITHOUT_V2;
+      }
       return new Backup(loaded.tree(), position, mark, ended, keepsRevisions, origin);
     } catch (HeapTooSmall tooLarge) {
       throw new IOException(tooLarge.getMessage(), tooLarge);
@@ -122,8 +131,19 @@ public record Backup(
    */
   static SnapshotHandle handle(
       KeySpace tree, LogPosition position, HardState state, long bootstrapHash) {
+    return handle(tree, position, new SnapshotOwner(0, state, true), bootstrapHash);
+  }
+
+  /** Wraps the tree of a backup, with all facts of its origin. */
+  static SnapshotHandle handle(
+      KeySpace tree, LogPosition position, HardState state, ClusterOrigin origin) {
+    var owner = new SnapshotOwner(origin.servedOnlyV3() ? ONLY_V3_CUT : 0, state, true);
+    return handle(tree, position, owner, origin.code());
+  }
+
+  private static SnapshotHandle handle(
+      KeySpace tree, LogPosition position, SnapshotOwner owner, long bootstrapHash) {
     var meta = new SnapshotMeta(position, tree.membership(), bootstrapHash, tree.stamp());
-    var owner = new SnapshotOwner(0, state, true);
     return new SnapshotHandle(meta, owner, SnapshotHandle.Tree.of(tree));
   }
 
@@ -311,7 +331,7 @@ public record Backup(
         endedCluster
             .map(id -> new HardState(position.term(), new MemberId(id), commit))
             .orElse(HardState.INITIAL);
-    write(handle(tree, position, end, origin.code()), target, progress);
+    write(handle(tree, position, end, origin), target, progress);
   }
 
   /**

@@ -34,7 +34,7 @@ public final class RunningBackup {
     DiskReserve reserve = DiskReserve.of(directory, settings.diskReserveBytes());
     Runnable hold = holdValues(member);
     try {
-      SnapshotHandle handle = Backup.handle(tree, position, HardState.INITIAL, origin.code());
+      SnapshotHandle handle = Backup.handle(tree, position, HardState.INITIAL, origin);
       SnapshotWriter.write(file, handle, Backup.spaceCheck(directory, reserve), false);
       SnapshotReader.verify(file);
       return FileChannel.open(file, READ, DELETE_ON_CLOSE);

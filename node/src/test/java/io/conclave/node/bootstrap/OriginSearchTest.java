@@ -74,6 +74,9 @@ final class OriginSearchTest {
   void aSnapshotKeepsTheConventionsOfATakeover() throws Exception {
     var origin = ClusterOrigin.ETCD_3_WITHOUT_V2;
     assertEquals(ClusterOrigin.ETCD_3.code(), origin.code());
+    Path backup = home.resolve("backup");
+    new Backup(TREE, POSITION, "", Optional.empty(), false, origin).write(backup);
+    assertEquals(origin, restore(backup));
     assertEquals(origin, restore(saved(EtcdExport.of(TREE, POSITION, origin, home))));
   }
 
