@@ -15,6 +15,7 @@ import io.conclave.net.grpc.MalformedMessage;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.MessageJson;
 import io.conclave.net.grpc.MessageJsonWriter;
+import io.conclave.net.grpc.ReadLimits;
 import io.conclave.net.grpc.Reply;
 import io.conclave.net.grpc.Rpc;
 import io.conclave.net.grpc.Status;
@@ -65,7 +66,7 @@ public final class GatewayRoute {
    */
   private final int requestBytesMax;
 
-  private final long valuesMax;
+  private final GrpcServer.Limits limits;
 
   /** The streaming responses that are currently open. */
   private final Set<GatewayStream> open = ConcurrentHashMap.newKeySet();
@@ -90,7 +91,7 @@ public final class GatewayRoute {
     this.bodies = bodies;
     this.budget = budget;
     this.requestBytesMax = limits.requestBytesMax();
-    this.valuesMax = limits.valuesMax();
+    this.limits = limits;
   }
 
   /** Handles a request for the URL of {@code call}. */
@@ -116,7 +117,7 @@ public final class GatewayRoute {
   public CompletionStage<HttpResponse> read(Rpc<?, ?> call, Bytes json, HttpRequest request) {
     try {
       return calls
-          .handle(call, parser.first(call.request(), json, valuesMax), credentials(request))
+          .handle(call, parser.first(call.request(), json), credentials(request))
           .thenApply(reply -> response(call, reply, uncounted -> {}));
     } catch (MalformedMessage malformed) {
       return failed(EtcdError.INVALID_PLAIN.status(malformed.getMessage()));
@@ -158,11 +159,13 @@ public final class GatewayRoute {
     if (body.get().length() > JSON_GROWTH * requestBytesMax) {
       return tooLarge();
     }
+    ReadLimits reading = limits.forRequest();
+    boolean awaitsReply = false;
     try {
       if (call.streams()) {
         return stream(call, parser.all(call.request(), body.get().bytes()), request, opened);
       }
-      Message parsed = parser.first(call.request(), body.get().bytes(), valuesMax);
+      Message parsed = parser.first(call.request(), body.get().bytes(), reading);
       if (parsed.encodedBytes() > requestBytesMax) {
         return tooLarge();
       }
@@ -172,9 +175,16 @@ public final class GatewayRoute {
             .getAttribute(ClientGone.KEY)
             .ifPresent(client -> client.onDisconnect(() -> longReply.cancel(false)));
       }
-      return reply.thenApply(given -> response(call, given, counters::countSentBytes));
+      awaitsReply = true;
+      return reply
+          .whenComplete((given, bug) -> reading.release())
+          .thenApply(given -> response(call, given, counters::countSentBytes));
     } catch (MalformedMessage malformed) {
-      return failed(EtcdError.INVALID_PLAIN.status(malformed.getMessage()));
+      return failed(malformed.status(EtcdError.INVALID_PLAIN));
+    } finally {
+      if (!awaitsReply) {
+        reading.release();
+      }
     }
   }
 

@@ -267,22 +267,31 @@ final class GrpcCall implements StreamHandler {
     server.counters().of(method).received();
     server.counters().countReceivedBytes(wantedBytes);
     calling = true;
+    ReadLimits limits = server.limits().forRequest();
+    boolean awaitsReply = false;
     try {
-      Message request =
-          Protobuf.decode(method.request(), Bytes.adopt(whole), server.limits().valuesMax());
+      Message request = Protobuf.decode(method.request(), Bytes.adopt(whole), limits);
       if (streamed == null) {
         CompletionStage<Reply> reply = server.calls().handle(method, request, from);
         if (reply instanceof LongReply longReply) {
           awaited = longReply;
         }
-        reply.whenComplete(this::respondOnEventLoop);
+        awaitsReply = true;
+        reply.whenComplete(
+            (given, bug) -> {
+              limits.release();
+              respondOnEventLoop(given, bug);
+            });
       } else {
         streamed.receive(request);
         wakeUp();
       }
     } catch (MalformedMessage malformed) {
-      end(EtcdError.MALFORMED_MESSAGE.status(malformed.getMessage()));
+      end(malformed.status(EtcdError.MALFORMED_MESSAGE));
     } finally {
+      if (!awaitsReply) {
+        limits.release();
+      }
       calling = false;
       message = new byte[0];
       prefixBytes = 0;

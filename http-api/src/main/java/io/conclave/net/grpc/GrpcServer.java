@@ -2,6 +2,7 @@ package io.conclave.net.grpc;
 
 import io.conclave.net.http.OtherProtocol;
 import io.conclave.net.http.ResponseBudget;
+import io.conclave.net.wire.ByteBudget;
 import io.conclave.net.wire.Http2ServerConnection;
 import io.conclave.net.wire.Http2Setup;
 import io.conclave.net.wire.TransferBudget;
@@ -38,8 +39,18 @@ public final class GrpcServer implements OtherProtocol {
    *
    * @param requestBytesMax maximum size of a request message
    * @param valuesMax maximum number of values in it
+   * @param parsed the budget for large parsed requests, until they are answered
    */
-  public record Limits(int requestBytesMax, long valuesMax) {}
+  public record Limits(int requestBytesMax, long valuesMax, ByteBudget parsed) {
+    public Limits(int requestBytesMax, long valuesMax) {
+      this(requestBytesMax, valuesMax, ReadLimits.newBudget());
+    }
+
+    /** Returns the limits for one request, which the caller must release. */
+    public ReadLimits forRequest() {
+      return new ReadLimits(valuesMax, parsed);
+    }
+  }
 
   /**
    * @param requestBudget the budget for request messages while they are received

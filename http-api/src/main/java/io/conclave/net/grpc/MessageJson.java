@@ -35,12 +35,17 @@ public final class MessageJson {
 
   /** Reads the first message of the text. An empty text and {@code null} are empty messages. */
   public static Message read(MessageType type, Bytes text) throws MalformedMessage {
-    return new MessageJson(false).first(type, text, ReadLimits.VALUES_MAX);
+    return new MessageJson(false).first(type, text);
   }
 
-  /** Reads the first message of the text, which may have {@code valuesMax} values. */
-  public Message first(MessageType type, Bytes text, long valuesMax) throws MalformedMessage {
-    return read(type, text, 1, valuesMax).stream().findFirst().orElseGet(type::create);
+  /** Like {@link #read}, with this parser's rule for enums. */
+  public Message first(MessageType type, Bytes text) throws MalformedMessage {
+    return first(type, text, new ReadLimits(ReadLimits.VALUES_MAX));
+  }
+
+  /** Reads the first message of the text within the given limits. */
+  public Message first(MessageType type, Bytes text, ReadLimits limits) throws MalformedMessage {
+    return read(type, text, 1, limits).stream().findFirst().orElseGet(type::create);
   }
 
   /** Reads the object at the parser's current token, without the limit on the number of fields. */
@@ -56,13 +61,12 @@ public final class MessageJson {
 
   /** Like {@link #readAll}, with this parser's rule for enums. */
   public List<Message> all(MessageType type, Bytes text) throws MalformedMessage {
-    return read(type, text, Integer.MAX_VALUE, ReadLimits.VALUES_MAX);
+    return read(type, text, Integer.MAX_VALUE, new ReadLimits(ReadLimits.VALUES_MAX));
   }
 
-  private List<Message> read(MessageType type, Bytes text, int messagesMax, long valuesMax)
+  private List<Message> read(MessageType type, Bytes text, int messagesMax, ReadLimits limits)
       throws MalformedMessage {
     List<Message> messages = new ArrayList<>();
-    ReadLimits limits = new ReadLimits(valuesMax);
     try (JsonParser parser = JSON.createParser(text.unsafeArray())) {
       while (messages.size() < messagesMax && parser.nextToken() != null) {
         limits.count();

@@ -52,12 +52,12 @@ public final class Protobuf {
   }
 
   public static Message decode(MessageType type, Bytes bytes) throws MalformedMessage {
-    return decode(type, bytes, ReadLimits.VALUES_MAX);
+    return decode(type, bytes, new ReadLimits(ReadLimits.VALUES_MAX));
   }
 
-  static Message decode(MessageType type, Bytes bytes, long valuesMax) throws MalformedMessage {
+  static Message decode(MessageType type, Bytes bytes, ReadLimits limits) throws MalformedMessage {
     byte[] all = bytes.unsafeArray();
-    return new Reader(all, new ReadLimits(valuesMax)).readInto(type.create(), all.length, 0);
+    return new Reader(all, limits).readInto(type.create(), all.length, 0);
   }
 
   /** Decodes a server's response or a stored record, without the limit on the number of fields. */

@@ -1,5 +1,7 @@
 package io.conclave.net.grpc;
 
+import io.conclave.net.wire.ByteBudget;
+
 /**
  * Limits the number of values and the nesting depth of a client's message while it is parsed. An
  * empty nested message takes two bytes on the wire, but fifty on the heap.
@@ -17,18 +19,44 @@ public final class ReadLimits {
   /** Covers one comparison and one operation in each branch, with all their fields. */
   private static final int OPERATION_VALUES = 40;
 
-  /** Keeps one parsed message below about a quarter of the heap. */
+  /** Keeps all large messages together below about a quarter of the heap. */
   private static final int HEAP_BYTES_PER_VALUE = 256;
+
+  private static final int VALUE_BYTES = 64;
+
+  /** The number of values for which memory is reserved at once. */
+  private static final int STEP_VALUES = 1024;
 
   /** Allows 256 nested transactions in etcd's log, twice its default, and protects the stack. */
   private static final int TRUSTED_DEPTH_MAX = 515;
 
   private final long valuesMax;
+  private final ByteBudget shared;
+  private long reservedBytes;
   private long values;
   private int depthMax = DEPTH_MAX;
 
   ReadLimits(long valuesMax) {
+    this(valuesMax, new ByteBudget(Long.MAX_VALUE));
+  }
+
+  /** Creates limits that charge {@code shared} for the values beyond {@link #VALUES_MAX}. */
+  ReadLimits(long valuesMax, ByteBudget shared) {
     this.valuesMax = valuesMax;
+    this.shared = shared;
+  }
+
+  /** Returns a budget for all requests of a server, which admits one of the largest. */
+  static ByteBudget newBudget() {
+    return new ByteBudget(Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_VALUE * VALUE_BYTES);
+  }
+
+  /** Returns the message's memory to the budget, when its call has ended. */
+  public void release() {
+    if (reservedBytes > 0) {
+      shared.release(reservedBytes);
+      reservedBytes = 0;
+    }
   }
 
   /** Returns the limit on values that admits transactions of this size, if the heap holds them. */
@@ -54,6 +82,13 @@ public final class ReadLimits {
           "the message has more than "
               + valuesMax
               + " fields: split it, or raise --max-txn-ops and the heap");
+    }
+    if (values > VALUES_MAX && values % STEP_VALUES == 0) {
+      long bytes = (long) STEP_VALUES * VALUE_BYTES;
+      if (!shared.reserve(bytes)) {
+        throw MalformedMessage.overBudget();
+      }
+      reservedBytes += bytes;
     }
   }
 

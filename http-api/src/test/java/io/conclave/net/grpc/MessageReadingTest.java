@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.base.Bytes;
+import io.conclave.net.wire.ByteBudget;
 import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -90,12 +91,17 @@ final class MessageReadingTest {
     String put = "{\"requestPut\":{\"key\":\"YQ==\",\"value\":\"YQ==\"}}";
     Bytes json = Bytes.utf8("{\"success\":[" + (put + ",").repeat(12_999) + put + "]}");
     long valuesMax = ReadLimits.valuesMax(13_000);
-    Bytes wire = Protobuf.encode(new MessageJson(false).first(TxnRequest.TYPE, json, valuesMax));
+    Bytes wire =
+        Protobuf.encode(
+            new MessageJson(false).first(TxnRequest.TYPE, json, new ReadLimits(valuesMax)));
     assertEquals(
-        13_000, ((TxnRequest) Protobuf.decode(TxnRequest.TYPE, wire, valuesMax)).success().size());
+        13_000,
+        ((TxnRequest) Protobuf.decode(TxnRequest.TYPE, wire, new ReadLimits(valuesMax)))
+            .success()
+            .size());
     assertThrows(
         MalformedMessage.class,
-        () -> Protobuf.decode(TxnRequest.TYPE, wire, ReadLimits.valuesMax(128)));
+        () -> Protobuf.decode(TxnRequest.TYPE, wire, new ReadLimits(ReadLimits.valuesMax(128))));
   }
 
   @Test
@@ -136,5 +142,20 @@ final class MessageReadingTest {
   void base64MayBeUrlSafeAndUnpadded() throws MalformedMessage {
     assertEquals(
         "???>>>a", ((PutRequest) parse(PutRequest.TYPE, "{\"key\":\"Pz8_Pj4-YQ\"}")).key().utf8());
+  }
+
+  @Test
+  void largeRequestsShareOneBudget() throws MalformedMessage {
+    var limits = new GrpcServer.Limits(1 << 20, 100_000, new ByteBudget(1 << 20));
+    Bytes wire = Bytes.utf8("\n\0".repeat(60_000)); // empty comparisons
+    ReadLimits first = limits.forRequest();
+    ReadLimits second = limits.forRequest();
+    Protobuf.decode(TxnRequest.TYPE, wire, first);
+    var refusal =
+        assertThrows(MalformedMessage.class, () -> Protobuf.decode(TxnRequest.TYPE, wire, second));
+    assertEquals(EtcdError.TOO_MANY_REQUESTS.status(), refusal.status(EtcdError.INVALID_PLAIN));
+    first.release();
+    second.release();
+    assertEquals(0, limits.parsed().reserved());
   }
 }
