@@ -6,6 +6,7 @@ import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.member.MemberReply;
 import io.conclave.member.StrictReconfiguration;
+import io.conclave.net.http.MemberUrl;
 import io.conclave.raft.core.MemberIds;
 import io.conclave.raft.core.Membership;
 import io.conclave.raft.core.Membership.Change;
@@ -44,6 +45,9 @@ public final class MemberChanges {
      */
     record Unhealthy(String problem) implements Result {}
 
+    /** No member can be added, because it could not reach an existing one. */
+    record Unreachable(String problem) implements Result {}
+
     record Refused(Refusal why) implements Result {}
 
     /** The outcome is unknown, or the change cannot be made now. */
@@ -79,6 +83,14 @@ public final class MemberChanges {
 
   private CompletionStage<Result> make(Proposal.Change proposal) {
     Change change = proposal.change();
+    if (change instanceof Change.Add
+        && gateways.published().tree().get().members().stream()
+            .anyMatch(MemberChanges::hasOnlyUnixPeerUrls)) {
+      return CompletableFuture.completedFuture(
+          new Result.Unreachable(
+              MemberUrl.PEERS_NEED_TCP
+                  + ", in 'member update' and the peer flags of the existing member"));
+    }
     Optional<String> problem = gateways.strictReconfigCheck() ? problem(change) : Optional.empty();
     Optional<Result> refusal =
         problem.<Result>map(Result.TooFew::new).or(() -> unhealthy(proposal));
@@ -132,5 +144,10 @@ public final class MemberChanges {
       }
       case MemberReply.Failed(Failure why) -> new Result.Undecided(why);
     };
+  }
+
+  private static boolean hasOnlyUnixPeerUrls(ClusterMember member) {
+    return !member.peerUrls().isEmpty()
+        && member.peerUrls().stream().allMatch(url -> url.startsWith("unix"));
   }
 }

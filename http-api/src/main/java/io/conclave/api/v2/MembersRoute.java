@@ -181,6 +181,8 @@ public final class MembersRoute {
             result ->
                 switch (result) {
                   case Result.Done() -> new Attempt.Decided(done);
+                  case Result.Unreachable(String problem) ->
+                      new Attempt.Decided(error(409, problem));
                   case Result.TooFew(String problem) -> new Attempt.Decided(error(500, problem));
                   case Result.Unhealthy(String problem) ->
                       new Attempt.Decided(error(500, StrictReconfiguration.errorText(problem)));

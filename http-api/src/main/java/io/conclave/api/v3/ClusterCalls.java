@@ -164,6 +164,7 @@ public final class ClusterCalls implements Calls {
   private Reply reply(Change change, Result result) {
     return switch (result) {
       case Result.Done() -> Reply.of(changed(change));
+      case Result.Unreachable(String problem) -> EtcdError.REFUSED.reply(problem);
       case Result.TooFew(String problem) ->
           logged(change, problem, EtcdError.REFUSED.reply(StrictReconfiguration.NOT_ENOUGH));
       case Result.Unhealthy(String problem) -> logged(change, problem, EtcdError.UNHEALTHY.reply());

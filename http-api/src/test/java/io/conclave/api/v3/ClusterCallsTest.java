@@ -4,12 +4,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.api.MemberChanges;
 import io.conclave.member.MemberView;
 import io.conclave.net.grpc.ClusterService;
 import io.conclave.net.grpc.MemberAddRequest;
 import io.conclave.net.grpc.MemberListRequest;
 import io.conclave.net.grpc.MemberRemoveRequest;
 import io.conclave.raft.core.MemberId;
+import io.conclave.raft.core.Membership.Change;
 import io.conclave.raft.core.Role;
 import java.io.IOException;
 import java.util.List;
@@ -55,5 +57,27 @@ final class ClusterCallsTest {
     assertEquals("14", V3.client().exchange(ClusterService.MEMBER_LIST, linearizable).status());
     assertEquals(
         1, V3.client().call(ClusterService.MEMBER_LIST, new MemberListRequest()).members().size());
+  }
+
+  @Test
+  void noMemberIsAddedBesideOneWithAUnixSocket() throws Exception {
+    var gateways = V3.server().gateways();
+    var self = gateways.published().tree().get().members().getFirst();
+    var changes = new MemberChanges(gateways);
+    changes
+        .make(new Change.UpdatePeerUrls(self.id(), List.of("unix://peer:0")))
+        .toCompletableFuture()
+        .get();
+    try {
+      var add = new MemberAddRequest().peerUrls(List.of("http://127.0.0.1:3"));
+      var refusal =
+          assertThrows(IOException.class, () -> V3.client().call(ClusterService.MEMBER_ADD, add));
+      assertTrue(refusal.getMessage().contains("only over TCP"), refusal::getMessage);
+    } finally {
+      changes
+          .make(new Change.UpdatePeerUrls(self.id(), self.peerUrls()))
+          .toCompletableFuture()
+          .get();
+    }
   }
 }
