@@ -62,6 +62,21 @@ final class ListenCheck {
     }
   }
 
+  /** Checks all URLs of a member. Clients and peers can share an address only with one scheme. */
+  static void check(NodeSettings settings) throws StartRefused {
+    for (MemberUrl peer : settings.listenPeerUrls()) {
+      for (MemberUrl client : settings.clientAndMetricsUrls()) {
+        if (!peer.isUnix()
+            && !client.isUnix()
+            && peer.isHttps() != client.isHttps()
+            && conflict(address(peer), address(client))) {
+          throw refused(address(client), new BindException("Address already in use"));
+        }
+      }
+    }
+    check(all(settings));
+  }
+
   private static void checkSocketFiles(List<MemberUrl> urls) throws StartRefused {
     for (MemberUrl url : urls) {
       try {

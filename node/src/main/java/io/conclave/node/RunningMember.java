@@ -137,7 +137,7 @@ public final class RunningMember implements AutoCloseable {
       content = DataDirectory.Content.NOTHING;
     }
     Optional<Restoring> restoring = Restoring.begin(settings, content, log);
-    ListenCheck.check(ListenCheck.all(settings)); // an etcd being replaced held the ports until now
+    ListenCheck.check(settings); // an etcd being replaced held the ports until now
     Optional<Bootstrap> bootstrap =
         content == DataDirectory.Content.NOTHING && restoring.isEmpty()
             ? Optional.of(Bootstrap.begin(Founders.find(values, settings, log), values, log))

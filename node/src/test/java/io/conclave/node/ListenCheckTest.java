@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 
 final class ListenCheckTest {
   private static void check(String peerUrl, String clientUrl) throws StartRefused {
-    ListenCheck.check(ListenCheck.all(settings(peerUrl, clientUrl)));
+    ListenCheck.check(settings(peerUrl, clientUrl));
   }
 
   private static NodeSettings settings(String peerUrl, String clientUrl) throws StartRefused {
@@ -34,6 +34,7 @@ final class ListenCheckTest {
     List<String> arguments =
         List.of(
             "--listen-peer-urls=" + peerUrl,
+            "--peer-auto-tls=" + peerUrl.startsWith("https"),
             "--listen-client-urls=" + clientUrl,
             "--advertise-client-urls=" + clientUrl);
     var start = (Request.Start) CommandLine.read(arguments, Map.of(), log);
@@ -120,5 +121,12 @@ final class ListenCheckTest {
     String address = "127.0.0.1:" + FreePort.take();
     var urls = MemberUrl.parseList("http://" + address + ",https://" + address);
     assertEquals(1, ListenCheck.check(urls).size());
+  }
+
+  @Test
+  void httpClientsAndHttpsPeersShareNoAddress() throws Exception {
+    String address = "127.0.0.1:" + FreePort.take();
+    String problem = refused("https://" + address, "http://" + address);
+    assertTrue(problem.contains("already in use"), problem);
   }
 }
