@@ -53,7 +53,8 @@ final class SnapshotGate {
       return;
     }
     Input.SnapshotReceived snapshot = arrived.get();
-    if (port == AgreementPort.NONE || snapshot.meta().position().index() <= core.commitIndex()) {
+    if (port.equals(AgreementPort.NONE)
+        || snapshot.meta().position().index() <= core.commitIndex()) {
       arrived = Optional.empty();
       isHeld = false;
       loop.step(snapshot);

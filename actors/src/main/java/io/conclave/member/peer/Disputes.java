@@ -155,8 +155,9 @@ final class Disputes {
   }
 
   void overruledBy(MemberId peer, Boot boot) {
+    RefusedBoot known = refused.get(peer);
     if (runningStrangers().anyMatch(peer::equals)
-        || (isRefused(peer) && refused.get(peer).boot().equals(boot))) {
+        || (known != null && isRefused(peer) && known.boot().equals(boot))) {
       overruledAt = now;
     }
   }
@@ -327,7 +328,8 @@ final class Disputes {
   }
 
   private boolean runsRefused(MemberId peer) {
-    return isRefused(peer) && isRecent(refused.get(peer).last());
+    RefusedBoot known = refused.get(peer);
+    return known != null && isRefused(peer) && isRecent(known.last());
   }
 
   /** A refused copy does not count against a member whose original is in contact. */
