@@ -108,7 +108,7 @@ final class ModuleRulesTest {
         String usedPackage = ClassReferences.packageOf(used);
         boolean belowApis = c.packageName().startsWith(ROOT + "net.");
         boolean otherVersion =
-            c.packageName().startsWith(ROOT + "api.v") && !usedPackage.equals(c.packageName());
+            c.packageName().startsWith(ROOT + "api.v") && !usedPackage.startsWith(c.packageName());
         if (belowApis && used.startsWith(ROOT + "api.")
             || otherVersion && used.startsWith(ROOT + "api.v")) {
           wrong.add(c.name() + " uses " + used);
@@ -192,7 +192,7 @@ final class ModuleRulesTest {
     List<String> wrong = new ArrayList<>();
     for (ClassReferences c : modules.get("http-api")) {
       for (String called : c.name().startsWith(v3) ? c.methods() : Set.<String>of()) {
-        String caller = c.name().substring(v3.length()).split("\\$")[0];
+        String caller = c.name().substring(c.packageName().length() + 1).split("\\$")[0];
         if (!withoutKeys.contains(caller)
             && !allowedCallers.getOrDefault(called, Set.of(caller)).contains(caller)) {
           wrong.add(c.name() + " calls " + called);

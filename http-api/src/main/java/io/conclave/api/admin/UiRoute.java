@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.conclave.api.MemberGateways;
 import io.conclave.api.auth.AccessControl;
-import io.conclave.api.v3.GatewayRoute;
 import io.conclave.api.v3.V3Access;
+import io.conclave.api.v3.gateway.GatewayRoute;
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.state.KeySpace;

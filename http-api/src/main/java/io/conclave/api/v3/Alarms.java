@@ -1,6 +1,7 @@
 package io.conclave.api.v3;
 
 import io.conclave.api.MemberGateways;
+import io.conclave.api.v3.response.ReplyHeader;
 import io.conclave.cluster.PeerAlarms;
 import io.conclave.cluster.StatusBoard;
 import io.conclave.member.peer.PeerMessage.AlarmReport;

@@ -5,6 +5,7 @@ import io.conclave.api.MemberGateways;
 import io.conclave.api.auth.AccessControl;
 import io.conclave.api.auth.AuthLimits;
 import io.conclave.api.auth.Passwords;
+import io.conclave.api.v3.response.ReplyHeader;
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.auth.AuthChange;
 import io.conclave.auth.AuthChange.Result;

@@ -1,6 +1,8 @@
 package io.conclave.api.v3;
 
 import io.conclave.api.keys.KeyGateway;
+import io.conclave.api.v3.response.ReplyHeader;
+import io.conclave.api.v3.response.ValueViews;
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.base.Bytes;
 import io.conclave.display.DecodedValue;

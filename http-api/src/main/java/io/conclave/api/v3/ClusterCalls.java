@@ -3,6 +3,7 @@ package io.conclave.api.v3;
 import io.conclave.api.MemberChanges;
 import io.conclave.api.MemberChanges.Result;
 import io.conclave.api.MemberGateways;
+import io.conclave.api.v3.response.ReplyHeader;
 import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.MemberReply;

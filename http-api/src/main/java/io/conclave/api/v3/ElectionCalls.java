@@ -2,6 +2,8 @@ package io.conclave.api.v3;
 
 import io.conclave.api.keys.KeyGateway;
 import io.conclave.api.keys.KeyLimits;
+import io.conclave.api.v3.response.KeyMessages;
+import io.conclave.api.v3.response.ReplyHeader;
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.command.KeyResult;

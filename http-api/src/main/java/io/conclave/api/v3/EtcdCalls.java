@@ -1,6 +1,7 @@
 package io.conclave.api.v3;
 
 import io.conclave.api.MemberGateways;
+import io.conclave.api.v3.response.ResponseValues;
 import io.conclave.net.grpc.Calls;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.EtcdError;

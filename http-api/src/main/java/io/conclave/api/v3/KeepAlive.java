@@ -1,5 +1,6 @@
 package io.conclave.api.v3;
 
+import io.conclave.api.v3.response.ReplyHeader;
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.EtcdError;

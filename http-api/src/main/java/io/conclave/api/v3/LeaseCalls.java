@@ -3,6 +3,7 @@ package io.conclave.api.v3;
 import io.conclave.api.MemberGateways;
 import io.conclave.api.keys.KeyGateway;
 import io.conclave.api.v3.Reads.Permission;
+import io.conclave.api.v3.response.ReplyHeader;
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.collection.LazyList;
 import io.conclave.keyspace.command.Command;

@@ -2,6 +2,7 @@ package io.conclave.api.v3;
 
 import io.conclave.api.keys.KeyGateway;
 import io.conclave.api.keys.KeyLimits;
+import io.conclave.api.v3.response.ReplyHeader;
 import io.conclave.base.Bytes;
 import io.conclave.net.grpc.Calls;
 import io.conclave.net.grpc.Credentials;

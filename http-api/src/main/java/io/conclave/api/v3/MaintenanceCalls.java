@@ -3,6 +3,7 @@ package io.conclave.api.v3;
 import io.conclave.api.EtcdVersion;
 import io.conclave.api.MemberGateways;
 import io.conclave.api.keys.KeyGateway;
+import io.conclave.api.v3.response.ReplyHeader;
 import io.conclave.cluster.StatusBoard;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.state.KeySpace;

@@ -1,6 +1,7 @@
 package io.conclave.api.v3;
 
 import io.conclave.api.v3.Reads.Permission;
+import io.conclave.api.v3.response.ReplyHeader;
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.state.ReadView;

@@ -1,5 +1,7 @@
 package io.conclave.api.v3;
 
+import io.conclave.api.v3.response.ProducedStream;
+import io.conclave.api.v3.response.ResponseValues;
 import io.conclave.keyspace.ValueStore;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.EtcdError;

@@ -5,6 +5,8 @@ import io.conclave.api.MemberGateways;
 import io.conclave.api.SnapshotFile;
 import io.conclave.api.keys.KeyGateway;
 import io.conclave.api.keys.KeyGateway.Latest;
+import io.conclave.api.v3.response.ProducedStream;
+import io.conclave.api.v3.response.ReplyHeader;
 import io.conclave.base.UnreadableValue;
 import io.conclave.log.Causes;
 import io.conclave.net.grpc.Credentials;

@@ -3,6 +3,7 @@ package io.conclave.api.v3;
 import static io.conclave.base.Require.require;
 
 import io.conclave.api.SnapshotFile;
+import io.conclave.api.v3.response.ProducedStream;
 import io.conclave.base.Bytes;
 import io.conclave.net.grpc.ResponseHeader;
 import io.conclave.net.grpc.SnapshotResponse;

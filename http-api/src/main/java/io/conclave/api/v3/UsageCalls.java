@@ -1,6 +1,7 @@
 package io.conclave.api.v3;
 
 import io.conclave.api.keys.KeyGateway;
+import io.conclave.api.v3.response.ReplyHeader;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.history.UsageSearch;
 import io.conclave.keyspace.history.UsageSearch.Usage;

@@ -1,4 +1,4 @@
-package io.conclave.api.v3;
+package io.conclave.api.v3.gateway;
 
 import io.conclave.metrics.GrpcMetrics;
 import io.conclave.net.grpc.CallCounters;

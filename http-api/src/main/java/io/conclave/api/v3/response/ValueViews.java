@@ -1,4 +1,4 @@
-package io.conclave.api.v3;
+package io.conclave.api.v3.response;
 
 import io.conclave.base.Bytes;
 import io.conclave.base.Value;
@@ -21,16 +21,16 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /** Builds the responses that show a value or a difference. Its caller checks the permission. */
-final class ValueViews {
+public final class ValueViews {
   private final ClientView tree;
   private final ResponseBudget budget;
 
-  ValueViews(ClientView tree, ResponseBudget budget) {
+  public ValueViews(ClientView tree, ResponseBudget budget) {
     this.tree = tree;
     this.budget = budget;
   }
 
-  BrowseValueResponse value(BrowseValueRequest request) throws Refused {
+  public BrowseValueResponse value(BrowseValueRequest request) throws Refused {
     Value value =
         tree.browser().list(request.key(), Bytes.EMPTY, 1, entry -> true).entries().stream()
             .filter(entry -> entry.key().equals(request.key()))
@@ -51,7 +51,7 @@ final class ValueViews {
         });
   }
 
-  BrowseDiffResponse diff(BrowseDiffRequest request, PagedHistory history) throws Refused {
+  public BrowseDiffResponse diff(BrowseDiffRequest request, PagedHistory history) throws Refused {
     long revision = Math.max(0, request.revision());
     if (revision < history.first()) {
       throw new Refused(EtcdError.COMPACTED.status());

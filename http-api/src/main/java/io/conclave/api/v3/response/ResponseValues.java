@@ -1,4 +1,4 @@
-package io.conclave.api.v3;
+package io.conclave.api.v3.response;
 
 import io.conclave.base.UnreadableValue;
 import io.conclave.keyspace.state.KeySpace;
@@ -44,7 +44,7 @@ public final class ResponseValues {
   }
 
   /** Returns the reply to a unary call, with its values loaded if it is short. */
-  CompletionStage<Reply> loaded(CompletionStage<Reply> reply) {
+  public CompletionStage<Reply> loaded(CompletionStage<Reply> reply) {
     if (reply instanceof LongReply) {
       return reply; // it has no values, and its transport must be able to cancel it
     }
@@ -57,7 +57,7 @@ public final class ResponseValues {
   }
 
   /** Returns a streaming call whose responses have their values loaded if they are short. */
-  StreamedCall loaded(StreamedCall call, Runnable wakeUp) {
+  public StreamedCall loaded(StreamedCall call, Runnable wakeUp) {
     return new LoadingStream(call, this, wakeUp, threads);
   }
 
@@ -140,7 +140,7 @@ public final class ResponseValues {
   }
 
   /** Returns the status for a failure, if an unreadable value caused it. */
-  Optional<Status> status(Throwable failure) {
+  public Optional<Status> status(Throwable failure) {
     return ValueReads.unreadable(failure).map(value -> EtcdError.of(value, newest.get()));
   }
 

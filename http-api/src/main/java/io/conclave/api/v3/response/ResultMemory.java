@@ -1,4 +1,4 @@
-package io.conclave.api.v3;
+package io.conclave.api.v3.response;
 
 import io.conclave.keyspace.command.KeyResult;
 import io.conclave.net.grpc.EtcdError;
@@ -13,10 +13,10 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /** Reserves the memory that the responses of the service {@code KV} need until they are sent. */
-final class ResultMemory {
+public final class ResultMemory {
   private final ResponseBudget budget;
 
-  ResultMemory(ResponseBudget budget) {
+  public ResultMemory(ResponseBudget budget) {
     this.budget = budget;
   }
 
@@ -25,7 +25,7 @@ final class ResultMemory {
    *
    * @param lazyBytes the heap that the lazy parts of the result need while they are sent
    */
-  Reply afterRead(KeyResult result, Message message, LongSupplier lazyBytes) {
+  public Reply afterRead(KeyResult result, Message message, LongSupplier lazyBytes) {
     if (result.bytes() <= ResponseBudget.SMALL_BYTES) {
       return Reply.of(message);
     }
@@ -43,7 +43,7 @@ final class ResultMemory {
    *
    * @param resultBytes the heap that the result may take; 0 if it is always small
    */
-  CompletionStage<Reply> beforeWrite(
+  public CompletionStage<Reply> beforeWrite(
       long resultBytes, Function<Optional<Reservation>, CompletionStage<Reply>> write) {
     if (resultBytes == 0) {
       return write.apply(Optional.empty());

@@ -1,4 +1,4 @@
-package io.conclave.api.v3;
+package io.conclave.api.v3.response;
 
 import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.Message;
@@ -18,7 +18,7 @@ import java.util.function.BiConsumer;
  * the connection, one at a time. The writer blocks while the client is behind, and the event loop
  * serves other connections between two messages. Thread-safe.
  */
-final class ProducedStream implements StreamedCall {
+public final class ProducedStream implements StreamedCall {
 
   private final Message emptyRequest;
   private final BiConsumer<Message, ProducedStream> start;
@@ -38,7 +38,7 @@ final class ProducedStream implements StreamedCall {
   private Optional<Status> end = Optional.empty();
 
   /** Thrown at the writer when the call has ended. */
-  static final class Ended extends IOException {
+  public static final class Ended extends IOException {
     private static final long serialVersionUID = 1;
 
     private final transient Status status;
@@ -48,7 +48,7 @@ final class ProducedStream implements StreamedCall {
       this.status = status;
     }
 
-    Status status() {
+    public Status status() {
       return status;
     }
   }
@@ -57,7 +57,7 @@ final class ProducedStream implements StreamedCall {
    * @param start runs when the request has arrived
    * @param stallTimeout the time for which the writer waits for the client to read one message
    */
-  ProducedStream(
+  public ProducedStream(
       Message emptyRequest,
       BiConsumer<Message, ProducedStream> start,
       Runnable wakeUp,
@@ -94,12 +94,12 @@ final class ProducedStream implements StreamedCall {
   }
 
   /** Records that the client may have the result, and that it is being written. */
-  void accept() {
+  public void accept() {
     decided.complete(null);
   }
 
   /** Blocks until the connection has encoded the previous message, and then offers {@code next}. */
-  void send(Message next) throws IOException {
+  public void send(Message next) throws IOException {
     awaitConnection(false);
     synchronized (this) {
       if (end.isPresent()) {
@@ -111,12 +111,12 @@ final class ProducedStream implements StreamedCall {
   }
 
   /** Blocks until the connection has taken the last message. */
-  void flush() throws IOException {
+  public void flush() throws IOException {
     awaitConnection(true);
   }
 
   /** Blocks until the connection has encoded the last message, including its lazy parts. */
-  void drain() throws IOException {
+  public void drain() throws IOException {
     awaitConnection(false);
   }
 
@@ -148,14 +148,14 @@ final class ProducedStream implements StreamedCall {
   }
 
   /** Ends the call after the message that is waiting. Only the first status counts. */
-  void finish(Status status) {
+  public void finish(Status status) {
     setEnd(status);
     decided.complete(null);
     wakeUp.run();
   }
 
   /** Like {@link #finish}, but discards the waiting message, whose memory is no longer reserved. */
-  void abort(Status status) {
+  public void abort(Status status) {
     synchronized (this) {
       setEnd(status);
       message = Optional.empty();

@@ -1,4 +1,4 @@
-package io.conclave.api.v3;
+package io.conclave.api.v3.response;
 
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Status;

@@ -1,4 +1,4 @@
-package io.conclave.api.v3;
+package io.conclave.api.v3.response;
 
 import io.conclave.collection.LazyList;
 import io.conclave.keyspace.command.KeyResult;
@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** Converts the result of one key operation into its response message. Lazy lists stay lazy. */
-final class KeyMessages {
+public final class KeyMessages {
   private final ReadThreads threads;
   private final long revisionAfter;
 
@@ -34,11 +34,11 @@ final class KeyMessages {
   /**
    * @param outcome an outcome whose result is already resolved
    */
-  static Message of(Outcome.Operated outcome, ResponseHeader header, ReadThreads threads) {
+  public static Message of(Outcome.Operated outcome, ResponseHeader header, ReadThreads threads) {
     return new KeyMessages(outcome, threads).response(outcome.result(), header);
   }
 
-  static io.conclave.net.grpc.KeyValue of(KeyValue found) {
+  public static io.conclave.net.grpc.KeyValue of(KeyValue found) {
     Revisions revisions = found.revisions();
     return new io.conclave.net.grpc.KeyValue()
         .key(found.key())
