@@ -21,7 +21,7 @@ import picocli.CommandLine.ParseResult;
             + " ETCDCTL_ENDPOINTS.",
     footer =
         "%nThe v2 commands, and doctor, top, backup and others: ETCDCTL_API=2 conclavectl help")
-public final class Root implements Program {
+public final class Root implements Program.Online {
   /** The first words of the commands that etcdctl 3 has. */
   public static final List<String> COMMANDS =
       List.of(
@@ -194,16 +194,18 @@ public final class Root implements Program {
     return console;
   }
 
-  /** Returns the command line as it was typed. */
-  List<String> words() {
+  @Override
+  public List<String> words() {
     return words;
   }
 
-  GlobalFlags flags() {
+  @Override
+  public GlobalFlags flags() {
     return flags;
   }
 
-  Client client() throws Failure {
+  @Override
+  public Client client() throws Failure {
     if (clientOrNull == null) {
       clientOrNull = flags.client(console);
     }

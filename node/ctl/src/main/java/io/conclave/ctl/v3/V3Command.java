@@ -21,8 +21,8 @@ abstract class V3Command {
   }
 
   /** Returns the root of a command that only etcdctl has. */
-  final Root root() {
-    return (Root) program();
+  final Program.Online root() {
+    return (Program.Online) program();
   }
 
   final Console console() {
