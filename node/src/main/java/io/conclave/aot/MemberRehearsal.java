@@ -11,7 +11,7 @@ import io.conclave.node.flags.StartRefused;
 import io.conclave.node.log.LogLevels;
 import io.conclave.node.log.LogbackFile;
 import io.conclave.node.log.StartupLog;
-import io.conclave.persistence.DurableFiles;
+import io.conclave.persistence.disk.DurableFiles;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;

@@ -2,8 +2,8 @@ package io.conclave.etcd;
 
 import io.conclave.etcd.EtcdData.Member;
 import io.conclave.net.http.MemberUrl;
-import io.conclave.persistence.Backup;
-import io.conclave.persistence.ClusterOrigin;
+import io.conclave.persistence.backup.Backup;
+import io.conclave.persistence.backup.ClusterOrigin;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;

@@ -3,7 +3,7 @@ package io.conclave.etcd;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.conclave.etcd.format.BoltFile;
-import io.conclave.persistence.Backup;
+import io.conclave.persistence.backup.Backup;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;

@@ -9,7 +9,7 @@ import io.conclave.etcd.v3.V3Import;
 import io.conclave.etcd.v3.V3Replay;
 import io.conclave.keyspace.history.EventHistory;
 import io.conclave.keyspace.state.KeySpace;
-import io.conclave.persistence.Progress;
+import io.conclave.persistence.backup.Progress;
 import io.conclave.raft.core.LogPosition;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -30,7 +30,7 @@ import io.conclave.node.peerport.MessageStreams;
 import io.conclave.node.peerport.PeerPort;
 import io.conclave.node.peerport.PeerRoutes;
 import io.conclave.node.peerport.PeerTls;
-import io.conclave.persistence.ClusterOrigin;
+import io.conclave.persistence.backup.ClusterOrigin;
 import io.conclave.raft.core.MemberId;
 import java.io.IOException;
 import java.net.InetSocketAddress;

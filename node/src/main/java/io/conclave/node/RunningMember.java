@@ -31,7 +31,7 @@ import io.conclave.node.flags.StartRefused;
 import io.conclave.node.flags.TlsSettings;
 import io.conclave.node.log.StartupLog;
 import io.conclave.node.peerport.PeerTls;
-import io.conclave.persistence.ClusterOrigin;
+import io.conclave.persistence.backup.ClusterOrigin;
 import io.conclave.settings.InvalidSettings;
 import java.io.IOException;
 import java.net.URI;

@@ -6,7 +6,7 @@ import io.conclave.net.http.MemberUrl;
 import io.conclave.node.bootstrap.RemoteCluster;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.node.flags.TlsSettings;
-import io.conclave.persistence.DurableFiles;
+import io.conclave.persistence.disk.DurableFiles;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.keyspace.state.KeySpace;
-import io.conclave.persistence.Backup;
+import io.conclave.persistence.backup.Backup;
 import io.conclave.raft.core.Membership;
 import java.net.InetAddress;
 import java.net.ServerSocket;

@@ -9,7 +9,7 @@ import io.conclave.auth.EtcdTokens;
 import io.conclave.etcd.v3.EtcdExport;
 import io.conclave.etcd.v3.ImportOptions;
 import io.conclave.keyspace.state.ClusterMember;
-import io.conclave.persistence.ClusterOrigin;
+import io.conclave.persistence.backup.ClusterOrigin;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberId;
 import java.io.IOException;

@@ -13,7 +13,7 @@ import com.typesafe.config.ConfigFactory;
 import io.conclave.client.DnsCache;
 import io.conclave.loopback.FreePort;
 import io.conclave.node.flags.StartRefused;
-import io.conclave.persistence.DurableFiles;
+import io.conclave.persistence.disk.DurableFiles;
 import java.io.File;
 import java.net.URI;
 import java.net.URL;

@@ -2,6 +2,11 @@ package io.conclave.persistence;
 
 import io.conclave.base.Bytes;
 import io.conclave.member.DifferenceRecord;
+import io.conclave.persistence.disk.DiskReserve;
+import io.conclave.persistence.disk.DurableFiles;
+import io.conclave.persistence.disk.NoSpace;
+import io.conclave.persistence.disk.PersistenceSettings;
+import io.conclave.persistence.snapshot.SnapshotName;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;

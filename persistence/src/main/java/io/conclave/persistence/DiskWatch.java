@@ -1,6 +1,7 @@
 package io.conclave.persistence;
 
 import io.conclave.metrics.Metrics;
+import io.conclave.persistence.disk.DiskReserve;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadPoolExecutor;

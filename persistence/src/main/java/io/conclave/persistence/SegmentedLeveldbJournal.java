@@ -4,7 +4,14 @@ import static io.conclave.base.Require.require;
 import static scala.jdk.javaapi.FutureConverters.asScala;
 
 import io.conclave.metrics.Metrics;
-import io.conclave.persistence.LeveldbSegment.Event;
+import io.conclave.persistence.disk.DamagedData;
+import io.conclave.persistence.disk.DiskReserve;
+import io.conclave.persistence.disk.DurableFiles;
+import io.conclave.persistence.disk.NoSpace;
+import io.conclave.persistence.disk.PersistenceSettings;
+import io.conclave.persistence.journal.LeveldbSegment.Event;
+import io.conclave.persistence.journal.SegmentedLog;
+import io.conclave.persistence.snapshot.HeapRoom;
 import io.prometheus.metrics.model.snapshots.Unit;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -5,6 +5,7 @@ import io.conclave.base.HeapArray;
 import io.conclave.base.Value;
 import io.conclave.keyspace.AppliedTree;
 import io.conclave.keyspace.state.KeySpace;
+import io.conclave.persistence.snapshot.HeapRoom;
 import io.conclave.raft.core.LogEntry;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.RecoveredState;

@@ -1,5 +1,6 @@
 package io.conclave.persistence;
 
+import io.conclave.persistence.journal.WitnessNote;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;

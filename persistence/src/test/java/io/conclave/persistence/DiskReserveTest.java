@@ -6,6 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.conclave.persistence.disk.DamagedData;
+import io.conclave.persistence.disk.DiskReserve;
+import io.conclave.persistence.disk.DurableFiles;
+import io.conclave.persistence.disk.NoSpace;
+import io.conclave.persistence.disk.PersistenceSettings;
+import io.conclave.persistence.journal.JournalFixture;
+import io.conclave.persistence.journal.SegmentedLog;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

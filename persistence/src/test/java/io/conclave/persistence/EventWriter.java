@@ -1,5 +1,6 @@
 package io.conclave.persistence;
 
+import io.conclave.persistence.disk.PersistenceSettings;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.pekko.actor.ActorRef;

@@ -6,13 +6,13 @@ import java.nio.file.attribute.FileStoreAttributeView;
 import java.util.concurrent.CompletableFuture;
 
 /** A file store whose free space the test sets. */
-final class FreeSpace extends FileStore {
+public final class FreeSpace extends FileStore {
   volatile long usable;
 
   /** Queries hang until this is complete. */
   volatile CompletableFuture<Boolean> responds = CompletableFuture.completedFuture(true);
 
-  FreeSpace(long usable) {
+  public FreeSpace(long usable) {
     this.usable = usable;
   }
 

@@ -4,6 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.typesafe.config.ConfigFactory;
+import io.conclave.persistence.disk.DiskReserve;
+import io.conclave.persistence.disk.DurableFiles;
+import io.conclave.persistence.disk.PersistenceSettings;
+import io.conclave.persistence.journal.JournalFixture;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -3,6 +3,7 @@ package io.conclave.persistence;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigValueFactory;
+import io.conclave.persistence.disk.PersistenceSettings;
 import java.util.Map;
 import org.apache.pekko.actor.ActorSystem;
 

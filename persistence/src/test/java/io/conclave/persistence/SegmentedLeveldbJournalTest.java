@@ -4,6 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.persistence.disk.DamagedData;
+import io.conclave.persistence.disk.DurableFiles;
+import io.conclave.persistence.disk.PersistenceSettings;
+import io.conclave.persistence.journal.JournalFixture;
+import io.conclave.persistence.journal.JournalImage;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -8,7 +8,7 @@ import io.conclave.keyspace.TreeCodec;
 import io.conclave.keyspace.TreeOutline;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.KeySpaceImport;
-import io.conclave.persistence.ClusterOrigin;
+import io.conclave.persistence.backup.ClusterOrigin;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.function.BiConsumer;

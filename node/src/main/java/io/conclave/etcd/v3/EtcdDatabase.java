@@ -16,7 +16,7 @@ import io.conclave.keyspace.key.ValueKeeper;
 import io.conclave.keyspace.state.KeySpaceImport;
 import io.conclave.net.grpc.KeyValue;
 import io.conclave.net.grpc.StoredLease;
-import io.conclave.persistence.Progress;
+import io.conclave.persistence.backup.Progress;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.Map;

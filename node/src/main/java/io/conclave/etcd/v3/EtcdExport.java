@@ -8,7 +8,7 @@ import io.conclave.keyspace.lease.Lease;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.net.grpc.Protobuf;
 import io.conclave.net.grpc.StoredLease;
-import io.conclave.persistence.ClusterOrigin;
+import io.conclave.persistence.backup.ClusterOrigin;
 import io.conclave.raft.core.LogPosition;
 import java.io.Closeable;
 import java.io.IOException;

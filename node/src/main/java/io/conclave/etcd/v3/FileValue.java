@@ -8,7 +8,7 @@ import io.conclave.base.Bytes;
 import io.conclave.base.UnreadableValue;
 import io.conclave.base.Value;
 import io.conclave.keyspace.key.ValueKeeper;
-import io.conclave.persistence.DurableFiles;
+import io.conclave.persistence.disk.DurableFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;

@@ -1,7 +1,7 @@
 package io.conclave.etcd.v3;
 
 import io.conclave.etcd.format.BoltFile;
-import io.conclave.persistence.Progress;
+import io.conclave.persistence.backup.Progress;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;

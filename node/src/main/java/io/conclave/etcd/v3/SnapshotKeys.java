@@ -9,7 +9,7 @@ import io.conclave.etcd.format.BoltFile;
 import io.conclave.keyspace.command.KeyBrowser;
 import io.conclave.keyspace.key.Deadline;
 import io.conclave.net.grpc.KeyValue;
-import io.conclave.persistence.Progress;
+import io.conclave.persistence.backup.Progress;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -11,7 +11,7 @@ import io.conclave.keyspace.key.ValueKeeper;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.KeySpaceImport;
 import io.conclave.net.grpc.KeyValue;
-import io.conclave.persistence.ClusterOrigin;
+import io.conclave.persistence.backup.ClusterOrigin;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;

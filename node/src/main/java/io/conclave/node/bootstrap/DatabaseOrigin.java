@@ -6,7 +6,7 @@ import io.conclave.node.directory.DataLayout;
 import io.conclave.node.directory.KeptEtcdFiles;
 import io.conclave.node.directory.OriginNote;
 import io.conclave.node.flags.StartRefused;
-import io.conclave.persistence.ClusterOrigin;
+import io.conclave.persistence.backup.ClusterOrigin;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -12,7 +12,7 @@ import io.conclave.client.Exchange;
 import io.conclave.client.HttpProxy;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.node.flags.StartRefused;
-import io.conclave.persistence.DurableFiles;
+import io.conclave.persistence.disk.DurableFiles;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
 import java.io.IOException;

@@ -13,7 +13,7 @@ import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.node.flags.StorageFlags;
 import io.conclave.node.log.StartupLog;
-import io.conclave.persistence.Backup;
+import io.conclave.persistence.backup.Backup;
 import io.conclave.raft.core.MemberId;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package io.conclave.node.bootstrap;
 
-import static io.conclave.persistence.ClusterOrigin.UNRECORDED;
+import static io.conclave.persistence.backup.ClusterOrigin.UNRECORDED;
 
 import io.conclave.net.http.MemberUrl;
 import io.conclave.node.directory.DataDirectory;
@@ -11,7 +11,7 @@ import io.conclave.node.directory.TakeoverNote;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.node.log.StartupLog;
-import io.conclave.persistence.ClusterOrigin;
+import io.conclave.persistence.backup.ClusterOrigin;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

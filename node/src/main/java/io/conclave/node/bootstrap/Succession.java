@@ -10,7 +10,7 @@ import io.conclave.node.directory.PeerUrls;
 import io.conclave.node.directory.TakeoverNote;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
-import io.conclave.persistence.Backup;
+import io.conclave.persistence.backup.Backup;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.MemberIds;

@@ -2,7 +2,7 @@ package io.conclave.node.directory;
 
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
-import io.conclave.persistence.DurableFiles;
+import io.conclave.persistence.disk.DurableFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.FileAlreadyExistsException;

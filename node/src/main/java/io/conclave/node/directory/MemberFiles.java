@@ -4,7 +4,7 @@ import static io.conclave.node.directory.DataLayout.IDENTITY;
 import static io.conclave.node.directory.DataLayout.LOCK;
 
 import io.conclave.node.flags.StartRefused;
-import io.conclave.persistence.DurableFiles;
+import io.conclave.persistence.disk.DurableFiles;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;

@@ -9,7 +9,7 @@ import io.conclave.etcd.EtcdDirectory;
 import io.conclave.etcd.EtcdImport;
 import io.conclave.etcd.EtcdWriter;
 import io.conclave.node.flags.StartRefused;
-import io.conclave.persistence.Backup;
+import io.conclave.persistence.backup.Backup;
 import io.conclave.raft.core.LogPosition;
 import java.io.IOException;
 import java.nio.channels.FileChannel;

@@ -2,8 +2,8 @@ package io.conclave.node.directory;
 
 import io.conclave.base.Bytes;
 import io.conclave.node.flags.StartRefused;
-import io.conclave.persistence.ClusterOrigin;
-import io.conclave.persistence.DurableFiles;
+import io.conclave.persistence.backup.ClusterOrigin;
+import io.conclave.persistence.disk.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

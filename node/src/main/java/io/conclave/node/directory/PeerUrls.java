@@ -3,7 +3,7 @@ package io.conclave.node.directory;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.net.http.MemberUrl;
-import io.conclave.persistence.DurableFiles;
+import io.conclave.persistence.disk.DurableFiles;
 import io.conclave.raft.core.MemberId;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -2,7 +2,7 @@ package io.conclave.node.directory;
 
 import io.conclave.base.Bytes;
 import io.conclave.etcd.v3.StoreDigest;
-import io.conclave.persistence.DurableFiles;
+import io.conclave.persistence.disk.DurableFiles;
 import io.conclave.raft.core.LogPosition;
 import java.io.IOException;
 import java.nio.file.Path;

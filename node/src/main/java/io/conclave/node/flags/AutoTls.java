@@ -7,7 +7,7 @@ import io.conclave.net.tls.SelfSigned;
 import io.conclave.net.tls.TlsFiles;
 import io.conclave.net.tls.UnusableFile;
 import io.conclave.node.log.StartupLog;
-import io.conclave.persistence.DurableFiles;
+import io.conclave.persistence.disk.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package io.conclave.node.flags;
 
 import io.conclave.go.GoText;
-import io.conclave.persistence.ClusterOrigin;
+import io.conclave.persistence.backup.ClusterOrigin;
 import java.util.Map;
 import java.util.Set;
 

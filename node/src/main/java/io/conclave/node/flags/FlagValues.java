@@ -3,7 +3,7 @@ package io.conclave.node.flags;
 import io.conclave.go.GoText;
 import io.conclave.net.http.HostPort;
 import io.conclave.net.http.MemberUrl;
-import io.conclave.persistence.ClusterOrigin;
+import io.conclave.persistence.backup.ClusterOrigin;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.EnumMap;

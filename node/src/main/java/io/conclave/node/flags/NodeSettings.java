@@ -5,7 +5,7 @@ import io.conclave.net.http.HostPort;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.net.tls.TlsPolicy;
 import io.conclave.node.log.StartupLog;
-import io.conclave.persistence.ClusterOrigin;
+import io.conclave.persistence.backup.ClusterOrigin;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.conclave.node.flags;
 
 import io.conclave.node.log.StartupLog;
-import io.conclave.persistence.Backup;
+import io.conclave.persistence.backup.Backup;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

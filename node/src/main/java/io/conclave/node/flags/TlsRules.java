@@ -1,6 +1,6 @@
 package io.conclave.node.flags;
 
-import io.conclave.persistence.ClusterOrigin;
+import io.conclave.persistence.backup.ClusterOrigin;
 import java.util.Optional;
 
 /**

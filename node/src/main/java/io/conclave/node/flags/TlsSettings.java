@@ -7,7 +7,7 @@ import io.conclave.net.tls.TlsMaterial;
 import io.conclave.net.tls.TlsPolicy;
 import io.conclave.net.tls.UnusableFile;
 import io.conclave.node.log.StartupLog;
-import io.conclave.persistence.ClusterOrigin;
+import io.conclave.persistence.backup.ClusterOrigin;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;

@@ -14,7 +14,7 @@ import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.key.Ttl;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.KeySpaceBatch;
-import io.conclave.persistence.ClusterOrigin;
+import io.conclave.persistence.backup.ClusterOrigin;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.Stamp;
 import java.io.IOException;

@@ -11,7 +11,7 @@ import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.node.log.CapturedLog;
 import io.conclave.node.log.StartupLog;
-import io.conclave.persistence.DurableFiles;
+import io.conclave.persistence.disk.DurableFiles;
 import io.conclave.raft.core.MemberId;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -19,7 +19,7 @@ import io.conclave.node.flags.CommandLine.Request;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.node.log.CapturedLog;
-import io.conclave.persistence.Backup;
+import io.conclave.persistence.backup.Backup;
 import io.conclave.raft.core.LogPosition;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.net.http.MemberUrl;
 import io.conclave.node.log.StartupLog;
-import io.conclave.persistence.ClusterOrigin;
+import io.conclave.persistence.backup.ClusterOrigin;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

@@ -2,7 +2,7 @@ package io.conclave.testkit.bench;
 
 import io.conclave.net.grpc.KvService;
 import io.conclave.net.grpc.RangeRequest;
-import io.conclave.persistence.DurableFiles;
+import io.conclave.persistence.disk.DurableFiles;
 import io.conclave.testkit.process.LaunchCommand;
 import io.conclave.testkit.process.MemberProcess;
 import io.conclave.testkit.process.ProcessCluster;

@@ -13,7 +13,7 @@ import io.conclave.net.grpc.KeyValue;
 import io.conclave.net.grpc.KvService;
 import io.conclave.net.grpc.Protobuf;
 import io.conclave.net.grpc.RangeRequest;
-import io.conclave.persistence.Progress;
+import io.conclave.persistence.backup.Progress;
 import io.conclave.testkit.wire.GrpcClient;
 import java.io.IOException;
 import java.io.OutputStream;

@@ -5,7 +5,7 @@ import io.conclave.keyspace.AppliedTree;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.loop.MemberLoop;
 import io.conclave.member.loop.MemberPort;
-import io.conclave.persistence.SnapshotOwner;
+import io.conclave.persistence.snapshot.SnapshotOwner;
 import io.conclave.raft.codec.EntryCodec;
 import io.conclave.raft.core.HardState;
 import io.conclave.raft.core.JournalDamage;

@@ -9,7 +9,7 @@ import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.peer.BacklogStore;
 import io.conclave.member.peer.PeerMessage.SnapshotOffer;
 import io.conclave.member.peer.SnapshotFiles;
-import io.conclave.persistence.SnapshotOwner;
+import io.conclave.persistence.snapshot.SnapshotOwner;
 import io.conclave.raft.codec.EntryCodec;
 import io.conclave.raft.core.JournalDamage;
 import io.conclave.raft.core.LogPosition;

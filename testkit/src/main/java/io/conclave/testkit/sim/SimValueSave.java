@@ -4,7 +4,7 @@ import io.conclave.base.Bytes;
 import io.conclave.base.Value;
 import io.conclave.keyspace.TreeCodec;
 import io.conclave.member.loop.MemberPort;
-import io.conclave.persistence.SnapshotOwner;
+import io.conclave.persistence.snapshot.SnapshotOwner;
 import io.conclave.persistence.values.SnapshotSave;
 import java.io.IOException;
 import java.util.ArrayDeque;

@@ -1,6 +1,6 @@
 package io.conclave.testkit.torture;
 
-import io.conclave.persistence.DurableFiles;
+import io.conclave.persistence.disk.DurableFiles;
 import io.conclave.testkit.process.LaunchCommand;
 import io.conclave.testkit.process.ProcessCluster;
 import io.conclave.testkit.torture.NumberedWrites.Expected;

@@ -2,7 +2,7 @@ package io.conclave.testkit.torture;
 
 import static io.conclave.testkit.process.ProcessCluster.name;
 
-import io.conclave.persistence.DurableFiles;
+import io.conclave.persistence.disk.DurableFiles;
 import io.conclave.testkit.process.Certificates;
 import io.conclave.testkit.process.LaunchCommand;
 import io.conclave.testkit.process.MemberProcess;

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.keyspace.command.Lookup;
 import io.conclave.keyspace.key.KeyPath;
-import io.conclave.persistence.Backup;
+import io.conclave.persistence.backup.Backup;
 import io.conclave.testkit.process.LaunchCommand;
 import io.conclave.testkit.process.MemberProcess;
 import io.conclave.testkit.process.ProcessCluster;

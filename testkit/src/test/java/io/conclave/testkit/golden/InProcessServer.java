@@ -3,7 +3,7 @@ package io.conclave.testkit.golden;
 import io.conclave.node.ManualTime;
 import io.conclave.node.RunningMember;
 import io.conclave.node.flags.StartRefused;
-import io.conclave.persistence.DurableFiles;
+import io.conclave.persistence.disk.DurableFiles;
 import io.conclave.testkit.process.Certificates;
 import io.conclave.testkit.process.FreePorts;
 import java.io.IOException;

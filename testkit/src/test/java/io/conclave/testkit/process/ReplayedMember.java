@@ -1,6 +1,6 @@
 package io.conclave.testkit.process;
 
-import io.conclave.persistence.DurableFiles;
+import io.conclave.persistence.disk.DurableFiles;
 import io.conclave.testkit.golden.ServerUnderTest;
 import java.io.IOException;
 import java.net.URI;

@@ -9,7 +9,7 @@ import static io.conclave.testkit.torture.OperatorAction.REPLACE;
 import static io.conclave.testkit.torture.OperatorAction.RESTORE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.conclave.persistence.DurableFiles;
+import io.conclave.persistence.disk.DurableFiles;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

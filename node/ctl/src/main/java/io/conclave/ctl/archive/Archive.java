@@ -1,7 +1,7 @@
 package io.conclave.ctl.archive;
 
 import io.conclave.base.Bytes;
-import io.conclave.persistence.DurableFiles;
+import io.conclave.persistence.disk.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;

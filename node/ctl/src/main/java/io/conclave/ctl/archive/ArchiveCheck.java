@@ -2,7 +2,7 @@ package io.conclave.ctl.archive;
 
 import io.conclave.base.Bytes;
 import io.conclave.etcd.v3.SnapshotRecords;
-import io.conclave.persistence.Progress;
+import io.conclave.persistence.backup.Progress;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;

@@ -1,7 +1,7 @@
 package io.conclave.ctl.archive;
 
 import io.conclave.etcd.v3.SnapshotRecords;
-import io.conclave.persistence.DurableFiles;
+import io.conclave.persistence.disk.DurableFiles;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;

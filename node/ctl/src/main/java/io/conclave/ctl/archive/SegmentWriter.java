@@ -5,7 +5,7 @@ import io.conclave.base.Bytes;
 import io.conclave.net.grpc.Change;
 import io.conclave.net.grpc.KeyValue;
 import io.conclave.net.grpc.Protobuf;
-import io.conclave.persistence.DurableFiles;
+import io.conclave.persistence.disk.DurableFiles;
 import java.io.ByteArrayOutputStream;
 import java.io.Closeable;
 import java.io.IOException;

@@ -8,7 +8,7 @@ import io.conclave.ctl.archive.Timeline;
 import io.conclave.ctl.archive.feed.Continuity;
 import io.conclave.ctl.grpc.CallFailure;
 import io.conclave.ctl.grpc.Client;
-import io.conclave.persistence.Progress;
+import io.conclave.persistence.backup.Progress;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;

@@ -6,7 +6,7 @@ import io.conclave.etcd.v3.SnapshotKeys;
 import io.conclave.net.grpc.Change;
 import io.conclave.net.grpc.KeyValue;
 import io.conclave.net.grpc.Protobuf;
-import io.conclave.persistence.Progress;
+import io.conclave.persistence.backup.Progress;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -8,7 +8,7 @@ import io.conclave.ctl.grpc.Client;
 import io.conclave.ctl.history.Moment;
 import io.conclave.ctl.history.TerminalText;
 import io.conclave.ctl.process.Failure;
-import io.conclave.persistence.DurableFiles;
+import io.conclave.persistence.disk.DurableFiles;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;

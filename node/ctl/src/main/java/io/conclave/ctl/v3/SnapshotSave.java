@@ -4,7 +4,7 @@ import io.conclave.ctl.grpc.CallFailure;
 import io.conclave.ctl.grpc.Client;
 import io.conclave.ctl.grpc.SnapshotDownload;
 import io.conclave.ctl.process.Failure;
-import io.conclave.persistence.Progress;
+import io.conclave.persistence.backup.Progress;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;

@@ -24,7 +24,7 @@ import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.keyspace.tree.StoredNode;
 import io.conclave.net.grpc.Change;
 import io.conclave.net.grpc.KeyValue;
-import io.conclave.persistence.ClusterOrigin;
+import io.conclave.persistence.backup.ClusterOrigin;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.Stamp;
 import java.io.ByteArrayOutputStream;

@@ -16,7 +16,7 @@ import io.conclave.etcd.format.BoltFile;
 import io.conclave.etcd.v3.EtcdExport;
 import io.conclave.etcd.v3.ImportOptions;
 import io.conclave.keyspace.state.KeySpace;
-import io.conclave.persistence.ClusterOrigin;
+import io.conclave.persistence.backup.ClusterOrigin;
 import io.conclave.raft.core.LogPosition;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -9,7 +9,7 @@ import io.conclave.ctl.archive.Timeline;
 import io.conclave.net.grpc.Change;
 import io.conclave.net.grpc.MalformedMessage;
 import io.conclave.net.grpc.Protobuf;
-import io.conclave.persistence.DurableFiles;
+import io.conclave.persistence.disk.DurableFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.Channels;

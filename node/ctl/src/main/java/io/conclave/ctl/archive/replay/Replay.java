@@ -8,7 +8,7 @@ import io.conclave.ctl.archive.Timeline;
 import io.conclave.etcd.v3.SnapshotReplay;
 import io.conclave.net.grpc.Change;
 import io.conclave.net.grpc.KeyValue;
-import io.conclave.persistence.Progress;
+import io.conclave.persistence.backup.Progress;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;

@@ -16,7 +16,7 @@ import io.conclave.etcd.v3.SnapshotReplay;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.tree.StoredNode;
 import io.conclave.net.grpc.KeyValue;
-import io.conclave.persistence.Progress;
+import io.conclave.persistence.backup.Progress;
 import io.conclave.raft.core.LogPosition;
 import java.io.FilterOutputStream;
 import java.io.IOException;

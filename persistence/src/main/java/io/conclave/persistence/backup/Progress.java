@@ -1,0 +1,54 @@
+package io.conclave.persistence.backup;
+
+import java.time.Duration;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+
+/** Reports how far a long job has come, every few seconds. A short one reports nothing. */
+public final class Progress {
+  private static final Duration INTERVAL = Duration.ofSeconds(3);
+
+  private final LongConsumer report;
+  private long done;
+  private long reportedAt = System.nanoTime();
+
+  /**
+   * Counts bytes.
+   *
+   * @param activity begins each line, such as {@code reading nightly.db}
+   * @param totalBytes an estimate of the size; 0 if there is none
+   */
+  public Progress(String activity, long totalBytes, Consumer<String> lines) {
+    this(
+        bytes -> {
+          String total = totalBytes < bytes ? "" : " of about " + (totalBytes >> 20);
+          lines.accept("%s: %d%s MiB".formatted(activity, bytes >> 20, total));
+        });
+  }
+
+  /** Counts in a unit that the report names. */
+  public Progress(LongConsumer report) {
+    this.report = report;
+  }
+
+  public static Progress ofRevisions(String activity, long total, Consumer<String> lines) {
+    return new Progress(
+        count -> lines.accept("%s: %d of %d revisions".formatted(activity, count, total)));
+  }
+
+  public void add(long amount) {
+    advanceTo(done + amount);
+  }
+
+  public void advanceTo(long amount) {
+    done = amount;
+    if (System.nanoTime() - reportedAt >= INTERVAL.toNanos()) {
+      reportedAt = System.nanoTime();
+      report.accept(done);
+    }
+  }
+
+  public long done() {
+    return done;
+  }
+}

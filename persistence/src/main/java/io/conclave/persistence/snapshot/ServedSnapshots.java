@@ -1,0 +1,124 @@
+package io.conclave.persistence.snapshot;
+
+import io.conclave.base.Bytes;
+import io.conclave.member.peer.PeerMessage.SnapshotOffer;
+import io.conclave.persistence.values.ValueLog;
+import io.conclave.raft.core.LogPosition;
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Serves finished snapshot files to other members. A file is verified completely before its first
+ * byte is sent. It stays open during the transfer, so deleting it in favour of newer snapshots only
+ * unlinks it. Thread-safe.
+ */
+final class ServedSnapshots {
+  private static final Logger LOG = LoggerFactory.getLogger(ServedSnapshots.class);
+
+  /** Idle time after which a transfer is considered over and its file is closed. */
+  static final long IDLE_SECONDS = 30;
+
+  private final Path directory;
+  private final ValueLog values;
+  private final Map<LogPosition, Open> open = new HashMap<>();
+
+  /** Held while a snapshot is verified, which must not delay the chunks of other transfers. */
+  private final Object opening = new Object();
+
+  private static final class Open {
+    private final SnapshotExport export;
+    private long usedNanos = System.nanoTime();
+
+    private Open(SnapshotExport export) {
+      this.export = export;
+    }
+  }
+
+  ServedSnapshots(Path directory, ValueLog values) {
+    this.directory = directory;
+    this.values = values;
+  }
+
+  /**
+   * Returns the offer for the snapshot at {@code position}, or empty if there is no such file.
+   *
+   * @throws IOException if the file or one of its values is damaged or unreadable
+   */
+  Optional<SnapshotOffer> offer(LogPosition position) throws IOException {
+    return opened(position).map(SnapshotExport::offer);
+  }
+
+  Optional<Bytes> read(LogPosition position, long offset, int length) throws IOException {
+    Optional<SnapshotExport> found =
+        opened(position).filter(export -> offset >= 0 && offset < export.offer().sizeBytes());
+    synchronized (this) {
+      return found.isEmpty() ? Optional.empty() : Optional.of(found.get().read(offset, length));
+    }
+  }
+
+  private synchronized Optional<SnapshotExport> ifOpen(LogPosition position) {
+    Optional<Open> held = Optional.ofNullable(open.get(position));
+    held.ifPresent(found -> found.usedNanos = System.nanoTime());
+    return held.map(found -> found.export);
+  }
+
+  private Optional<SnapshotExport> opened(LogPosition position) throws IOException {
+    Optional<SnapshotExport> held = ifOpen(position);
+    if (held.isPresent()) {
+      return held;
+    }
+    synchronized (opening) {
+      for (SnapshotName name : SnapshotDirectory.names(directory)) {
+        if (name.position().equals(position) && ifOpen(position).isEmpty()) {
+          open(name);
+        }
+      }
+      return ifOpen(position);
+    }
+  }
+
+  private void open(SnapshotName name) throws IOException {
+    try {
+      Open opened = new Open(SnapshotExport.open(name.in(directory), values));
+      synchronized (this) {
+        open.put(name.position(), opened);
+      }
+      closeLater(name.position());
+    } catch (NoSuchFileException deletedMeanwhile) {
+      // The leader offers a newer snapshot instead.
+    }
+  }
+
+  private void closeLater(LogPosition position) {
+    Executor later =
+        CompletableFuture.delayedExecutor(
+            IDLE_SECONDS, TimeUnit.SECONDS, Thread::startVirtualThread);
+    later.execute(() -> closeIfIdle(position));
+  }
+
+  private synchronized void closeIfIdle(LogPosition position) {
+    Open held = open.get(position);
+    if (System.nanoTime() - held.usedNanos < TimeUnit.SECONDS.toNanos(IDLE_SECONDS)) {
+      closeLater(position);
+      return;
+    }
+    open.remove(position);
+    try {
+      held.export.close();
+    } catch (IOException failed) {
+      LOG.atWarn()
+          .addKeyValue("snapshot", position)
+          .setCause(failed)
+          .log("could not close the file of a sent snapshot");
+    }
+  }
+}
