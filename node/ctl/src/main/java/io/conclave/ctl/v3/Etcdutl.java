@@ -2,6 +2,14 @@ package io.conclave.ctl.v3;
 
 import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
+import io.conclave.ctl.v3.command.Printer;
+import io.conclave.ctl.v3.command.Program;
+import io.conclave.ctl.v3.command.Syntax;
+import io.conclave.ctl.v3.command.V3Command;
+import io.conclave.ctl.v3.etcd.FileHashCommand;
+import io.conclave.ctl.v3.etcd.OfflineDefrag;
+import io.conclave.ctl.v3.etcd.SnapshotGroup;
+import io.conclave.ctl.v3.etcd.SnapshotRestore;
 import java.time.Duration;
 import java.util.List;
 import picocli.CommandLine;

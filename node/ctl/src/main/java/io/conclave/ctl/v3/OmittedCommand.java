@@ -1,6 +1,8 @@
 package io.conclave.ctl.v3;
 
 import io.conclave.ctl.process.Failure;
+import io.conclave.ctl.v3.command.Exit;
+import io.conclave.ctl.v3.command.V3Command;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -18,7 +20,7 @@ final class OmittedCommand extends V3Command {
   }
 
   @Override
-  void run() throws Failure {
+  public void run() throws Failure {
     throw Exit.BAD_FEATURE.because(spec.name() + " is not included in conclavectl: " + remedy);
   }
 }

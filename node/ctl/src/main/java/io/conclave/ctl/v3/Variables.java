@@ -2,6 +2,7 @@ package io.conclave.ctl.v3;
 
 import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
+import io.conclave.ctl.v3.command.Exit;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

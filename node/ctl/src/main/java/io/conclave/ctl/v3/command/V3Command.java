@@ -1,0 +1,46 @@
+package io.conclave.ctl.v3.command;
+
+import io.conclave.ctl.grpc.Client;
+import io.conclave.ctl.process.Console;
+import io.conclave.ctl.process.Failure;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Spec;
+
+/**
+ * A command that does work, as opposed to a group of commands. Its options and parameters may have
+ * the types {@code Bytes} and {@code Duration}, the latter in Go's notation. Commands check the
+ * number of their arguments themselves, because etcdctl has its own message and status for each.
+ */
+public abstract class V3Command {
+  @Spec public CommandSpec spec;
+
+  public abstract void run() throws Failure;
+
+  public final Program program() {
+    return (Program) spec.root().userObject();
+  }
+
+  /** Returns the root of a command that only etcdctl has. */
+  public final Program.Online root() {
+    return (Program.Online) program();
+  }
+
+  public final Console console() {
+    return program().console();
+  }
+
+  /** Returns the client for the global flags. The first use may prompt for a password. */
+  public final Client client() throws Failure {
+    return root().client();
+  }
+
+  /** Returns the printer for {@code --write-out} and {@code --hex}. */
+  public final Printer printer() throws Failure {
+    return program().printer();
+  }
+
+  /** Returns whether the command line has this option of the command. */
+  public final boolean isGiven(String option) {
+    return spec.commandLine().getParseResult().hasMatchedOption(option);
+  }
+}

@@ -1,0 +1,51 @@
+package io.conclave.ctl.v3.etcd;
+
+import io.conclave.ctl.process.ChildProcesses;
+import io.conclave.ctl.process.Console;
+import io.conclave.ctl.process.Words;
+import java.io.IOException;
+import java.lang.ProcessBuilder.Redirect;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+
+/** Runs the command of {@code lock} or {@code watch}. As with etcdctl, it gets no input. */
+final class ChildCommand {
+  private ChildCommand() {}
+
+  /**
+   * Runs a command and returns its exit status. If this thread is interrupted, the command gets a
+   * signal and ten seconds to end.
+   *
+   * @param signal returns the name of that signal
+   */
+  static int run(
+      List<String> words, Map<String, String> variables, Console console, Supplier<String> signal)
+      throws IOException {
+    if (words.stream().anyMatch(word -> word.codePoints().anyMatch(Words::isEscape))) {
+      throw new IOException("exec: an argument of the command is not UTF-8");
+    }
+    var builder =
+        new ProcessBuilder(words).redirectOutput(Redirect.INHERIT).redirectError(Redirect.INHERIT);
+    builder.environment().putAll(variables);
+    console.out().flush();
+    var children = new ChildProcesses(1);
+    Process child = null;
+    try {
+      child = children.start(builder);
+      child.getOutputStream().close();
+      return child.waitFor();
+    } catch (IOException failed) {
+      String why = String.valueOf(failed.getMessage());
+      throw new IOException(
+          "exec: \""
+              + words.getFirst()
+              + "\": "
+              + (why.contains("No such file") ? "executable file not found in $PATH" : why),
+          failed);
+    } catch (InterruptedException signalled) {
+      children.stop(signal.get());
+      return child.onExit().join().exitValue();
+    }
+  }
+}

@@ -1,0 +1,75 @@
+package io.conclave.ctl.v3.etcd;
+
+import io.conclave.ctl.grpc.CallFailure;
+import io.conclave.ctl.grpc.Client;
+import io.conclave.ctl.grpc.SnapshotDownload;
+import io.conclave.ctl.process.Failure;
+import io.conclave.ctl.v3.command.AdminCommand;
+import io.conclave.ctl.v3.command.Exit;
+import io.conclave.persistence.backup.Progress;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+/**
+ * {@code snapshot save}. The stream goes to {@code FILE.part}, which replaces the file only after
+ * its SHA-256 has been verified and it has been synced. Only one message is in memory at a time.
+ */
+@Command(name = "save", description = "save the keys, leases, users and roles of one endpoint")
+final class SnapshotSave extends AdminCommand {
+  @Parameters(paramLabel = "FILE", hideParamSyntax = true, description = "replaced if it exists")
+  List<String> arguments = new ArrayList<>();
+
+  @Override
+  public void run() throws Failure {
+    String name = only(arguments, "snapshot save expects one argument");
+    List<String> endpoints = client().endpoints();
+    if (endpoints.size() != 1) {
+      throw Exit.INTERRUPTED.because(
+          "snapshot must be requested to one selected node, not multiple ["
+              + String.join(" ", endpoints)
+              + "]");
+    }
+    try (var part = PartFile.open(Path.of(name), "snapshot save", Exit.INTERRUPTED)) {
+      download(part.channel());
+      part.commit();
+    } catch (IOException failed) {
+      throw Exit.INTERRUPTED.because(
+          "could not write " + name + ".part (" + SnapshotGroup.reason(failed) + ")");
+    }
+    printLines("Snapshot saved at " + name);
+  }
+
+  /** As in etcdctl, {@code --command-timeout} limits the download only if it is given. */
+  private void download(FileChannel channel) throws IOException, Failure {
+    boolean isLimited =
+        spec.root().commandLine().getParseResult().asCommandLineList().stream()
+            .anyMatch(level -> level.getParseResult().hasMatchedOption("--command-timeout"));
+    Duration timeout = isLimited ? client().settings().commandTimeout() : Client.NO_TIMEOUT;
+    long deadlineNanos = System.nanoTime() + timeout.toNanos();
+    boolean isIntact;
+    try {
+      isIntact =
+          SnapshotDownload.to(
+              channel,
+              client(),
+              () -> Duration.ofNanos(deadlineNanos - System.nanoTime()),
+              size -> new Progress("saving the snapshot", size, console().err()::println));
+    } catch (CallFailure failure) {
+      if (failure.status() == Failure.NO_CONNECTION) {
+        throw failure;
+      }
+      throw new Failure(Exit.INTERRUPTED.silently().status(), failure.getMessage());
+    }
+    if (!isIntact) {
+      throw Exit.INTERRUPTED.because(
+          "the snapshot does not match the SHA-256 at its end, so it was not saved: try again, or"
+              + " use another member");
+    }
+  }
+}

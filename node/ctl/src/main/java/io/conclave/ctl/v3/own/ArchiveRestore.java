@@ -1,0 +1,140 @@
+package io.conclave.ctl.v3.own;
+
+import static io.conclave.ctl.history.TerminalText.count;
+
+import io.conclave.ctl.archive.Archive;
+import io.conclave.ctl.archive.Origin;
+import io.conclave.ctl.archive.Timeline;
+import io.conclave.ctl.archive.replay.Restoration;
+import io.conclave.ctl.history.Moment;
+import io.conclave.ctl.process.Failure;
+import io.conclave.ctl.v3.command.AdminCommand;
+import io.conclave.ctl.v3.command.Exit;
+import io.conclave.ctl.v3.command.Printer;
+import io.conclave.ctl.v3.etcd.PartFile;
+import io.conclave.keyspace.state.KeySpace;
+import java.io.IOException;
+import java.nio.channels.Channels;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code archive restore}. */
+@Command(name = "restore", description = "write a snapshot file of any moment in the archive")
+final class ArchiveRestore extends AdminCommand {
+  private static final Duration TTL_MAX = Duration.ofDays(3650);
+
+  @Parameters(
+      paramLabel = "DIR FILE",
+      hideParamSyntax = true,
+      description = "the archive, and the file to write or replace")
+  List<String> arguments = new ArrayList<>();
+
+  @Option(
+      names = "--to",
+      paramLabel = "REVISION|TIME",
+      description = "the moment to restore (the end of the archive)")
+  String to = "";
+
+  @Option(
+      names = "--keep-revision",
+      description = "continue at the restored revision, and not far above the archive's newest")
+  boolean keepRevision;
+
+  @Option(
+      names = "--unknown-ttl",
+      paramLabel = "DURATION",
+      description = "for leases and v2 keys whose TTL the archive lacks (10m)")
+  String unknownTtl = "10m";
+
+  @Override
+  public void run() throws Failure {
+    requireCount(arguments, 2, "archive restore needs the directory of the archive and a file");
+    if (printer().format() != Printer.Format.SIMPLE) {
+      throw printer().unsupported();
+    }
+    Duration ttl = unknownTtl();
+    Optional<Moment> moment = isGiven("--to") ? PastCommand.moment("--to", to) : Optional.empty();
+    Instant time = moment.orElse(null) instanceof Moment.Time(Instant given) ? given : Instant.MAX;
+    Path directory = Path.of(arguments.getFirst());
+    Path file = Path.of(arguments.getLast());
+    Path parent = file.toAbsolutePath().resolveSibling(".");
+    Archive archive;
+    Archive.Position position;
+    try {
+      archive = Archive.open(directory);
+      position = position(archive, moment);
+      if (Files.exists(parent) && parent.toRealPath().startsWith(directory.toRealPath())) {
+        throw Exit.BAD_ARGUMENTS.because(file + " is inside the archive: choose another directory");
+      }
+    } catch (IOException failed) {
+      throw Exit.ERROR.because(String.valueOf(failed.getMessage()));
+    }
+    long newest = archive.timelines().stream().mapToLong(Timeline::last).max().orElseThrow();
+    long revision = keepRevision ? position.revision() : newest + KeySpace.RESTORED_INDEX_JUMP;
+    try (var part = PartFile.open(file, "archive restore", Exit.ERROR)) {
+      Restoration.Summary summary =
+          new Restoration(position, time, ttl, console().err()::println)
+              .writeTo(Channels.newOutputStream(part.channel()), revision, parent);
+      part.commit();
+      print(file, position, summary);
+    } catch (IOException failed) {
+      throw Exit.ERROR.because(file + " was not written: " + failed.getMessage());
+    } catch (OutOfMemoryError full) {
+      throw ArchiveGroup.heapTooSmall();
+    }
+  }
+
+  private static Archive.Position position(Archive archive, Optional<Moment> moment)
+      throws IOException {
+    if (moment.isPresent()) {
+      return switch (moment.get()) {
+        case Moment.Revision(long number) -> archive.at(number);
+        case Moment.Time(Instant instant) -> archive.at(instant);
+      };
+    }
+    Timeline newest = archive.newest();
+    newest.requireEnd();
+    String end =
+        "The archive ends at %s".formatted(Moment.format(newest.end(), ZoneId.systemDefault()));
+    if (newest.origin().cause() == Origin.Cause.NEW_SOURCE && archive.timelines().size() > 1) {
+      end += ". Its source has changed: for the former one, give --to with an earlier time";
+    }
+    return new Archive.Position(newest, newest.last(), Optional.of(end));
+  }
+
+  private Duration unknownTtl() throws Failure {
+    String problem = "--unknown-ttl takes whole seconds from 1s to 3650d, such as 90s or 10m";
+    try {
+      Duration ttl = Moment.duration(unknownTtl);
+      if (ttl.toSeconds() < 1 || ttl.toNanosPart() != 0 || ttl.compareTo(TTL_MAX) > 0) {
+        throw Exit.BAD_ARGUMENTS.because(problem);
+      }
+      return ttl;
+    } catch (IllegalArgumentException malformed) {
+      throw Exit.BAD_ARGUMENTS.because(problem);
+    }
+  }
+
+  private void print(Path file, Archive.Position position, Restoration.Summary summary) {
+    printLines(
+        "Wrote revision %d of timeline %d to %s: %s and %s."
+            .formatted(
+                position.revision(),
+                position.timeline().number(),
+                file,
+                count(summary.keys(), "key"),
+                count(summary.leases(), "lease")),
+        "A cluster restored from it with 'snapshot restore' continues at revision %d, without history."
+            .formatted(summary.revision()));
+    summary.notes().forEach(this::printLines);
+  }
+}

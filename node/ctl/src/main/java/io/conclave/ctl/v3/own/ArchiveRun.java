@@ -1,0 +1,189 @@
+package io.conclave.ctl.v3.own;
+
+import io.conclave.base.Bytes;
+import io.conclave.ctl.archive.ArchiveWriter;
+import io.conclave.ctl.archive.feed.ArchiveMetrics;
+import io.conclave.ctl.archive.feed.Archiver;
+import io.conclave.ctl.grpc.Client;
+import io.conclave.ctl.history.Moment;
+import io.conclave.ctl.history.TerminalText;
+import io.conclave.ctl.process.Failure;
+import io.conclave.ctl.v3.command.AdminCommand;
+import io.conclave.ctl.v3.command.Exit;
+import io.conclave.ctl.v3.command.Printer;
+import io.conclave.ctl.v3.etcd.SnapshotGroup;
+import io.conclave.persistence.disk.DurableFiles;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code archive run}. */
+@Command(
+    name = "run",
+    description = "write snapshots and all changes to a directory, until stopped")
+final class ArchiveRun extends AdminCommand {
+  private static final Duration PERIOD_MAX = Duration.ofDays(36_500);
+  private static final String KEEP_FILE = "keep";
+  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(5);
+
+  @Parameters(paramLabel = "DIR", hideParamSyntax = true, description = "created if it is missing")
+  List<String> arguments = new ArrayList<>();
+
+  @Option(
+      names = "--keep",
+      paramLabel = "TIME",
+      description = "how far back a restore must reach (as in the last run, at first 7d)")
+  @Nullable String keep;
+
+  @Option(
+      names = "--snapshot-interval",
+      paramLabel = "TIME",
+      description = "time between snapshots (1d, or --keep if that is shorter)")
+  @Nullable String snapshotInterval;
+
+  @Option(
+      names = "--listen-metrics",
+      paramLabel = "HOST:PORT",
+      description = "serve /metrics over HTTP at this address")
+  @Nullable String metricsAddress;
+
+  @Option(
+      names = "--allow-v2-keys",
+      description = "accept an etcd with v2 keys, although the archive will lack them")
+  boolean allowsV2Keys;
+
+  @Override
+  public void run() throws Failure {
+    if (arguments.size() != 1 || arguments.getFirst().isEmpty()) {
+      throw Exit.BAD_ARGUMENTS.because("archive run needs one directory");
+    }
+    if (printer().format() != Printer.Format.SIMPLE || root().flags().hex) {
+      throw Exit.BAD_FEATURE.because("archive run prints only a log: omit --write-out and --hex");
+    }
+    Path directory = Path.of(arguments.getFirst());
+    Duration kept = period("--keep", keep == null ? lastKeep(directory) : keep);
+    Duration interval =
+        snapshotInterval == null
+            ? Collections.min(List.of(kept, Duration.ofDays(1)))
+            : period("--snapshot-interval", snapshotInterval);
+    Client client = client();
+    try (var writer = ArchiveWriter.open(directory)) {
+      rememberKeep(directory);
+      Optional<ArchiveMetrics> metrics = metrics(directory, writer, interval);
+      try {
+        runUntilSignal(
+            new Archiver(
+                writer,
+                new Archiver.Settings(kept, interval, allowsV2Keys),
+                client,
+                old -> old.withTls(root().flags().tls()),
+                line ->
+                    console()
+                        .err()
+                        .println(
+                            Moment.format(Instant.now(), ZoneOffset.UTC)
+                                + " "
+                                + TerminalText.of(Bytes.utf8(line)))));
+      } finally {
+        metrics.ifPresent(ArchiveMetrics::close);
+      }
+    } catch (IOException failed) {
+      throw Exit.IO.because("cannot archive to " + directory + ": " + SnapshotGroup.reason(failed));
+    }
+  }
+
+  private static Duration period(String flag, String text) throws Failure {
+    try {
+      Duration period = Moment.duration(text);
+      if (period.toSeconds() >= 1 && period.compareTo(PERIOD_MAX) <= 0) {
+        return period;
+      }
+    } catch (IllegalArgumentException | ArithmeticException malformed) {
+      // The message below shows the syntax.
+    }
+    throw Exit.BAD_ARGUMENTS.because(flag + " must be a time from 1s to 36500d, such as 12h or 7d");
+  }
+
+  /** The directory remembers the period, so that a run without the flag does not shorten it. */
+  private static String lastKeep(Path directory) throws Failure {
+    Path file = directory.resolve(KEEP_FILE);
+    try {
+      return Files.exists(file) ? Files.readString(file).strip() : "7d";
+    } catch (IOException failed) {
+      throw Exit.IO.because("cannot read " + file + ": " + SnapshotGroup.reason(failed));
+    }
+  }
+
+  private void rememberKeep(Path directory) {
+    try {
+      if (keep != null) {
+        DurableFiles.write(directory.resolve(KEEP_FILE), Bytes.utf8(keep + "\n"));
+      }
+    } catch (IOException failed) {
+      // A shorter period must work on a full disk.
+      console()
+          .err()
+          .println(
+              "cannot save --keep, so give it again in the next run: "
+                  + SnapshotGroup.reason(failed));
+    }
+  }
+
+  private Optional<ArchiveMetrics> metrics(Path directory, ArchiveWriter writer, Duration interval)
+      throws Failure {
+    if (metricsAddress == null) {
+      return Optional.empty();
+    }
+    Matcher parts = Pattern.compile("([^/]+):([1-9]\\d{0,4})").matcher(metricsAddress);
+    if (!parts.matches()) {
+      throw Exit.BAD_ARGUMENTS.because(
+          "--listen-metrics must be HOST:PORT, such as 127.0.0.1:2382");
+    }
+    try {
+      var address = new InetSocketAddress(parts.group(1), Integer.parseInt(parts.group(2)));
+      return Optional.of(new ArchiveMetrics(address, directory, writer, interval));
+    } catch (IOException | IllegalArgumentException failed) {
+      throw Exit.ERROR.because(
+          "cannot listen at %s (%s): give --listen-metrics a free port of this machine"
+              .formatted(metricsAddress, failed.getMessage()));
+    }
+  }
+
+  private static void runUntilSignal(Archiver archiver) throws Failure, IOException {
+    Thread main = Thread.currentThread();
+    var hook =
+        new Thread(
+            () -> {
+              archiver.stop();
+              try {
+                main.join(STOP_TIMEOUT); // The main thread ends the process after its last commit.
+              } catch (InterruptedException interrupted) {
+                Thread.currentThread().interrupt();
+              }
+            });
+    Runtime.getRuntime().addShutdownHook(hook);
+    try {
+      archiver.run();
+    } finally {
+      try {
+        Runtime.getRuntime().removeShutdownHook(hook);
+      } catch (IllegalStateException signaled) {
+        // The hook is running.
+      }
+    }
+  }
+}

@@ -1,0 +1,51 @@
+package io.conclave.ctl.v3.own;
+
+import io.conclave.ctl.archive.Archive;
+import io.conclave.ctl.archive.replay.Verification;
+import io.conclave.ctl.history.TerminalText;
+import io.conclave.ctl.process.Failure;
+import io.conclave.ctl.v3.command.AdminCommand;
+import io.conclave.ctl.v3.command.Exit;
+import io.conclave.ctl.v3.command.Printer;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+/** {@code archive verify}. */
+@Command(
+    name = "verify",
+    description = "check every file, and replay each snapshot up to the next one")
+final class ArchiveVerify extends AdminCommand {
+  @Parameters(paramLabel = "DIR", hideParamSyntax = true, description = "the archive, or a copy")
+  List<String> arguments = new ArrayList<>();
+
+  @Override
+  public void run() throws Failure {
+    Path directory = Path.of(only(arguments, "archive verify needs the directory of the archive"));
+    if (printer().format() != Printer.Format.SIMPLE) {
+      throw printer().unsupported();
+    }
+    List<String> problems;
+    try {
+      problems = Verification.problems(directory, this::report, console().err()::println);
+    } catch (IOException failed) {
+      throw Exit.ERROR.because(String.valueOf(failed.getMessage()));
+    } catch (OutOfMemoryError full) {
+      throw ArchiveGroup.heapTooSmall();
+    }
+    if (!problems.isEmpty()) {
+      problems.forEach(console().err()::println);
+      throw Exit.ERROR.because("the archive has " + TerminalText.count(problems.size(), "problem"));
+    }
+    Archive.recordVerification(directory);
+    report("All files are intact.");
+  }
+
+  private void report(String line) {
+    printLines(line);
+    console().out().flush();
+  }
+}

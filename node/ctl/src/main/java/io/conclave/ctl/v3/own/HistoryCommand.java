@@ -1,0 +1,53 @@
+package io.conclave.ctl.v3.own;
+
+import io.conclave.ctl.history.ChangeListing;
+import io.conclave.ctl.history.Scope;
+import io.conclave.ctl.history.Store;
+import io.conclave.ctl.history.StoreFailure;
+import io.conclave.ctl.process.Failure;
+import io.conclave.ctl.v3.command.Exit;
+import io.conclave.ctl.v3.command.Printer;
+import java.io.IOException;
+import java.time.ZoneId;
+import java.util.Optional;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code history}. */
+@Command(name = "history", description = "list who changed a key or a prefix, and when")
+public final class HistoryCommand extends PastCommand {
+  @Option(names = "--diff", description = "show how each value changed")
+  boolean diff;
+
+  @Option(names = "--limit", paramLabel = "N", description = "at most this many changes")
+  long limit;
+
+  @Option(names = "--oldest-first", description = "begin with the oldest change")
+  boolean oldestFirst;
+
+  @Override
+  void run(Scope scope) throws Failure, StoreFailure, IOException {
+    Printer.Format format = printer().format();
+    if (format == Printer.Format.FIELDS || format == Printer.Format.PROTOBUF) {
+      throw printer().unsupported();
+    }
+    if (limit < 0) {
+      throw Exit.BAD_ARGUMENTS.because("--limit must not be negative");
+    }
+    var query =
+        new ChangeListing.Query(
+            scope,
+            filter(Optional.empty()),
+            limit,
+            oldestFirst,
+            diff,
+            format == Printer.Format.JSON);
+    try (Store store = store()) {
+      if (archive != null) {
+        store.listFromArchive(archive, scope, query.filter(), this::remark);
+      }
+      new ChangeListing(store, query, ZoneId.systemDefault(), console().out(), console().err())
+          .print();
+    }
+  }
+}

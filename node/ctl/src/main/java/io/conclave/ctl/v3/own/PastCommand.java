@@ -1,0 +1,203 @@
+package io.conclave.ctl.v3.own;
+
+import io.conclave.base.Bytes;
+import io.conclave.ctl.history.ChangeFilter;
+import io.conclave.ctl.history.Moment;
+import io.conclave.ctl.history.Scope;
+import io.conclave.ctl.history.Store;
+import io.conclave.ctl.history.StoreFailure;
+import io.conclave.ctl.history.TerminalText;
+import io.conclave.ctl.process.Failure;
+import io.conclave.ctl.v3.command.Exit;
+import io.conclave.ctl.v3.command.V3Command;
+import io.conclave.go.GoText;
+import io.conclave.keyspace.history.Origin;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.ZonedDateTime;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.Stack;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.IParameterPreprocessor;
+import picocli.CommandLine.Model.ArgSpec;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The arguments and the error handling that {@code history} and {@code undo} share. */
+abstract class PastCommand extends V3Command {
+  private static final Pattern REVISIONS =
+      Pattern.compile("([1-9]\\d{0,17})(?:\\.\\.([1-9]\\d{0,17}))?");
+
+  @Parameters(
+      paramLabel = "KEY",
+      hideParamSyntax = true,
+      description = "one or more keys, or prefixes")
+  List<Bytes> arguments = new ArrayList<>();
+
+  @Option(
+      names = "--prefix",
+      preprocessor = AttachedPrefix.class,
+      description = "all keys that begin with KEY")
+  boolean prefix;
+
+  @Option(
+      names = "--match",
+      paramLabel = "GLOB",
+      description = "the keys that match; * stops at a slash, and ** does not (repeatable)")
+  List<Bytes> patterns = new ArrayList<>();
+
+  @Option(
+      names = "--namespace",
+      paramLabel = "NAME",
+      description = "a Kubernetes namespace and all objects in it (repeatable)")
+  List<Bytes> namespaces = new ArrayList<>();
+
+  @Option(
+      names = "--revision",
+      paramLabel = "N[..M]",
+      description = "only the changes of this revision, or of this inclusive range")
+  List<String> revisions = new ArrayList<>();
+
+  @Option(
+      names = "--since",
+      paramLabel = "REVISION|TIME",
+      description = "begin here, such as 1200, 2026-03-01T14:30:00Z, 14:30 or 10m")
+  String sinceOrNull;
+
+  @Option(names = "--until", paramLabel = "REVISION|TIME", description = "end here")
+  String untilOrNull;
+
+  @Option(names = "--by", paramLabel = "USER", description = "only the changes of this user")
+  List<String> users = new ArrayList<>();
+
+  @Option(
+      names = "--action",
+      split = ",",
+      paramLabel = "ACTION",
+      description = "only these of put, delete, expire, revoke and refresh")
+  List<String> actions = new ArrayList<>();
+
+  @Option(
+      names = "--archive",
+      paramLabel = "DIR",
+      description = "read the changes from this directory of archive run")
+  @Nullable Path archive;
+
+  /** Reads {@code --prefix=P} as {@code --prefix P}. */
+  static final class AttachedPrefix implements IParameterPreprocessor {
+    @Override
+    public boolean preprocess(
+        Stack<String> words, CommandSpec command, ArgSpec flag, Map<String, Object> info) {
+      boolean isPrefix = "=".equals(info.get("separator")) && GoText.bool(words.peek()).isEmpty();
+      if (isPrefix) {
+        flag.setValue(true);
+      }
+      return isPrefix;
+    }
+  }
+
+  /** Checks the flags and does the work. */
+  abstract void run(Scope scope) throws Failure, StoreFailure, IOException;
+
+  @Override
+  public final void run() throws Failure {
+    Scope scope = scope();
+    if (root().flags().hex) {
+      throw Exit.BAD_FEATURE.because(
+          spec.name() + " does not support --hex; it always escapes bytes that are not text");
+    }
+    try {
+      run(scope);
+    } catch (StoreFailure failure) {
+      throw failure.getCause() instanceof Failure call
+          ? call
+          : Exit.ERROR.because(failure.getMessage());
+    } catch (IOException failure) {
+      throw Exit.IO.because(
+          ("cannot use the standard input or a temporary file, so nothing was written (%s); to use"
+                  + " another directory, set JAVA_OPTS=-Djava.io.tmpdir=DIRECTORY")
+              .formatted(failure.getMessage()));
+    }
+  }
+
+  final Store store() throws Failure {
+    return new Store(client());
+  }
+
+  /** Prints progress or a warning about the source, in its place among the other lines. */
+  final void remark(String line) {
+    console().out().flush();
+    console().err().println(TerminalText.line(line));
+  }
+
+  private Scope scope() throws Failure {
+    boolean namesKeys =
+        prefix || !arguments.isEmpty() || !patterns.isEmpty() || !namespaces.isEmpty();
+    try {
+      return namesKeys || revisions.isEmpty()
+          ? Scope.of(arguments, prefix, patterns, namespaces)
+          : Scope.prefix(Bytes.EMPTY);
+    } catch (IllegalArgumentException invalid) {
+      throw Exit.BAD_ARGUMENTS.because(invalid.getMessage());
+    }
+  }
+
+  /**
+   * @param to the target of an undo
+   */
+  final ChangeFilter filter(Optional<Moment> to) throws Failure {
+    if (!Origin.ACTIONS.containsAll(actions) || (actions.isEmpty() && isGiven("--action"))) {
+      throw Exit.BAD_ARGUMENTS.because("--action takes " + String.join(", ", Origin.ACTIONS));
+    }
+    if (users.size() > 1) {
+      throw Exit.BAD_ARGUMENTS.because("--by takes one user; run the command once for each");
+    }
+    refuseBoth("--to", "--since");
+    for (String other : List.of("--to", "--since", "--until")) {
+      refuseBoth("--revision", other);
+    }
+    Optional<Moment> since = moment("--since", sinceOrNull);
+    Optional<Moment> until = moment("--until", untilOrNull);
+    if (!revisions.isEmpty()) {
+      List<Moment> ends = revisionRange();
+      since = Optional.of(ends.getFirst());
+      until = Optional.of(ends.getLast());
+    }
+    return new ChangeFilter(to, since, until, users.stream().findFirst(), Set.copyOf(actions));
+  }
+
+  private List<Moment> revisionRange() throws Failure {
+    Matcher range = REVISIONS.matcher(revisions.getFirst());
+    if (revisions.size() == 1 && range.matches()) {
+      long first = Long.parseLong(range.group(1));
+      long last = range.group(2) == null ? first : Long.parseLong(range.group(2));
+      if (first <= last) {
+        return List.of(new Moment.Revision(first), new Moment.Revision(last));
+      }
+    }
+    throw Exit.BAD_ARGUMENTS.because(
+        "--revision takes one revision or one ascending range, such as 14 or 14..20; for times, use"
+            + " --since and --until");
+  }
+
+  final void refuseBoth(String one, String other) throws Failure {
+    if (isGiven(one) && isGiven(other)) {
+      throw Exit.BAD_ARGUMENTS.because(one + " and " + other + " exclude each other; choose one");
+    }
+  }
+
+  static Optional<Moment> moment(String flag, String textOrNull) throws Failure {
+    try {
+      return Optional.ofNullable(textOrNull).map(text -> Moment.parse(text, ZonedDateTime.now()));
+    } catch (IllegalArgumentException invalid) {
+      throw Exit.BAD_ARGUMENTS.because(flag + ": " + invalid.getMessage());
+    }
+  }
+}

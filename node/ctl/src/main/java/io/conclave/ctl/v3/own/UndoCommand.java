@@ -1,0 +1,172 @@
+package io.conclave.ctl.v3.own;
+
+import io.conclave.base.Bytes;
+import io.conclave.ctl.history.ChangeFilter;
+import io.conclave.ctl.history.Expiring;
+import io.conclave.ctl.history.Scope;
+import io.conclave.ctl.history.Store;
+import io.conclave.ctl.history.StoreFailure;
+import io.conclave.ctl.history.TerminalText;
+import io.conclave.ctl.history.Undo;
+import io.conclave.ctl.history.Undo.Consent;
+import io.conclave.ctl.history.Undo.Switch;
+import io.conclave.ctl.process.Failure;
+import io.conclave.ctl.v3.command.Exit;
+import io.conclave.ctl.v3.command.GlobalFlags;
+import io.conclave.ctl.v3.command.Printer;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code undo}. */
+@Command(name = "undo", description = "revert selected changes of keys, by new writes")
+public final class UndoCommand extends PastCommand {
+  private static final Duration PATIENCE = Duration.ofMinutes(1);
+
+  @Option(
+      names = "--to",
+      paramLabel = "REVISION|TIME",
+      description = "the state to restore, such as 1200, 2026-03-01T14:30:00Z, 14:30 or 10m")
+  String toOrNull;
+
+  @Option(
+      names = "--snapshot",
+      paramLabel = "FILE",
+      description = "put the keys back as they are in this file of snapshot save")
+  @Nullable Path snapshot;
+
+  @Option(names = "--dry-run", description = "only show the plan")
+  boolean dryRun;
+
+  @Option(
+      names = {"--yes", "-y"},
+      description = "apply the plan without asking")
+  boolean yes;
+
+  @Option(names = "--list-all", description = "list all keys of the plan")
+  boolean listsAll;
+
+  @Option(
+      names = "--expiring",
+      paramLabel = "skip|permanent|TTL",
+      description = "what to do with keys that had a v2 TTL or a lease that has ended (skip)")
+  String expiring = "skip";
+
+  @Option(
+      names = "--skip-changed",
+      description = "if keys change after the plan is made, still restore the others")
+  boolean skipsChanged;
+
+  @Option(
+      names = "--include-leased",
+      description =
+          "also write locks, and keys with a living lease or v2 TTL; this can harm clients")
+  boolean includesLeased;
+
+  @Option(
+      names = "--overwrite-conflicts",
+      description = "also write keys that changed again after the selected changes")
+  boolean overwritesConflicts;
+
+  @Override
+  void run(Scope scope) throws Failure, StoreFailure, IOException {
+    if (printer().format() != Printer.Format.SIMPLE) {
+      throw printer().unsupported();
+    }
+    Expiring lifetime = expiring();
+    try (Store store = store()) {
+      var request =
+          new Undo.Request(
+              scope,
+              mistake(store, scope),
+              lifetime,
+              dryRun ? Consent.DRY_RUN : yes ? Consent.YES : Consent.ASK,
+              switches(),
+              PATIENCE,
+              commandPrefix());
+      new Undo(store, request, console()).run();
+    }
+  }
+
+  /** Opens the source of the old keys, and returns the changes to revert. */
+  private ChangeFilter mistake(Store store, Scope scope) throws Failure, StoreFailure {
+    if (snapshot != null) {
+      for (String other :
+          List.of("--archive", "--to", "--revision", "--since", "--until", "--by")) {
+        refuseBoth("--snapshot", other);
+      }
+      boolean onlyMissing = isGiven("--action");
+      if (onlyMissing && !actions.equals(List.of("delete"))) {
+        throw Exit.BAD_ARGUMENTS.because(
+            "with --snapshot, --action takes only delete, which selects the keys that are missing");
+      }
+      return store.undoFromSnapshot(snapshot, scope, onlyMissing, this::remark);
+    }
+    ChangeFilter filter = filter(moment("--to", toOrNull));
+    if (filter.after().isEmpty() && filter.since().isEmpty()) {
+      throw Exit.BAD_ARGUMENTS.because(
+          "undo needs --revision, or --to or --since with a revision or a time; conclavectl history"
+              + " lists them");
+    }
+    if (archive != null) {
+      store.undoFromArchive(archive, scope, this::remark);
+    }
+    return filter;
+  }
+
+  private Set<Switch> switches() {
+    Set<Switch> given = EnumSet.allOf(Switch.class);
+    given.removeIf(each -> !isOn(each));
+    return given;
+  }
+
+  private boolean isOn(Switch which) {
+    return switch (which) {
+      case INCLUDE_LEASED -> includesLeased;
+      case OVERWRITE_CONFLICTS -> overwritesConflicts;
+      case SKIP_CHANGED -> skipsChanged;
+      case LIST_ALL -> listsAll;
+    };
+  }
+
+  private Expiring expiring() throws Failure {
+    try {
+      return Expiring.parse(expiring);
+    } catch (IllegalArgumentException invalid) {
+      throw Exit.BAD_ARGUMENTS.because(invalid.getMessage());
+    }
+  }
+
+  /**
+   * Returns the beginning of a command that reaches the same cluster as the same user. It has the
+   * flags that were typed, but no password. Flags from variables must not be repeated.
+   */
+  private String commandPrefix() {
+    GlobalFlags flags = root().flags();
+    List<String> words = new ArrayList<>(List.of("conclavectl"));
+    repeat("--endpoints", String.join(",", flags.endpoints), words);
+    repeat("--discovery-srv", flags.domain, words);
+    repeat("--discovery-srv-name", flags.serviceName, words);
+    repeat("--cacert", flags.authority, words);
+    repeat("--cert", flags.certificate, words);
+    repeat("--key", flags.key, words);
+    repeat("--user", flags.password.isEmpty() ? flags.user.split(":", 2)[0] : flags.user, words);
+    repeat("--insecure-transport", String.valueOf(flags.insecureTransport), words);
+    repeat("--insecure-skip-tls-verify", String.valueOf(flags.skipVerify), words);
+    return String.join(" ", words);
+  }
+
+  private void repeat(String flag, String value, List<String> words) {
+    List<String> names = List.of(spec.findOption(flag).names());
+    if (root().words().stream().anyMatch(word -> names.contains(word.split("=", 2)[0]))) {
+      words.add(flag + "=" + TerminalText.shellWord(Bytes.utf8(value)));
+    }
+  }
+}

@@ -1,0 +1,296 @@
+package io.conclave.ctl.v3.own;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.conclave.auth.AuthChange;
+import io.conclave.base.Bytes;
+import io.conclave.ctl.Conclavectl;
+import io.conclave.ctl.archive.Archive;
+import io.conclave.ctl.archive.ArchiveWriter;
+import io.conclave.ctl.archive.Entry;
+import io.conclave.ctl.archive.Origin;
+import io.conclave.ctl.process.Console;
+import io.conclave.etcd.v3.EtcdExport;
+import io.conclave.etcd.v3.ImportOptions;
+import io.conclave.etcd.v3.V3Import;
+import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.key.KeyPath;
+import io.conclave.keyspace.key.Ttl;
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.keyspace.state.KeySpaceBatch;
+import io.conclave.keyspace.tree.StoredNode;
+import io.conclave.net.grpc.Change;
+import io.conclave.net.grpc.KeyValue;
+import io.conclave.persistence.backup.ClusterOrigin;
+import io.conclave.raft.core.LogPosition;
+import io.conclave.raft.core.Stamp;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.PrintStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+import java.util.zip.ZipInputStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Runs {@code archive restore} and {@code archive verify} without a server. */
+class ArchiveRestoreTest {
+  private static final Instant START = Instant.parse("2026-03-01T14:00:00Z");
+
+  private final Path home;
+  private final Path archive;
+  private final Path file;
+  private final ArchiveWriter writer;
+  private KeySpace tree = KeySpace.initial(KeySpace.HISTORY_MAX_DEFAULT);
+
+  ArchiveRestoreTest(@TempDir Path home) throws IOException {
+    this.home = home;
+    this.archive = home.resolve("archive");
+    this.file = home.resolve("out.db");
+    this.writer = ArchiveWriter.open(archive);
+  }
+
+  @BeforeEach
+  void begin() throws IOException {
+    apply(new Command.RaiseVersion(KeySpaceBatch.ORIGIN_VERSION));
+    set("/kept", false, Ttl.PERMANENT);
+    set("/old-ttl", false, new Ttl.Seconds(500));
+    set("/sessions", true, new Ttl.Seconds(500));
+    set("/replaced/inner", true, Ttl.PERMANENT);
+    apply(
+        new Command.ChangeAuth(
+            new AuthChange.SetPassword(Bytes.utf8("reader"), Bytes.utf8("hash"), true)));
+    writer.begin(new Origin(true, 1, Origin.Cause.FIRST, ""), snapshot(), START);
+  }
+
+  @AfterEach
+  void close() throws IOException {
+    writer.close();
+  }
+
+  @Test
+  void aTimeSelectsTheRevisionAndTheFileContinuesAboveTheArchive() throws IOException {
+    add(put("/early", 20, 0), 0);
+    add(put("/late", 30, 0), 0);
+    restore(0, "--to=" + START.plusSeconds(25));
+    assertTrue(nodes().containsKey("early"));
+    assertFalse(nodes().containsKey("late"));
+    assertEquals(30 + KeySpace.RESTORED_INDEX_JUMP, restored().revision());
+
+    assertContains(restore(0, "--keep-revision"), "Users, roles", "only as new as the snapshot");
+    assertEquals(30, restored().revision());
+    assertTrue(restored().auth().user(Bytes.utf8("reader")).isPresent());
+    assertEquals("rw-------", PosixFilePermissions.toString(Files.getPosixFilePermissions(file)));
+  }
+
+  @Test
+  void nothingThatExpiredBecomesPermanentWithoutNotice() throws IOException {
+    add(put("/new-ttl", 20, 0).hasTtl(true), 0);
+    add(put("/sessions/1", 21, 0), 0);
+    add(put("/known", 22, 7), 40);
+    add(put("/unknown", 23, 8), 0);
+    assertContains(
+        restore(0, "--unknown-ttl=90s"),
+        ": /new-ttl",
+        "TTL of 1 lease",
+        "omits 1 TTL",
+        "2 v2 TTLs",
+        "In etcd, such keys are permanent");
+    assertEquals(90_000, node("new-ttl").deadline());
+    assertEquals(500_000, node("old-ttl").deadline());
+    assertEquals(40, restored().lease(7).orElseThrow().seconds());
+    assertEquals(90, restored().lease(8).orElseThrow().seconds());
+  }
+
+  @Test
+  void aDirectoryOfTheSnapshotDoesNotHideALaterKey() throws IOException {
+    add(put("/replaced", 20, 0), 0);
+    restore(0);
+    assertEquals(StoredNode.Kind.FILE, node("replaced").kind());
+    assertFalse(nodes().containsKey("inner"));
+    assertTrue(node("sessions").expires());
+  }
+
+  @Test
+  void verifyFindsALostDelete() throws IOException {
+    writer.addBase(snapshot(), START.plusSeconds(1));
+    assertContains(verify(0), "equals the next snapshot");
+    apply(new Command.Delete(KeyPath.of(Bytes.utf8("/kept")), false, false));
+    writer.commit(tree.revision(), START.plusSeconds(2));
+    writer.addBase(snapshot(), START.plusSeconds(2));
+    assertContains(verify(1), "only the replay has the key /kept");
+  }
+
+  @Test
+  void verifyFindsAWrongValue() throws IOException {
+    set("/key", false, Ttl.PERMANENT);
+    add(put("/key", tree.revision(), 0), 0);
+    writer.addBase(snapshot(), START.plusSeconds(60));
+    assertContains(verify(1), "the key /key has");
+    assertEquals(Instant.EPOCH, Archive.lastVerification(archive));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {".changes", ".db"})
+  void aDamagedFileIsNamedAndLeavesTheOutputAsItWas(String suffix) throws IOException {
+    add(put("/key", 20, 0), 0);
+    Files.writeString(file, "earlier");
+    Path damaged;
+    try (Stream<Path> files = Files.list(archive)) {
+      damaged = files.filter(each -> each.toString().endsWith(suffix)).findFirst().orElseThrow();
+    }
+    byte[] bytes = Files.readAllBytes(damaged);
+    bytes[bytes.length / 2] ^= 1;
+    Files.delete(damaged);
+    assertContains(verify(1), "missing");
+    restore(1, "--to=20");
+    Files.write(damaged, bytes);
+    assertContains(verify(1), damaged.toString());
+    assertContains(verify(1), "The replay from");
+    assertContains(restore(1), damaged.toString());
+    assertEquals("earlier", Files.readString(file));
+    assertFalse(Files.exists(Path.of(file + ".part")));
+  }
+
+  @Test
+  void anArchiveOfRelease110StaysUsable() throws IOException {
+    Path released = Files.createDirectory(home.resolve("released"));
+    try (var zip =
+        new ZipInputStream(Files.newInputStream(Path.of("src/test/resources/archive-1.1.0.zip")))) {
+      for (var entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
+        Files.copy(zip, released.resolve(entry.getName()));
+      }
+    }
+    String from = released.toString();
+    assertContains(run(0, List.of("archive", "verify", from)), "equals the next snapshot");
+
+    run(0, List.of("archive", "restore", from, file.toString(), "--to=2026-12-28T07:48:26.700Z"));
+    assertEquals(Bytes.utf8("new"), node("mode").file().value());
+    assertEquals(900, restored().lease(node("leased").file().lease()).orElseThrow().seconds());
+    assertFalse(nodes().containsKey("gone") || nodes().containsKey("ttl"));
+    run(0, List.of("archive", "restore", from, file.toString()));
+    assertEquals(Bytes.utf8("newest"), node("mode").file().value());
+    assertTrue(node("ttl").expires());
+
+    String noMember = "--endpoints=unix://" + home.resolve("none");
+    assertContains(
+        run(0, List.of("history", noMember, "--archive", from, "--diff", "--prefix", "/app/")),
+        "CN=x",
+        "delete   /app/gone",
+        "-old",
+        "+newest");
+  }
+
+  @Test
+  void wrongArgumentsAreRefused() {
+    assertContains(restore(1, "--to=999"), "after the end");
+    assertContains(restore(128, "--to="), "neither a revision");
+    assertContains(restore(128, "--unknown-ttl=0s"), "--unknown-ttl");
+    assertContains(
+        run(128, List.of("archive", "restore", archive.toString(), archive + "/out.db")),
+        "inside the archive");
+  }
+
+  private void apply(Command command) {
+    tree = tree.apply(command, Stamp.ZERO).after();
+  }
+
+  private void set(String key, boolean isDirectory, Ttl ttl) {
+    Bytes value = Bytes.utf8(isDirectory ? "" : "a".repeat(2000));
+    apply(new Command.Set(KeyPath.of(Bytes.utf8(key)), value, isDirectory, ttl, false));
+  }
+
+  private Path snapshot() throws IOException {
+    Path saved = home.resolve("saved.db");
+    try (var export = EtcdExport.of(tree, LogPosition.ORIGIN, ClusterOrigin.NEW, home);
+        OutputStream out = Files.newOutputStream(saved)) {
+      export.writeTo(out);
+    }
+    return saved;
+  }
+
+  /** The revision is also the number of seconds since the start. */
+  private static Change put(String key, long revision, long lease) {
+    var state =
+        new KeyValue()
+            .key(key)
+            .value("b".repeat(2000))
+            .createRevision(revision)
+            .modRevision(revision)
+            .version(1)
+            .lease(lease);
+    return new Change()
+        .key(key)
+        .revision(revision)
+        .time(START.plusSeconds(revision).toEpochMilli())
+        .kv(state)
+        .valueSize(state.value().length());
+  }
+
+  private void add(Change change, long leaseSeconds) throws IOException {
+    writer.add(new Entry(change, leaseSeconds));
+    writer.commit(change.revision(), Instant.ofEpochMilli(change.time()));
+  }
+
+  private KeySpace restored() throws IOException {
+    return V3Import.ofSnapshotFile(
+            file, new ImportOptions(false, Optional.empty(), home, line -> {}))
+        .tree();
+  }
+
+  private Map<String, StoredNode> nodes() throws IOException {
+    Map<String, StoredNode> byName = new HashMap<>();
+    restored().storedNodes().forEachRemaining(node -> byName.put(node.name().utf8(), node));
+    return byName;
+  }
+
+  private StoredNode node(String name) throws IOException {
+    return Objects.requireNonNull(nodes().get(name), name);
+  }
+
+  private String verify(int status) {
+    return run(status, List.of("archive", "verify", archive.toString()));
+  }
+
+  private String restore(int status, String... flags) {
+    return run(
+        status,
+        Stream.concat(
+                Stream.of("archive", "restore", archive.toString(), file.toString()),
+                Stream.of(flags))
+            .toList());
+  }
+
+  private static String run(int status, List<String> words) {
+    var output = new ByteArrayOutputStream();
+    var out = new PrintStream(output, true, UTF_8);
+    assertEquals(
+        status,
+        Conclavectl.run(words, new Console(InputStream.nullInputStream(), out, out, Map.of())),
+        () -> output.toString(UTF_8));
+    return output.toString(UTF_8);
+  }
+
+  private static void assertContains(String output, String... parts) {
+    for (String part : parts) {
+      assertTrue(output.contains(part), output);
+    }
+  }
+}
