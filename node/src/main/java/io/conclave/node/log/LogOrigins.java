@@ -37,7 +37,9 @@ final class LogOrigins {
     int dot = name.lastIndexOf('.');
     boolean endsInClass = dot >= 0 && Character.isUpperCase(name.charAt(dot + 1));
     String path = (endsInClass ? name.substring(0, dot) : name).replace('.', '/');
-    return RELEASED_ORIGINS.getOrDefault(path, path);
+    return path.startsWith("persistence/")
+        ? "persistence"
+        : RELEASED_ORIGINS.getOrDefault(path, path);
   }
 
   /** Returns the loggers that cover an origin and all origins below it. */
