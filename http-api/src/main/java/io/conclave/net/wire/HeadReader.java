@@ -362,14 +362,14 @@ final class HeadReader {
   }
 
   private void keep(Header header, byte[] line, int from, int end) {
-    if (end - from > headerBytesMax) {
+    String value = value(line, from, end);
+    if (value.length() > headerBytesMax) {
       refuse(HeadRefusal.VALUE_TOO_LONG);
       return;
     }
     if (headers.isEmpty()) {
       headers = new EnumMap<>(Header.class);
     }
-    String value = value(line, from, end);
     keptBytes += value.length();
     String first = headers.putIfAbsent(header, value);
     if (header == Header.CONTENT_TYPE && first != null && !first.equals(value)) {
