@@ -227,6 +227,24 @@ final class RaftSupervisorTest {
   }
 
   @Test
+  void theFirstRestartWaitsForTheMinimumBackoff() {
+    disk.set(JournalDisk.Fault.CRASH_AT_START);
+    long begin = System.nanoTime();
+    start("conclave.raft.restarts { max = 1, backoff-min = 700 ms }");
+    await("exit", () -> !exits.isEmpty());
+    assertTrue(Duration.ofNanos(System.nanoTime() - begin).toMillis() >= 700);
+  }
+
+  /** With the default maximum, these restarts would take longer than the test waits. */
+  @Test
+  void theBackoffStopsDoublingAtItsMaximum() {
+    disk.set(JournalDisk.Fault.CRASH_AT_START);
+    start("conclave.raft.restarts { max = 20, backoff-min = 5 ms, backoff-max = 10 ms }");
+    await("exit", () -> !exits.isEmpty());
+    assertTrue(reasons.getFirst().contains("failed 21 times"), reasons.toString());
+  }
+
+  @Test
   void afterAFailedWriteNothingStartsAgain() {
     start(QUICK);
     single.awaitReady();

@@ -224,6 +224,7 @@ final class WatchStreamTest {
         received++;
       }
       assertTrue(received >= QUEUE_EVENTS && received < sent, received + " of " + sent);
+      assertTrue(received < 300, "watch-bytes-max alone allows about 350 events: " + received);
       assertEquals(200, idle.request("GET", "/v2/keys/big").readResponse("GET").status());
     }
   }
