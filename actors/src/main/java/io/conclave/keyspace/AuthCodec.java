@@ -11,7 +11,7 @@ import io.conclave.base.BinaryReader;
 import io.conclave.base.BinaryWriter;
 import io.conclave.base.Bytes;
 import io.conclave.base.MalformedData;
-import io.conclave.keyspace.state.KeySpaceBatch;
+import io.conclave.keyspace.command.CommandVersion;
 import java.util.Collection;
 import java.util.List;
 import java.util.TreeSet;
@@ -38,24 +38,21 @@ public final class AuthCodec {
   private static final int V3_USED = 1 << 1;
   private static final int GUEST_PRIVATE = 1 << 2;
 
-  /** The command version that introduced the changes of the v2 auth API. */
-  private static final int FIRST_VERSION = 2;
-
   private AuthCodec() {}
 
   /** Returns the command version that introduced this kind of change. */
-  static int version(AuthChange change) {
+  static CommandVersion version(AuthChange change) {
     return switch (change) {
-      case AuthChange.PutUser user -> FIRST_VERSION;
-      case AuthChange.DeleteUser user -> FIRST_VERSION;
-      case AuthChange.PutRole role -> FIRST_VERSION;
-      case AuthChange.DeleteRole role -> FIRST_VERSION;
-      case AuthChange.Switch on -> FIRST_VERSION;
-      case AuthChange.SetPassword password -> KeySpaceBatch.LEASE_VERSION;
-      case AuthChange.Permit permit -> KeySpaceBatch.LEASE_VERSION;
-      case AuthChange.DropRole role -> KeySpaceBatch.LEASE_VERSION;
-      case AuthChange.Enable on -> KeySpaceBatch.LEASE_VERSION;
-      case AuthChange.ThroughV3 marked -> KeySpaceBatch.V3_MARKS_VERSION;
+      case AuthChange.PutUser user -> CommandVersion.V2_AUTH;
+      case AuthChange.DeleteUser user -> CommandVersion.V2_AUTH;
+      case AuthChange.PutRole role -> CommandVersion.V2_AUTH;
+      case AuthChange.DeleteRole role -> CommandVersion.V2_AUTH;
+      case AuthChange.Switch on -> CommandVersion.V2_AUTH;
+      case AuthChange.SetPassword password -> CommandVersion.LEASE;
+      case AuthChange.Permit permit -> CommandVersion.LEASE;
+      case AuthChange.DropRole role -> CommandVersion.LEASE;
+      case AuthChange.Enable on -> CommandVersion.LEASE;
+      case AuthChange.ThroughV3 marked -> CommandVersion.V3_MARKS;
     };
   }
 

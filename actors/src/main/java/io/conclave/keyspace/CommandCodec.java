@@ -8,13 +8,13 @@ import io.conclave.base.Bytes;
 import io.conclave.base.LaterVersion;
 import io.conclave.base.MalformedData;
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.key.Ttl;
 import io.conclave.keyspace.lease.LeaseClock;
 import io.conclave.keyspace.state.ClusterState;
 import io.conclave.keyspace.state.KeySpace;
-import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Sizes;
 import java.util.List;
@@ -29,11 +29,11 @@ import java.util.Optional;
  * of optional components share one byte of flags. Kinds and flags are never renumbered, only added.
  * Unreadable input throws {@link MalformedData}.
  *
- * <p><b>To add a kind or flag</b>, raise {@link #VERSION} and write that number in front of the
- * commands that use it, and only those. Members publish which version they can read, and propose a
- * command only when all can read it ({@link #refusal}). So a rolling upgrade never gives a member a
- * command that it does not know. Everything that a released program has written must stay readable
- * and keep its meaning.
+ * <p><b>To add a kind or flag</b>, add a {@link CommandVersion}, raise {@link #VERSION} and write
+ * that number in front of the commands that use it, and only those. Members publish which version
+ * they can read, and propose a command only when all can read it ({@link #refusal}). So a rolling
+ * upgrade never gives a member a command that it does not know. Everything that a released program
+ * has written must stay readable and keep its meaning.
  */
 public final class CommandCodec {
   /**
@@ -44,9 +44,6 @@ public final class CommandCodec {
 
   /** The {@link #VERSION} of the previous release, 1.1.0; see {@link VersionPolicy}. */
   public static final int PREVIOUS_RELEASE_VERSION = 10;
-
-  /** The version of all kinds for which {@link #encode} names no later one. */
-  private static final int FIRST_VERSION = 1;
 
   private static final int SET = 1;
   private static final int CREATE = 2;
@@ -114,14 +111,14 @@ public final class CommandCodec {
           beginNodeWrite(UPDATE, flags(dir, refresh, ttl), key, value, ttl).finish();
       case Command.CompareAndSwap swap -> encodeSwap(swap);
       case Command.Delete(KeyPath key, boolean dir, boolean recursive) ->
-          begin(FIRST_VERSION, DELETE, key.bytes().length())
+          begin(CommandVersion.V2_KEYS, DELETE, key.bytes().length())
               .writeByte((dir ? DIR : 0) | (recursive ? RECURSIVE : 0))
               .writeBytes(key.bytes())
               .finish();
       case Command.CompareAndDelete(KeyPath key, Command.Condition condition) -> {
         BinaryWriter out =
             begin(
-                    FIRST_VERSION,
+                    CommandVersion.V2_KEYS,
                     COMPARE_AND_DELETE,
                     key.bytes().length() + condition.prevValue().length())
                 .writeByte(condition.hasPrevValue() ? PREV_VALUE : 0)
@@ -129,16 +126,18 @@ public final class CommandCodec {
         write(out, condition);
         yield out.finish();
       }
-      case Command.Sync() -> begin(FIRST_VERSION, SYNC, 0).finish();
+      case Command.Sync() -> begin(CommandVersion.V2_KEYS, SYNC, 0).finish();
       case Command.Publish(MemberId member, String name, List<String> clientUrls, int version) ->
-          begin(FIRST_VERSION, PUBLISH, name.length())
+          begin(CommandVersion.V2_KEYS, PUBLISH, name.length())
               .writeLong(member.value())
               .writeText(name)
               .writeTexts(clientUrls)
               .writeByte(version)
               .finish();
       case Command.SetClusterVersion(String version) ->
-          begin(FIRST_VERSION, SET_CLUSTER_VERSION, version.length()).writeText(version).finish();
+          begin(CommandVersion.V2_KEYS, SET_CLUSTER_VERSION, version.length())
+              .writeText(version)
+              .finish();
       case Command.ChangeAuth(AuthChange change) -> {
         BinaryWriter out = begin(AuthCodec.version(change), CHANGE_AUTH, 100);
         AuthCodec.write(out, change);
@@ -147,21 +146,17 @@ public final class CommandCodec {
       case Command.WithCaller withCaller -> encodeWithCaller(withCaller);
       case Command.Operate(KeyOperation operation) -> {
         boolean leases = operation.attachesLease();
-        int version = leases ? KeySpaceBatch.LEASE_VERSION : KeySpaceBatch.OPERATE_VERSION;
+        CommandVersion version = leases ? CommandVersion.LEASE : CommandVersion.OPERATE;
         BinaryWriter out = begin(version, OPERATE, 100);
         OperationCodec.write(out, operation);
         yield out.finish();
       }
       case Command.Grant(long lease, long seconds) ->
-          begin(KeySpaceBatch.LEASE_VERSION, GRANT, 0)
-              .writeLong(lease)
-              .writeVarint(seconds)
-              .finish();
+          begin(CommandVersion.LEASE, GRANT, 0).writeLong(lease).writeVarint(seconds).finish();
       case Command.Revoke(long lease) ->
-          begin(KeySpaceBatch.LEASE_VERSION, REVOKE, 0).writeLong(lease).finish();
+          begin(CommandVersion.LEASE, REVOKE, 0).writeLong(lease).finish();
       case Command.KeepAlive(List<Long> leases) -> {
-        BinaryWriter out =
-            begin(KeySpaceBatch.LEASE_VERSION, KEEP_ALIVE, Long.BYTES * leases.size());
+        BinaryWriter out = begin(CommandVersion.LEASE, KEEP_ALIVE, Long.BYTES * leases.size());
         out.writeVarint(leases.size());
         leases.forEach(out::writeLong);
         yield out.finish();
@@ -169,28 +164,28 @@ public final class CommandCodec {
       case Command.RaiseVersion(int version) ->
           begin(version, RAISE_VERSION, 0).writeByte(version).finish();
       case Command.ExpireLeases(LeaseClock clock) -> {
-        BinaryWriter out = begin(KeySpaceBatch.LEASE_CLOCK_VERSION, EXPIRE_LEASES, 0);
+        BinaryWriter out = begin(CommandVersion.LEASE_CLOCK, EXPIRE_LEASES, 0);
         StoredParts.write(out, clock);
         yield out.finish();
       }
       case Command.AutoCompact(long revision) ->
-          begin(KeySpaceBatch.VALUE_FILES_VERSION, AUTO_COMPACT, 0).writeVarint(revision).finish();
+          begin(CommandVersion.VALUE_FILES, AUTO_COMPACT, 0).writeVarint(revision).finish();
       case Command.DiscardHistory(long index) ->
-          begin(KeySpaceBatch.VALUE_FILES_VERSION, DISCARD_HISTORY, 0).writeVarint(index).finish();
-      case Command.CheckState() -> begin(KeySpaceBatch.AGREEMENT_VERSION, CHECK_STATE, 0).finish();
+          begin(CommandVersion.VALUE_FILES, DISCARD_HISTORY, 0).writeVarint(index).finish();
+      case Command.CheckState() -> begin(CommandVersion.AGREEMENT, CHECK_STATE, 0).finish();
       case Command.ReportState(MemberId member, long index, long hash) ->
-          begin(KeySpaceBatch.AGREEMENT_VERSION, REPORT_STATE, 0)
+          begin(CommandVersion.AGREEMENT, REPORT_STATE, 0)
               .writeLong(member.value())
               .writeVarint(index)
               .writeLong(hash)
               .finish();
       case Command.FetchState(MemberId member, long lastIndex) ->
-          begin(KeySpaceBatch.AGREEMENT_VERSION, FETCH_STATE, 0)
+          begin(CommandVersion.AGREEMENT, FETCH_STATE, 0)
               .writeLong(member.value())
               .writeVarint(lastIndex)
               .finish();
       case Command.Compact(long revision) ->
-          begin(KeySpaceBatch.LEASE_VERSION, COMPACT, 0).writeVarint(revision).finish();
+          begin(CommandVersion.LEASE, COMPACT, 0).writeVarint(revision).finish();
     };
   }
 
@@ -199,9 +194,8 @@ public final class CommandCodec {
     int flags = (withCaller.slash() ? SLASH : 0) | (withCaller.recursive() ? CALLER_RECURSIVE : 0);
     boolean hasCertificate = !withCaller.certificate().isEmpty();
     flags |= hasCertificate ? CERTIFICATE : 0;
-    int introduced =
-        hasCertificate ? KeySpaceBatch.ORIGIN_VERSION : KeySpaceBatch.WITH_CALLER_VERSION;
-    int version = Math.max(introduced, command.at(0));
+    CommandVersion introduced = hasCertificate ? CommandVersion.ORIGIN : CommandVersion.WITH_CALLER;
+    int version = Math.max(introduced.number, command.at(0));
     BinaryWriter out = begin(version, WITH_CALLER, 100 + BinaryWriter.copiedBytes(command));
     switch (withCaller.caller()) {
       case Caller.Guest() -> out.writeByte(flags);
@@ -372,6 +366,10 @@ public final class CommandCodec {
   /**
    * @param version the command version that introduced this kind
    */
+  private static BinaryWriter begin(CommandVersion version, int kind, int expectedBytes) {
+    return begin(version.number, kind, expectedBytes);
+  }
+
   private static BinaryWriter begin(int version, int kind, int expectedBytes) {
     return new BinaryWriter(OVERHEAD_BYTES_MAX + expectedBytes).writeByte(version).writeByte(kind);
   }
@@ -379,7 +377,7 @@ public final class CommandCodec {
   private static BinaryWriter beginNodeWrite(
       int kind, int flags, KeyPath key, Bytes value, Ttl ttl) {
     BinaryWriter out =
-        begin(FIRST_VERSION, kind, key.bytes().length() + value.length())
+        begin(CommandVersion.V2_KEYS, kind, key.bytes().length() + value.length())
             .writeByte(flags)
             .writeBytes(key.bytes())
             .writeBytes(value);

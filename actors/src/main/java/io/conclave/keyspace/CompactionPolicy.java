@@ -1,8 +1,8 @@
 package io.conclave.keyspace;
 
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.history.ChangeHistory;
 import io.conclave.keyspace.state.KeySpace;
-import io.conclave.keyspace.state.KeySpaceBatch;
 import java.util.Optional;
 
 /**
@@ -50,7 +50,7 @@ public record CompactionPolicy(
    * @param diskSpareBytes the free disk space beyond the reserve
    */
   public Optional<Due> due(KeySpace tree, boolean leads, long clusterTime, long diskSpareBytes) {
-    if (tree.commandVersion() < KeySpaceBatch.VALUE_FILES_VERSION) {
+    if (!tree.supports(CommandVersion.VALUE_FILES)) {
       return Optional.empty(); // the history still drops its oldest changes by itself
     }
     ChangeHistory history = tree.changes();

@@ -9,6 +9,7 @@ import io.conclave.base.LaterVersion;
 import io.conclave.base.MalformedData;
 import io.conclave.base.Value;
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.KeyEvent;
 import io.conclave.keyspace.history.Origin;
 import io.conclave.keyspace.history.OriginCodec;
@@ -19,7 +20,6 @@ import io.conclave.keyspace.key.ValueKeeper;
 import io.conclave.keyspace.lease.Lease;
 import io.conclave.keyspace.lease.LeaseClock;
 import io.conclave.keyspace.state.KeySpace;
-import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.keyspace.state.KeySpaceRestore;
 import io.conclave.keyspace.state.StorageState;
 import io.conclave.keyspace.state.StoredHeader;
@@ -110,13 +110,13 @@ public final class TreeCodec {
   private static final int PAGE_VALUE = 20;
   private static final int PAGE = 21;
 
-  /** Occurs only from {@link KeySpaceBatch#VALUE_FILES_VERSION} on. */
+  /** Occurs only from {@link CommandVersion#VALUE_FILES} on. */
   private static final int STORAGE = 24;
 
-  /** Occurs only from {@link KeySpaceBatch#ORIGIN_VERSION} on. */
+  /** Occurs only from {@link CommandVersion#ORIGIN} on. */
   private static final int ORIGIN = 25;
 
-  /** This kind and the next occur only from {@link KeySpaceBatch#LARGE_DELETE_VERSION} on. */
+  /** This kind and the next occur only from {@link CommandVersion#LARGE_DELETE} on. */
   private static final int PACKED_KEYS = 30;
 
   private static final int OMITTED_EVENTS = 31;
@@ -158,7 +158,7 @@ public final class TreeCodec {
 
   /** Whether {@link #write(KeySpace, Consumer, Consumer)} passes the large values on separately. */
   public static boolean separatesValues(KeySpace tree) {
-    return tree.commandVersion() >= KeySpaceBatch.VALUE_FILES_VERSION;
+    return tree.supports(CommandVersion.VALUE_FILES);
   }
 
   /**
@@ -213,7 +213,7 @@ public final class TreeCodec {
       event.ifPresent(visible -> StoredParts.write(blocks.records, visible, blocks.values));
       blocks.closeIfFull();
     }
-    if (isWhole && tree.commandVersion() >= KeySpaceBatch.LEASE_VERSION) {
+    if (isWhole && tree.supports(CommandVersion.LEASE)) {
       tree.changes().writeTo(blocks);
     }
     blocks.records.writeByte(END).writeVarint(blocks.nodes).writeVarint(tree.history().size());

@@ -2,8 +2,8 @@ package io.conclave.keyspace;
 
 import io.conclave.base.HeapTooSmall;
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.state.KeySpace;
-import io.conclave.keyspace.state.KeySpaceBatch;
 import java.util.Optional;
 
 /**
@@ -135,7 +135,7 @@ public record TreeLimit(long quotaSetting, long heapBytesMax, long earlierHeapBy
   }
 
   private static boolean isUpgraded(KeySpace tree) {
-    return tree.commandVersion() >= KeySpaceBatch.VALUE_FILES_VERSION;
+    return tree.supports(CommandVersion.VALUE_FILES);
   }
 
   /**

@@ -16,6 +16,7 @@ import io.conclave.base.LaterVersion;
 import io.conclave.base.MalformedData;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.Command.Condition;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.HistoryLimits;
 import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.key.KeyPath;
@@ -182,7 +183,7 @@ final class CodecGoldenTest {
     KeySpaceBatch batch = KeySpace.initial(20).batch();
     Member member = new Member(ONE, "one", List.of("http://a:2380"), false);
     batch.applyBootstrap(Membership.of(List.of(member)), Stamp.ZERO);
-    int version = KeySpaceBatch.OPERATE_VERSION;
+    int version = CommandVersion.OPERATE.number;
     batch.apply(new Command.Publish(ONE, "one", List.of(), version), Stamp.ZERO);
     for (String key : List.of("/a", "/a/b", "bare/", "/a", "/twice")) {
       var put = new KeyOperation.Put(Bytes.utf8(key), VALUE, false, false, false);
@@ -236,7 +237,7 @@ final class CodecGoldenTest {
   /** Returns a tree with a v3 change history. */
   private static KeySpace treeWithChanges() {
     KeySpaceBatch batch = treeWithOperations().batch();
-    int version = KeySpaceBatch.LEASE_VERSION;
+    int version = CommandVersion.LEASE.number;
     batch.apply(new Command.Publish(ONE, "one", List.of(), version), Stamp.ZERO);
     leaseCommands().values().forEach(command -> batch.apply(command, Stamp.ZERO));
     batch.apply(new Command.Compact(batch.index()), Stamp.ZERO);
@@ -379,7 +380,7 @@ final class CodecGoldenTest {
   /** The tree has omitted events, and packed keys both without and with their last states. */
   @Test
   void largeDeletesHaveTheBytesOfTheGoldenFile() {
-    StoreRig store = new StoreRig(KeySpaceBatch.LARGE_DELETE_VERSION);
+    StoreRig store = new StoreRig(CommandVersion.LARGE_DELETE.number);
     store.tree = store.tree.withHistory(new HistoryLimits(8, 16 << 10));
     store.apply(StoreRig.put("/compacted/a", 3 << 20));
     store.apply(StoreRig.put("/compacted/b", 3 << 20));

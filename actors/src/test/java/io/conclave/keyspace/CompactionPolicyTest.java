@@ -10,12 +10,12 @@ import io.conclave.base.Bytes;
 import io.conclave.keyspace.CompactionPolicy.Due;
 import io.conclave.keyspace.CompactionPolicy.Reason;
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.history.PagedHistory;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.state.KeySpace;
-import io.conclave.keyspace.state.KeySpaceBatch;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -103,7 +103,7 @@ final class CompactionPolicyTest {
 
   @Test
   void nothingIsProposedBeforeAllMembersKnowTheCommand() {
-    store = new StoreRig(KeySpaceBatch.VALUE_FILES_VERSION - 1);
+    store = new StoreRig(CommandVersion.VALUE_FILES.number - 1);
     overwrite(100, 10_000, forSpace(1, 0, 0), 0);
     assertEquals(List.of(), proposed);
   }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.KeyChange;
 import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.command.KeyResult;
@@ -19,7 +20,6 @@ import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.key.ValueName;
 import io.conclave.keyspace.state.KeySpace;
-import io.conclave.keyspace.state.KeySpaceBatch;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -30,7 +30,7 @@ final class LargeDeleteTest {
   private static final int KEYS = 6_000;
   private static final KeyRange SOME = KeyRange.withPrefix(Bytes.utf8("/1"));
 
-  private StoreRig store = new StoreRig(KeySpaceBatch.LARGE_DELETE_VERSION);
+  private StoreRig store = new StoreRig(CommandVersion.LARGE_DELETE.number);
 
   private long deleteAll() {
     store.apply(new Command.Operate(new KeyOperation.DeleteRange(KeyRange.ALL, false)));
@@ -118,7 +118,7 @@ final class LargeDeleteTest {
 
   @Test
   void aCompactionOfAnEarlierVersionKeepsItsMeaning() {
-    store = new StoreRig(KeySpaceBatch.LARGE_DELETE_VERSION - 1).fill(50, 100_000);
+    store = new StoreRig(CommandVersion.LARGE_DELETE.number - 1).fill(50, 100_000);
     long revision = deleteAll();
     store.apply(new Command.Compact(revision));
     assertEquals(revision + 1, store.tree.changes().first());

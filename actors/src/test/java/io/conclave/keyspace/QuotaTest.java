@@ -8,9 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.conclave.keyspace.SpaceAlarm.Level;
 import io.conclave.keyspace.TreeLimit.Kind;
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.state.KeySpace;
-import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.raft.core.Membership;
 import java.time.Duration;
 import java.util.List;
@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 
 final class QuotaTest {
   private static final int MIB = 1 << 20;
-  private static final int BEFORE_QUOTAS = KeySpaceBatch.VALUE_FILES_VERSION - 1;
+  private static final int BEFORE_QUOTAS = CommandVersion.VALUE_FILES.number - 1;
 
   private static Optional<Kind> refusal(TreeLimit limit, KeySpace tree, Command command) {
     return limit.refusal(tree, command, 0).map(excess -> excess.use().kind());
@@ -61,7 +61,7 @@ final class QuotaTest {
     StoreRig store = new StoreRig(BEFORE_QUOTAS).fill(700, 4 * MIB);
     long size = store.tree.treeBytes();
     assertEquals(Optional.empty(), refusal(limit, store.tree, put("/new", 5000)));
-    store.apply(new Command.RaiseVersion(KeySpaceBatch.VALUE_FILES_VERSION));
+    store.apply(new Command.RaiseVersion(CommandVersion.VALUE_FILES.number));
     store.apply(put("/more", MIB));
     store.restart();
     assertEquals(2 * size, limit.quotaBytes(store.tree));
@@ -81,7 +81,7 @@ final class QuotaTest {
     TreeLimit limit = new TreeLimit(0, 2000 * MIB, 4 * MIB);
     StoreRig store = new StoreRig(BEFORE_QUOTAS).fill(4400, 900);
     assertEquals(Optional.of(Kind.HEAP), refusal(limit, store.tree, put("/new", 500_000)));
-    store.apply(new Command.RaiseVersion(KeySpaceBatch.VALUE_FILES_VERSION));
+    store.apply(new Command.RaiseVersion(CommandVersion.VALUE_FILES.number));
     assertEquals(Optional.empty(), refusal(limit, store.tree, put("/new", 900)));
   }
 

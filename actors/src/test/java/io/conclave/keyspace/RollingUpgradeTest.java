@@ -9,6 +9,7 @@ import io.conclave.auth.AccessRule.Caller;
 import io.conclave.base.Bytes;
 import io.conclave.base.LaterVersion;
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.key.Ttl;
@@ -165,9 +166,9 @@ final class RollingUpgradeTest {
     Command compact = new Command.Compact(1);
     Bytes asked =
         CommandCodec.encode(new Command.WithCaller(new Caller.Guest(), false, false, compact));
-    KeySpace older = treeOf(KeySpaceBatch.LEASE_VERSION - 1);
+    KeySpace older = treeOf(CommandVersion.LEASE.number - 1);
     assertTrue(CommandCodec.refusal(asked, older).isPresent());
-    assertTrue(CommandCodec.refusal(asked, treeOf(KeySpaceBatch.LEASE_VERSION)).isEmpty());
+    assertTrue(CommandCodec.refusal(asked, treeOf(CommandVersion.LEASE.number)).isEmpty());
   }
 
   private static KeySpace treeOf(int version) {
@@ -227,8 +228,8 @@ final class RollingUpgradeTest {
             new KeyOperation.Put(Bytes.utf8("/a"), Bytes.EMPTY, false, false, false),
             new KeyOperation.Put(Bytes.utf8("/b"), Bytes.EMPTY, false, false, false));
     Command txn = new Command.Operate(new KeyOperation.Txn(List.of(), puts, List.of()));
-    KeySpace before = treeOf(KeySpaceBatch.REVISION_VERSION - 1).apply(txn, Stamp.ZERO).after();
-    Command raise = new Command.RaiseVersion(KeySpaceBatch.REVISION_VERSION);
+    KeySpace before = treeOf(CommandVersion.REVISION.number - 1).apply(txn, Stamp.ZERO).after();
+    Command raise = new Command.RaiseVersion(CommandVersion.REVISION.number);
     Command compact = new Command.Compact(before.index());
     KeySpace.Result apart = before.apply(raise, Stamp.ZERO).after().apply(compact, Stamp.ZERO);
     KeySpaceBatch together = before.batch();

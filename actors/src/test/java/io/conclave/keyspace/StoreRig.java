@@ -2,11 +2,11 @@ package io.conclave.keyspace;
 
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.HistoryLimits;
 import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.state.KeySpace;
-import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.raft.core.Stamp;
 
 /** A key space with a clock, for tests of the limits. */
@@ -19,7 +19,7 @@ final class StoreRig {
   }
 
   StoreRig() {
-    this(KeySpaceBatch.VALUE_FILES_VERSION);
+    this(CommandVersion.VALUE_FILES.number);
   }
 
   static Command put(String key, Bytes value) {

@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.key.Ttl;
 import io.conclave.keyspace.state.KeySpace;
-import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.raft.core.Stamp;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -55,7 +55,7 @@ final class TreeLimitTest {
   /** Otherwise the histories of old and new members would differ during an upgrade. */
   @Test
   void theHistoryOfEarlierReleasesStillRoundsRemovedValuesUp() {
-    StoreRig store = new StoreRig(KeySpaceBatch.VALUE_FILES_VERSION - 1);
+    StoreRig store = new StoreRig(CommandVersion.VALUE_FILES.number - 1);
     store.apply(set("/dir/sub/a", 530_000));
     long before = store.tree.changes().bytes();
     store.apply(new Command.Delete(KeyPath.of("/dir"), true, true));

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.Published;
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.command.V2Error;
 import io.conclave.keyspace.history.LiveEvent;
@@ -264,7 +265,7 @@ final class WatcherHubTest {
   @Test
   void aBulkDeleteEndsOnlyTheWatchesOfItsKeys() {
     KeySpaceBatch batch = tree.get().batch();
-    batch.apply(new Command.RaiseVersion(KeySpaceBatch.LARGE_DELETE_VERSION), Stamp.ZERO);
+    batch.apply(new Command.RaiseVersion(CommandVersion.LARGE_DELETE.number), Stamp.ZERO);
     for (int i = 0; i < 4_000; i++) {
       batch.apply(command("/many/" + i + "x".repeat(10_000)), Stamp.ZERO);
     }

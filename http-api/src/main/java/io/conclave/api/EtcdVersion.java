@@ -1,5 +1,6 @@
 package io.conclave.api;
 
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.state.KeySpace;
 
 /**
@@ -16,12 +17,6 @@ public record EtcdVersion(String server) {
 
   /** Reported while v2 is off. */
   public static final EtcdVersion V3_ONLY = new EtcdVersion("3.7.1");
-
-  /** The first command version of the releases that serve what etcd 3.5 added. */
-  private static final int COMMAND_VERSION_OF_3_5 = 6;
-
-  /** The same for etcd 3.6 and 3.7. */
-  private static final int COMMAND_VERSION_OF_3_7 = 10;
 
   /**
    * Returns the version of a member that serves these APIs.
@@ -47,10 +42,10 @@ public record EtcdVersion(String server) {
       return tree.clusterVersion();
     }
     // A new cluster has command version 1 until its members have published theirs.
-    if (tree.commandVersion() <= 1 || tree.commandVersion() >= COMMAND_VERSION_OF_3_7) {
+    if (tree.commandVersion() <= 1 || tree.supports(CommandVersion.ETCD_3_7)) {
       return line(minor());
     }
-    return line(Math.min(minor(), tree.commandVersion() < COMMAND_VERSION_OF_3_5 ? 4 : 5));
+    return line(Math.min(minor(), tree.supports(CommandVersion.ETCD_3_5) ? 5 : 4));
   }
 
   /** Whether responses follow etcd 3.7 where it differs from earlier versions. */

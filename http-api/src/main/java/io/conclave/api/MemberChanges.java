@@ -1,9 +1,9 @@
 package io.conclave.api;
 
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.keyspace.state.KeySpace;
-import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.member.MemberReply;
 import io.conclave.member.StrictReconfiguration;
 import io.conclave.net.http.MemberUrl;
@@ -77,7 +77,7 @@ public final class MemberChanges {
    * cannot be asked for this check, so during an upgrade only the leader's own flag enables it.
    */
   public CompletionStage<Result> removeStrictly(Change.Remove removal) {
-    boolean supported = gateways.commandVersion() >= KeySpaceBatch.STANDBY_VERSION;
+    boolean supported = gateways.commandVersion() >= CommandVersion.STANDBY.number;
     return make(new Proposal.Change(removal, supported));
   }
 

@@ -15,6 +15,7 @@ import io.conclave.etcd.EtcdWriter.Version;
 import io.conclave.etcd.v3.ImportOptions;
 import io.conclave.fake.FakeDiskValue;
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.key.Revisions;
 import io.conclave.keyspace.key.ValueKeeper;
@@ -58,7 +59,7 @@ class EtcdWriterTest {
     write(tree.continuedFor(Membership.of(List.of(SELF))), version, POSITION, directory);
     KeySpace back = read(directory).tree();
     assertEquals(List.of(Bytes.utf8("guest-v3")), List.copyOf(back.auth().rolesByName().keySet()));
-    assertEquals(version == Version.THREE, back.commandVersion() >= KeySpaceBatch.V3_MARKS_VERSION);
+    assertEquals(version == Version.THREE, back.commandVersion() >= CommandVersion.V3_MARKS.number);
   }
 
   @ParameterizedTest
@@ -172,7 +173,7 @@ class EtcdWriterTest {
 
   private static KeySpace v3Keys() {
     KeySpaceBatch batch = KeySpace.initial(1000).continuedFor(Membership.of(List.of(SELF))).batch();
-    batch.apply(new Command.RaiseVersion(KeySpaceBatch.VALUE_FILES_VERSION), Stamp.ZERO);
+    batch.apply(new Command.RaiseVersion(CommandVersion.VALUE_FILES.number), Stamp.ZERO);
     batch.apply(new Command.Grant(5, 60), Stamp.ZERO);
     batch.apply(put("/text", Bytes.utf8("\uFFFD is text too"), 0), Stamp.ZERO);
     batch.apply(put("/binary", Bytes.adopt(new byte[] {-1}), 0), Stamp.ZERO);

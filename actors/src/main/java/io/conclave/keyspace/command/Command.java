@@ -65,8 +65,8 @@ public sealed interface Command {
   /**
    * Expires the nodes that are due at the entry's own stamp, in order of their deadlines: at most
    * {@code KeySpace#EXPIRE_MAX}, and fewer if their keys are very long. Before {@code
-   * KeySpaceBatch#LEASE_CLOCK_VERSION} it also expires leases, which {@link ExpireLeases} does from
-   * then on. The leader proposes it; an idle member also does to get a new position for a snapshot.
+   * CommandVersion#LEASE_CLOCK} it also expires leases, which {@link ExpireLeases} does from then
+   * on. The leader proposes it; an idle member also does to get a new position for a snapshot.
    */
   record Sync() implements Command {}
 

@@ -1,5 +1,6 @@
 package io.conclave.keyspace.state;
 
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
 import java.util.ArrayList;
@@ -80,10 +81,10 @@ public record ClusterState(
 
   /** Whether a member last started with a release that serves v3's users but does not mark them. */
   boolean hasMemberWithoutV3Marks() {
-    return commandVersion >= KeySpaceBatch.LEASE_VERSION
-        && commandVersion < KeySpaceBatch.V3_MARKS_VERSION
+    return commandVersion >= CommandVersion.LEASE.number
+        && commandVersion < CommandVersion.V3_MARKS.number
         && published.values().stream()
-            .anyMatch(attributes -> attributes.commandVersion() < KeySpaceBatch.V3_MARKS_VERSION);
+            .anyMatch(attributes -> attributes.commandVersion() < CommandVersion.V3_MARKS.number);
   }
 
   boolean hasQuorumPublished() {

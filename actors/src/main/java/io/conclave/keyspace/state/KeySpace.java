@@ -6,6 +6,7 @@ import io.conclave.auth.AccessRule.Caller;
 import io.conclave.auth.AuthState;
 import io.conclave.auth.PathRights;
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.HistoryLimits;
 import io.conclave.keyspace.command.KeyBrowser;
 import io.conclave.keyspace.command.KeyEvent;
@@ -302,7 +303,7 @@ public final class KeySpace implements ClientView {
 
   @Override
   public long revision() {
-    return commandVersion() >= KeySpaceBatch.REVISION_VERSION ? changes.revisionAt(index) : index;
+    return supports(CommandVersion.REVISION) ? changes.revisionAt(index) : index;
   }
 
   /** The highest cluster time that was applied, with the newest wall offset. */
@@ -461,7 +462,7 @@ public final class KeySpace implements ClientView {
    * knows only the time in the log, so any unrecorded time prolongs the life of keys.
    */
   public boolean wantsSync(long clusterTime) {
-    boolean endsLeases = commandVersion() < KeySpaceBatch.LEASE_CLOCK_VERSION;
+    boolean endsLeases = !supports(CommandVersion.LEASE_CLOCK);
     long next = endsLeases ? nextExpiry().orElse(Deadline.NEVER) : root.earliestDeadline();
     return next != Deadline.NEVER
         && clusterTime >= Math.min(next, stamp.clusterTime() + STAMP_INTERVAL_MILLIS);
@@ -502,6 +503,10 @@ public final class KeySpace implements ClientView {
   /** The latest version of commands that may be proposed: every member can read it. */
   public int commandVersion() {
     return cluster.commandVersion();
+  }
+
+  public boolean supports(CommandVersion wanted) {
+    return commandVersion() >= wanted.number;
   }
 
   /**
@@ -552,7 +557,7 @@ public final class KeySpace implements ClientView {
 
   /** Requests are checked by the latest rules, also while other members are not upgraded yet. */
   private Rights rights() {
-    return new Rights(auth, leases, root, Rights.STRICT_VERSION);
+    return new Rights(auth, leases, root, CommandVersion.STRICT_RIGHTS.number);
   }
 
   /** Returns all nodes but the root for a snapshot, depth first, with children ordered by name. */

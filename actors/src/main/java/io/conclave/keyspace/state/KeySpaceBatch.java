@@ -7,16 +7,15 @@ import io.conclave.auth.AuthChange;
 import io.conclave.auth.AuthState;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.HistoryLimits;
 import io.conclave.keyspace.command.KeyEvent;
 import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.command.V2Error;
-import io.conclave.keyspace.history.ChangeHistory;
 import io.conclave.keyspace.history.LiveEvent;
 import io.conclave.keyspace.history.Origin;
 import io.conclave.keyspace.key.KeyPath;
-import io.conclave.keyspace.key.Revisions;
 import io.conclave.keyspace.key.Ttl;
 import io.conclave.keyspace.key.ValueKeeper;
 import io.conclave.keyspace.lease.LeaseClock;
@@ -33,60 +32,6 @@ import java.util.List;
  * #seal}.
  */
 public final class KeySpaceBatch {
-  /** The command version that introduced {@link Command.WithCaller}. */
-  public static final int WITH_CALLER_VERSION = 3;
-
-  /** The command version that introduced {@link Command.Operate} and keys' {@link Revisions}. */
-  public static final int OPERATE_VERSION = 4;
-
-  /**
-   * The command version that introduced leases and {@link Command.Compact}. From it on, all members
-   * record the {@link ChangeHistory}.
-   */
-  public static final int LEASE_VERSION = 5;
-
-  /** The version from which leases expire by the {@link LeaseClock}, and no longer by a Sync. */
-  public static final int LEASE_CLOCK_VERSION = 6;
-
-  /** From this command version on, deletes, transactions and leases have no size limit. */
-  public static final int UNLIMITED_VERSION = 6;
-
-  /**
-   * From this command version on, {@link KeySpace#revision} stays at the last write, and a
-   * compaction rejects only those watches that would miss a change.
-   */
-  public static final int REVISION_VERSION = 6;
-
-  /**
-   * From this command version on, every leader keeps standbys, checks a requested promotion, and
-   * reads the request for a strict removal.
-   */
-  public static final int STANDBY_VERSION = 6;
-
-  /**
-   * From this command version on, the change history is dropped only by commands, and snapshots
-   * hold each large value once, outside the blocks of the tree.
-   */
-  public static final int VALUE_FILES_VERSION = 7;
-
-  /** From this command version on, the change history has the {@link Origin} of each revision. */
-  public static final int ORIGIN_VERSION = 8;
-
-  /** From this command version on, users and roles record what was set up through v3. */
-  public static final int V3_MARKS_VERSION = 9;
-
-  /** From this command version on, both histories keep a large delete like any other change. */
-  public static final int LARGE_DELETE_VERSION = 9;
-
-  /** From this command version on, the history has deleted keys with their directories' TTLs. */
-  public static final int INHERITED_TTL_VERSION = 10;
-
-  /** The command version that introduced {@link Command.OfAgreement}. */
-  public static final int AGREEMENT_VERSION = 9;
-
-  /** An upgrade to this command version infers the marks that earlier releases did not record. */
-  public static final int INFERRED_MARKS_VERSION = 10;
-
   private final KeyWrites writes;
   private final V2Writes v2;
   private ClusterState cluster;
@@ -165,7 +110,7 @@ public final class KeySpaceBatch {
    * the case, it gets the permissions of a guest.
    */
   private Outcome withoutCaller(Command command) {
-    return !auth.isEnabled() || cluster.commandVersion() < WITH_CALLER_VERSION
+    return !auth.isEnabled() || cluster.commandVersion() < CommandVersion.WITH_CALLER.number
         ? outcome(command)
         : authorized(new Command.WithCaller(new Caller.Guest(), false, false, command));
   }
@@ -202,7 +147,8 @@ public final class KeySpaceBatch {
       case Command.Delete delete -> v2.delete(delete);
       case Command.CompareAndDelete delete -> v2.compareAndDelete(delete);
       case Command.Operate(KeyOperation operation) ->
-          new Transaction(writes, cluster.commandVersion() < UNLIMITED_VERSION).apply(operation);
+          new Transaction(writes, cluster.commandVersion() < CommandVersion.UNLIMITED.number)
+              .apply(operation);
       case Command.Grant grant -> writes.grant(grant);
       case Command.Revoke(long lease) -> writes.revoke(lease);
       case Command.KeepAlive(List<Long> leases) -> writes.renew(leases);
@@ -270,7 +216,7 @@ public final class KeySpaceBatch {
     require(!sealed, "batch is sealed");
     writes.begin(stampOfEntry, cluster.commandVersion());
     versionBefore = cluster.commandVersion();
-    if (versionBefore >= VALUE_FILES_VERSION
+    if (versionBefore >= CommandVersion.VALUE_FILES.number
         && RevisionTimes.isSampledBetween(stamp.clusterTime(), stampOfEntry.clusterTime())) {
       cluster =
           cluster.withStorage(cluster.storage().withSample(stamp.clusterTime(), writes.revision()));
@@ -281,8 +227,8 @@ public final class KeySpaceBatch {
   }
 
   private Applied applied(Outcome outcome) {
-    if (versionBefore < VALUE_FILES_VERSION
-        && cluster.commandVersion() >= VALUE_FILES_VERSION
+    if (versionBefore < CommandVersion.VALUE_FILES.number
+        && cluster.commandVersion() >= CommandVersion.VALUE_FILES.number
         && writes.root().keys() > 0) {
       long bytes = writes.root().dataBytes() + writes.leases().heapBytes();
       cluster = cluster.withStorage(cluster.storage().withInheritedBytes(bytes));
@@ -334,7 +280,8 @@ public final class KeySpaceBatch {
 
   /** An upgrade ends when the last older member is restarted or removed. */
   private void changeMembers(ClusterState changed) {
-    if (cluster.hasMemberWithoutV3Marks() && changed.commandVersion() >= INFERRED_MARKS_VERSION) {
+    if (cluster.hasMemberWithoutV3Marks()
+        && changed.commandVersion() >= CommandVersion.INFERRED_MARKS.number) {
       auth = auth.withInferredMarks();
     }
     cluster = changed;

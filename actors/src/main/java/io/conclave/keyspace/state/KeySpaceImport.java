@@ -7,6 +7,7 @@ import io.conclave.auth.AuthState;
 import io.conclave.base.Bytes;
 import io.conclave.base.Value;
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.HistoryLimits;
 import io.conclave.keyspace.command.KeyChange;
 import io.conclave.keyspace.command.KeyOperation;
@@ -369,7 +370,7 @@ public final class KeySpaceImport {
     StorageState storage =
         StorageState.NONE.withInheritedBytes(root.dataBytes() + leases.heapBytes());
     int version =
-        users.marks().isUsed() ? KeySpaceBatch.V3_MARKS_VERSION : KeySpaceBatch.ORIGIN_VERSION;
+        users.marks().isUsed() ? CommandVersion.V3_MARKS.number : CommandVersion.ORIGIN.number;
     ClusterState cluster = ClusterState.NONE.withCommandVersion(version).withStorage(storage);
     return new KeySpace(
         revision, new Stamp(0, wallTime), root, leases, history, changes, stats, cluster, users);

@@ -6,6 +6,7 @@ import io.conclave.auth.AuthState;
 import io.conclave.base.Bytes;
 import io.conclave.base.Value;
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.KeyEvent;
 import io.conclave.keyspace.command.KeyEvent.Action;
 import io.conclave.keyspace.command.NodeView;
@@ -91,7 +92,7 @@ final class KeyWrites {
     this.leases = before.leases();
     this.history = before.history();
     this.changes = before.changes();
-    this.keepsChanges = before.commandVersion() >= KeySpaceBatch.LEASE_VERSION;
+    this.keepsChanges = before.supports(CommandVersion.LEASE);
     this.index = before.index();
     this.revision = before.revision();
     this.revisionEnd = index;
@@ -113,15 +114,15 @@ final class KeyWrites {
     }
     this.version = version;
 
-    syncEndsLeases = version < KeySpaceBatch.LEASE_CLOCK_VERSION;
+    syncEndsLeases = version < CommandVersion.LEASE_CLOCK.number;
     if (!keepsChanges) {
       changes = ChangeHistory.notKept(history, tree.root());
-      keepsChanges = version >= KeySpaceBatch.LEASE_VERSION;
+      keepsChanges = version >= CommandVersion.LEASE.number;
     }
-    if (version >= KeySpaceBatch.VALUE_FILES_VERSION) {
+    if (version >= CommandVersion.VALUE_FILES.number) {
       changes = changes.paged(values);
     }
-    if (version >= KeySpaceBatch.INHERITED_TTL_VERSION
+    if (version >= CommandVersion.INHERITED_TTL.number
         && changes instanceof PagedHistory paged
         && paged.directoryTtlsFrom() == 0) {
       changes = paged.withDirectoryTtlsFrom(index + 1);
@@ -147,7 +148,7 @@ final class KeyWrites {
 
   /** See {@link KeySpace#revision}. */
   long revision() {
-    return version >= KeySpaceBatch.REVISION_VERSION && index == revisionEnd ? revision : index;
+    return version >= CommandVersion.REVISION.number && index == revisionEnd ? revision : index;
   }
 
   /** See {@link ChangeHistory#compacted}. */
@@ -171,7 +172,7 @@ final class KeyWrites {
 
   /** Whether all members store the v3 revisions of keys. */
   boolean keepsRevisions() {
-    return version >= KeySpaceBatch.OPERATE_VERSION;
+    return version >= CommandVersion.OPERATE.number;
   }
 
   /** Returns the form in which the tree holds a value that is being written. */
@@ -207,7 +208,7 @@ final class KeyWrites {
         flushChanges();
         revision = at;
       }
-      if (changed.isEmpty() && version >= KeySpaceBatch.ORIGIN_VERSION) {
+      if (changed.isEmpty() && version >= CommandVersion.ORIGIN.number) {
         origin = new Origin(now.wallTime(), user, cause);
       }
       changed.add(part);
@@ -220,7 +221,7 @@ final class KeyWrites {
   }
 
   private boolean keepsLargeDeletes() {
-    return version >= KeySpaceBatch.LARGE_DELETE_VERSION;
+    return version >= CommandVersion.LARGE_DELETE.number;
   }
 
   private void flushChanges() {
@@ -245,7 +246,7 @@ final class KeyWrites {
     changes =
         keepsLargeDeletes()
             ? changes.paged(values).compactKeepingEvents(to).releasedAt(now.clusterTime())
-            : changes.compact(to, version >= KeySpaceBatch.REVISION_VERSION);
+            : changes.compact(to, version >= CommandVersion.REVISION.number);
     followHistory();
     return new Outcome.Done(revision());
   }
@@ -332,7 +333,7 @@ final class KeyWrites {
 
   private void end(Lease lease) {
     long at = index + 1;
-    if (lease.isLarge() && version >= KeySpaceBatch.UNLIMITED_VERSION) {
+    if (lease.isLarge() && version >= CommandVersion.UNLIMITED.number) {
       removeInBulk(BulkDelete.ofLease(tree.root(), lease.id()), at);
     } else {
       for (Bytes key : lease.keys()) {
@@ -500,13 +501,13 @@ final class KeyWrites {
 
   /** Returns a file that is about to be deleted, in the form in which the history keeps it. */
   private FileNode asDeleted(Bytes key, FileNode file) {
-    return version < KeySpaceBatch.INHERITED_TTL_VERSION
+    return version < CommandVersion.INHERITED_TTL.number
         ? file
         : InheritedTtl.applyTo(file, tree.root(), key);
   }
 
   private RevisionChanges.Removed asDeleted(KeyPath key, Directory directory) {
-    if (version < KeySpaceBatch.INHERITED_TTL_VERSION) {
+    if (version < CommandVersion.INHERITED_TTL.number) {
       return RevisionChanges.Removed.of(key, directory);
     }
     long deadline =

@@ -7,6 +7,7 @@ import io.conclave.auth.PathRights;
 import io.conclave.auth.Scope;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.KeyEvent;
 import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.command.Outcome;
@@ -25,9 +26,6 @@ import io.conclave.keyspace.tree.Node;
  * @param commandVersion selects the rules, because an old log entry must keep its outcome
  */
 record Rights(AuthState auth, Leases leases, Directory root, int commandVersion) {
-  /** From this command version on, a compaction needs root, and a revocation needs a user. */
-  static final int STRICT_VERSION = 6;
-
   private static final Bytes SLASH = Bytes.utf8("/");
 
   boolean allow(Command.WithCaller withCaller) {
@@ -45,10 +43,11 @@ record Rights(AuthState auth, Leases leases, Directory root, int commandVersion)
           case Command.Grant grant -> AccessRule.allowsLeases(auth, caller);
           case Command.Revoke(long lease) ->
               allowChange(caller, lease)
-                  && (commandVersion < STRICT_VERSION || AccessRule.allowsLeases(auth, caller));
+                  && (commandVersion < CommandVersion.STRICT_RIGHTS.number
+                      || AccessRule.allowsLeases(auth, caller));
           case Command.KeepAlive renewal -> true;
           case Command.Compact compact ->
-              commandVersion < STRICT_VERSION
+              commandVersion < CommandVersion.STRICT_RIGHTS.number
                   ? AccessRule.allowsLeases(auth, caller)
                   : AccessRule.isRoot(auth, caller);
           case Command.ChangeAuth change -> AccessRule.isRoot(auth, caller);

@@ -1,10 +1,11 @@
 package io.conclave.keyspace.state;
 
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.CommandVersion;
 
 /**
  * The replicated facts on which the quota and the automatic compaction depend. They are recorded
- * from {@link KeySpaceBatch#VALUE_FILES_VERSION} on.
+ * from {@link CommandVersion#VALUE_FILES} on.
  *
  * @param inheritedBytes the size of the keys when the cluster reached that version. Earlier
  *     releases had no quota, so the default quota must allow for this size

@@ -3,8 +3,8 @@ package io.conclave.member.agreement;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.CommandCodec;
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.state.KeySpace;
-import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.member.agreement.Agreement.Verdict;
 import io.conclave.member.agreement.CheckSchedule.AtStart;
 import io.conclave.member.recovery.StateRules.Finding;
@@ -227,7 +227,7 @@ public final class AgreementCheck {
 
   /** A single member has nobody to compare with, and checks only to end an earlier alarm. */
   private boolean isPossible(KeySpace tree) {
-    return tree.commandVersion() >= KeySpaceBatch.AGREEMENT_VERSION
+    return tree.supports(CommandVersion.AGREEMENT)
         && (tree.membership().members().size() > 1 || result.problem().isPresent());
   }
 

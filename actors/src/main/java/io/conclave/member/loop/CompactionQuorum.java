@@ -2,6 +2,7 @@ package io.conclave.member.loop;
 
 import io.conclave.keyspace.CompactionPolicy;
 import io.conclave.keyspace.CompactionPolicy.Due;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.peer.PeerMessage;
 import io.conclave.member.peer.PeerMessage.CompactionNeed;
@@ -18,9 +19,6 @@ import java.util.function.LongSupplier;
  * asks the voters for their needs, and drops no history for which a quorum of them has room.
  */
 final class CompactionQuorum {
-  /** The command version from which all members respond to a {@link CompactionNeed}. */
-  static final int VERSION = 9;
-
   /** The need of a member that cannot store anything. */
   static final long EVERYTHING = Long.MAX_VALUE;
 
@@ -69,7 +67,8 @@ final class CompactionQuorum {
 
   /** Returns the part of a compaction that this member may propose now, and asks for the rest. */
   Optional<Due> allowed(Due due, KeySpace tree, boolean isUrgent, long nowNanos) {
-    if (due.reason() == CompactionPolicy.Reason.RETENTION || tree.commandVersion() < VERSION) {
+    if (due.reason() == CompactionPolicy.Reason.RETENTION
+        || !tree.supports(CommandVersion.COMPACTION_NEED)) {
       return Optional.of(due);
     }
     List<MemberId> voters = tree.membership().voters();

@@ -1,10 +1,10 @@
 package io.conclave.member.loop;
 
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.lease.Lease;
 import io.conclave.keyspace.lease.LeaseClock;
 import io.conclave.keyspace.state.KeySpace;
-import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.member.peer.PeerMessage.LeaseRequest;
 import io.conclave.member.peer.PeerMessage.LeaseResponse;
 import io.conclave.raft.core.LogPosition;
@@ -95,8 +95,7 @@ final class LeaseKeeper {
    * @param tree the newest applied tree
    */
   void advance(KeySpace tree) {
-    if (tree.commandVersion() < KeySpaceBatch.LEASE_CLOCK_VERSION
-        || !leader.hasAppliedOwnEntries() && !started) {
+    if (!tree.supports(CommandVersion.LEASE_CLOCK) || !leader.hasAppliedOwnEntries() && !started) {
       return;
     }
     if (tree.nextLeaseCheck().isEmpty()) {

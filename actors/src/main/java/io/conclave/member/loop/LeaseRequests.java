@@ -3,10 +3,10 @@ package io.conclave.member.loop;
 import io.conclave.keyspace.CommandCodec;
 import io.conclave.keyspace.Proposer;
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.lease.Lease;
 import io.conclave.keyspace.state.KeySpace;
-import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.member.peer.PeerMessage.LeaseRequest;
 import io.conclave.member.peer.PeerMessage.LeaseResponse;
 import io.conclave.raft.core.Effect;
@@ -159,7 +159,7 @@ final class LeaseRequests {
 
   /** Resends overdue requests, and fails those that have waited too long. */
   void tick(KeySpace tree, long nowNanos) {
-    leaderHasKeeper = tree.commandVersion() >= KeySpaceBatch.LEASE_CLOCK_VERSION;
+    leaderHasKeeper = tree.supports(CommandVersion.LEASE_CLOCK);
     if (!leader.isNone()) {
       leaderSeenNanos = nowNanos;
     }

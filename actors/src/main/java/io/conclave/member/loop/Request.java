@@ -3,8 +3,8 @@ package io.conclave.member.loop;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.Proposer;
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.state.KeySpace;
-import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.member.peer.PeerMessage.LeaseResponse;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberId;
@@ -59,7 +59,7 @@ public sealed interface Request {
 
   /**
    * Renew leases, or ask the leader how long they last. Renewals also succeed while disks are full.
-   * Only a cluster at {@link KeySpaceBatch#LEASE_CLOCK_VERSION} responds to the question.
+   * Only a cluster at {@link CommandVersion#LEASE_CLOCK} responds to the question.
    *
    * @param renews true to renew them, false to ask
    * @param leases at most {@link Command.KeepAlive#LEASES_MAX}

@@ -4,8 +4,8 @@ import io.conclave.base.Bytes;
 import io.conclave.keyspace.CommandCodec;
 import io.conclave.keyspace.Proposer;
 import io.conclave.keyspace.VersionPolicy;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.state.KeySpace;
-import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.member.peer.Origin;
 import io.conclave.raft.core.Effect;
 import io.conclave.raft.core.Input;
@@ -88,8 +88,8 @@ final class Requests {
             || proposed.change() instanceof Membership.Change.Promote
             || proposed.change() instanceof Membership.Change.Add(Membership.Member added)
                 && added.standby();
-    return isNew && tree.commandVersion() < KeySpaceBatch.STANDBY_VERSION
-        ? Optional.of(tree.unsupportedVersionMessage(KeySpaceBatch.STANDBY_VERSION))
+    return isNew && !tree.supports(CommandVersion.STANDBY)
+        ? Optional.of(tree.unsupportedVersionMessage(CommandVersion.STANDBY.number))
         : Optional.empty();
   }
 

@@ -2,8 +2,8 @@ package io.conclave.member.repair;
 
 import io.conclave.keyspace.DiskValue;
 import io.conclave.keyspace.ValueStore;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.state.KeySpace;
-import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.member.peer.PeerDirectory;
 import io.conclave.member.peer.PeerEnvelope;
 import io.conclave.member.peer.PeerLane;
@@ -157,7 +157,7 @@ public final class ValueRepair implements ValueFetcher.Port {
   }
 
   private Remedy remedy() {
-    if (tree().commandVersion() < KeySpaceBatch.VALUE_FILES_VERSION) {
+    if (!tree().supports(CommandVersion.VALUE_FILES)) {
       return Remedy.RESTART;
     }
     return tree().members().size() > 1 ? Remedy.PEERS : Remedy.OPERATOR;

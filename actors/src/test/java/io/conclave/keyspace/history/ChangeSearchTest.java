@@ -9,6 +9,7 @@ import io.conclave.base.Bytes;
 import io.conclave.keyspace.CommandCodec;
 import io.conclave.keyspace.TreeCodec;
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.HistoryLimits;
 import io.conclave.keyspace.command.KeyChange;
 import io.conclave.keyspace.command.KeyOperation;
@@ -16,7 +17,6 @@ import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.key.Ttl;
 import io.conclave.keyspace.state.KeySpace;
-import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.raft.core.Stamp;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -45,9 +45,9 @@ final class ChangeSearchTest {
 
   @Test
   void recordsTheTimeTheUserAndTheCauseThroughPagesAndSnapshots() {
-    apply(new Command.RaiseVersion(KeySpaceBatch.VALUE_FILES_VERSION));
+    apply(new Command.RaiseVersion(CommandVersion.VALUE_FILES.number));
     apply(put("/a/old", 0));
-    apply(new Command.RaiseVersion(KeySpaceBatch.ORIGIN_VERSION));
+    apply(new Command.RaiseVersion(CommandVersion.ORIGIN.number));
     apply(new Command.Grant(7, 60));
     apply(by(new Caller.Known(Bytes.utf8("ann"), Bytes.EMPTY), "ignored", put("/a/leased", 7)));
     apply(by(new Caller.Guest(), "web", set("/a/ttl", false)));
@@ -85,7 +85,7 @@ final class ChangeSearchTest {
     for (int seed = 0; seed < 4; seed++) {
       Random random = new Random(seed);
       tree = KeySpace.initial(new HistoryLimits(10, 16 << 10));
-      apply(new Command.RaiseVersion(KeySpaceBatch.ORIGIN_VERSION));
+      apply(new Command.RaiseVersion(CommandVersion.ORIGIN.number));
       for (int i = 0; i < 1500; i++) {
         String key = (random.nextInt(20) == 0 ? "/a/" : "/b/") + random.nextInt(5);
         switch (random.nextInt(8)) {
@@ -119,7 +119,7 @@ final class ChangeSearchTest {
 
   @Test
   void findsTheRevisionAtATime() {
-    apply(new Command.RaiseVersion(KeySpaceBatch.ORIGIN_VERSION));
+    apply(new Command.RaiseVersion(CommandVersion.ORIGIN.number));
     Map<Long, Long> revisionsByTime = new TreeMap<>(Map.of(now, 0L));
     for (int i = 0; i < 300; i++) {
       now += 10;
@@ -137,7 +137,7 @@ final class ChangeSearchTest {
   @ParameterizedTest
   @CsvSource({"3, /a", "3, /a/ttl/sub", "1, /a/ttl/sub/0", "300, /a", "3, v3"})
   void deletedKeysKeepTheTtlOfTheirDirectory(int count, String deleted) {
-    apply(new Command.RaiseVersion(KeySpaceBatch.INHERITED_TTL_VERSION));
+    apply(new Command.RaiseVersion(CommandVersion.INHERITED_TTL.number));
     apply(new Command.Set(KeyPath.of("/a/ttl"), Bytes.EMPTY, true, new Ttl.Seconds(99), false));
     apply(put("/a/plain", 0));
     for (int i = 0; i < count; i++) {
@@ -218,10 +218,10 @@ final class ChangeSearchTest {
 
   @Test
   void knowsFromWhichRevisionDeletesHaveTheTtlsOfDirectories() {
-    apply(new Command.RaiseVersion(KeySpaceBatch.ORIGIN_VERSION));
+    apply(new Command.RaiseVersion(CommandVersion.ORIGIN.number));
     apply(new Command.Set(KeyPath.of("/a"), Bytes.EMPTY, true, new Ttl.Seconds(99), false));
     assertEquals(0, history().directoryTtlsFrom());
-    apply(new Command.RaiseVersion(KeySpaceBatch.INHERITED_TTL_VERSION));
+    apply(new Command.RaiseVersion(CommandVersion.INHERITED_TTL.number));
     apply(put("/a/k", 0));
     long upgraded = tree.revision();
     apply(delete(PREFIX));

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.HistoryLimits;
 import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.history.UsageSearch.Query;
@@ -14,7 +15,6 @@ import io.conclave.keyspace.history.UsageSearch.Usage;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.key.KeyRanges;
 import io.conclave.keyspace.state.KeySpace;
-import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.raft.core.Stamp;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -50,7 +50,7 @@ final class UsageSearchTest {
     changed.clear();
     // The small byte limit gives pages of about one kilobyte.
     tree = KeySpace.initial(new HistoryLimits(10, 16 << 10));
-    apply(new Command.RaiseVersion(KeySpaceBatch.ORIGIN_VERSION));
+    apply(new Command.RaiseVersion(CommandVersion.ORIGIN.number));
   }
 
   @Test

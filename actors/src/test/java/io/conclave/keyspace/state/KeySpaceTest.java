@@ -13,6 +13,7 @@ import io.conclave.auth.User;
 import io.conclave.auth.V3Marks;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.key.Ttl;
@@ -63,7 +64,7 @@ final class KeySpaceTest {
   @Test
   void aWriteIsJudgedByTheRightsOfItsMoment() {
     KeySpaceBatch batch = fresh().batch();
-    int version = KeySpaceBatch.WITH_CALLER_VERSION;
+    int version = CommandVersion.WITH_CALLER.number;
     batch.apply(new Command.Publish(ONE, "one", List.of("http://c:1"), version), Stamp.ZERO);
     Bytes hash = Bytes.utf8("$2a$10$0123456789");
     List<Bytes> none = List.of();

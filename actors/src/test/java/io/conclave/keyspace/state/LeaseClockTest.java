@@ -10,6 +10,7 @@ import io.conclave.base.Bytes;
 import io.conclave.keyspace.TreeCodec;
 import io.conclave.keyspace.TreeLimit;
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.command.Lookup;
 import io.conclave.keyspace.key.KeyPath;
@@ -34,7 +35,7 @@ final class LeaseClockTest {
   @BeforeEach
   void grant() {
     var member = tree.members().getFirst();
-    apply(new Command.Publish(member.id(), "one", List.of(), KeySpaceBatch.LEASE_CLOCK_VERSION));
+    apply(new Command.Publish(member.id(), "one", List.of(), CommandVersion.LEASE_CLOCK.number));
     apply(new Command.Grant(LEASE, 10));
     run(0);
   }

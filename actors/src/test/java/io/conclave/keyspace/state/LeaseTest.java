@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.TreeCodec;
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.KeyEvent;
 import io.conclave.keyspace.command.KeyOperation.Compare;
 import io.conclave.keyspace.command.KeyOperation.DeleteRange;
@@ -35,7 +36,7 @@ final class LeaseTest {
   private static final long OTHER = -1;
   private static final long SECONDS = 10;
 
-  private KeySpace tree = FlatKeyProperties.ofCommandVersion(KeySpaceBatch.LEASE_VERSION);
+  private KeySpace tree = FlatKeyProperties.ofCommandVersion(CommandVersion.LEASE.number);
   private List<LiveEvent> told = List.of();
   private long now = 10_000;
 

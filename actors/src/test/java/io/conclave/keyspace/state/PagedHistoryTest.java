@@ -13,6 +13,7 @@ import io.conclave.base.Value;
 import io.conclave.fake.FakeDiskValue;
 import io.conclave.keyspace.TreeCodec;
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.HistoryLimits;
 import io.conclave.keyspace.command.KeyChange;
 import io.conclave.keyspace.command.KeyOperation;
@@ -408,7 +409,7 @@ final class PagedHistoryTest {
   @Test
   void aPageHasTheGoldenBytes() {
     tree = KeySpace.initial(LIMITS);
-    apply(new Command.RaiseVersion(KeySpaceBatch.VALUE_FILES_VERSION));
+    apply(new Command.RaiseVersion(CommandVersion.VALUE_FILES.number));
     apply(new Command.SetClusterVersion("2.2.0")); // Each of these takes an index.
     apply(new Command.SetClusterVersion("2.3.0"));
     apply(put("/d/a", "1"));
@@ -429,7 +430,7 @@ final class PagedHistoryTest {
   @Test
   void aPageWithOriginsHasTheGoldenBytes() {
     tree = KeySpace.initial(LIMITS);
-    apply(new Command.RaiseVersion(KeySpaceBatch.ORIGIN_VERSION));
+    apply(new Command.RaiseVersion(CommandVersion.ORIGIN.number));
     apply(
         new Command.WithCaller(
             new Caller.Guest(), false, false, Bytes.utf8("x"), new Command.Operate(put("a", "1"))));

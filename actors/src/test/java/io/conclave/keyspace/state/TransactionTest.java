@@ -10,6 +10,7 @@ import io.conclave.auth.Role.Names;
 import io.conclave.auth.User;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.KeyEvent;
 import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.command.KeyOperation.Compare;
@@ -180,7 +181,7 @@ final class TransactionTest {
   /** Members of the previous release refuse it, and all members must apply an entry alike. */
   @Test
   void whatLooksAtTooManyKeysIsRefusedBeforeAllMembersAreUpgraded() {
-    tree = FlatKeyProperties.ofCommandVersion(KeySpaceBatch.LEASE_VERSION);
+    tree = FlatKeyProperties.ofCommandVersion(CommandVersion.LEASE.number);
     KeySpaceBatch batch = tree.batch();
     for (int i = 0; i < 130_000; i++) {
       batch.apply(V2Store.set("/many/" + i, "x"), Stamp.ZERO);

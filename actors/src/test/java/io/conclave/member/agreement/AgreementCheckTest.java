@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.keyspace.CommandCodec;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.key.KeyPath;
-import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.member.agreement.Agreement.Verdict;
 import io.conclave.member.agreement.DivergingCluster.Member;
 import java.util.List;
@@ -100,7 +100,7 @@ final class AgreementCheckTest {
 
   @Test
   void nothingIsCheckedBeforeAllMembersAreUpgraded() {
-    var cluster = new DivergingCluster(3, 4, OFTEN, KeySpaceBatch.AGREEMENT_VERSION - 1);
+    var cluster = new DivergingCluster(3, 4, OFTEN, CommandVersion.AGREEMENT.number - 1);
     cluster.run(40);
     cluster.members.forEach(member -> assertEquals(Agreement.UNCHECKED, member.result));
   }

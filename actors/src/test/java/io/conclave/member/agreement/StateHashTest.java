@@ -9,6 +9,7 @@ import io.conclave.keyspace.CommandCodec;
 import io.conclave.keyspace.DiskValue;
 import io.conclave.keyspace.TreeCodec;
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.key.ValueKeeper;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.KeySpaceBatch;
@@ -24,7 +25,7 @@ final class StateHashTest {
 
   private static List<Command> writes(String small, String large, long ttl, String password) {
     return List.of(
-        new Command.RaiseVersion(KeySpaceBatch.AGREEMENT_VERSION),
+        new Command.RaiseVersion(CommandVersion.AGREEMENT.number),
         DivergingCluster.set("/dir/small", small),
         DivergingCluster.set("/large", large.repeat(2000)),
         new Command.Grant(7, ttl),

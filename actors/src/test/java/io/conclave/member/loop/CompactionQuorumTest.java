@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.conclave.keyspace.CompactionPolicy;
 import io.conclave.keyspace.CompactionPolicy.Due;
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.member.peer.PeerMessage;
@@ -47,7 +48,7 @@ final class CompactionQuorumTest {
 
   private long allowed(int voters) {
     return quorum
-        .allowed(DUE, cluster(voters, CompactionQuorum.VERSION), isUrgent, now)
+        .allowed(DUE, cluster(voters, CommandVersion.COMPACTION_NEED.number), isUrgent, now)
         .map(Due::revision)
         .orElse(0L);
   }
@@ -99,7 +100,8 @@ final class CompactionQuorumTest {
   @Test
   void membersOfAnEarlierReleaseAreNotAsked() {
     assertEquals(
-        Optional.of(DUE), quorum.allowed(DUE, cluster(3, CompactionQuorum.VERSION - 1), false, 0));
+        Optional.of(DUE),
+        quorum.allowed(DUE, cluster(3, CommandVersion.COMPACTION_NEED.number - 1), false, 0));
     assertEquals(List.of(), sent);
   }
 }

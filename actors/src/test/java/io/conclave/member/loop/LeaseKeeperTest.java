@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.state.KeySpace;
-import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.member.peer.PeerMessage.LeaseRequest;
 import io.conclave.member.peer.PeerMessage.LeaseResponse;
 import io.conclave.raft.core.LogPosition;
@@ -79,7 +79,7 @@ final class LeaseKeeperTest {
 
   @BeforeEach
   void grant() {
-    apply(new Command.RaiseVersion(KeySpaceBatch.LEASE_CLOCK_VERSION));
+    apply(new Command.RaiseVersion(CommandVersion.LEASE_CLOCK.number));
     keeper.advance(tree);
     apply(new Command.Grant(LEASE, 5));
   }

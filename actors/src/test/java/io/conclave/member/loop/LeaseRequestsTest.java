@@ -3,8 +3,8 @@ package io.conclave.member.loop;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.state.KeySpace;
-import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.member.peer.Boot;
 import io.conclave.member.peer.Incarnation;
 import io.conclave.member.peer.Origin;
@@ -70,7 +70,7 @@ final class LeaseRequestsTest {
 
   @Test
   void aRenewalThatIsLostIsRepeatedAndGetsOneResponse() {
-    renew(KeySpaceBatch.LEASE_CLOCK_VERSION);
+    renew(CommandVersion.LEASE_CLOCK.number);
     leases.tick(tree, 249 * MILLI);
     assertEquals(1, sent.size());
     leases.tick(tree, 250 * MILLI);
@@ -84,7 +84,7 @@ final class LeaseRequestsTest {
 
   @Test
   void aRenewalThatTheKeeperConfirmsIsNotProposed() {
-    renew(KeySpaceBatch.LEASE_CLOCK_VERSION);
+    renew(CommandVersion.LEASE_CLOCK.number);
     var response = new LeaseResponse(sent.getFirst().id(), List.of(6L), 9);
     leases.received(response);
     leases.tick(tree, 500 * MILLI);
@@ -96,7 +96,7 @@ final class LeaseRequestsTest {
 
   @Test
   void aRenewalIsUnconfirmedOnlyIfTheLogRefusesItToo() {
-    renew(KeySpaceBatch.LEASE_CLOCK_VERSION);
+    renew(CommandVersion.LEASE_CLOCK.number);
     var unconfirmed =
         new LeaseResponse(sent.getFirst().id(), List.of(LeaseResponse.UNCONFIRMED), 9);
     leases.received(unconfirmed);
@@ -111,7 +111,7 @@ final class LeaseRequestsTest {
 
   @Test
   void aLeaderThatMayRunAnOlderReleaseGetsNoRequest() {
-    renew(KeySpaceBatch.LEASE_VERSION);
+    renew(CommandVersion.LEASE.number);
     leases.tick(tree, 500 * MILLI);
     refuseForLackOfSpace();
     leases.tick(tree, 1_000 * MILLI);
@@ -121,7 +121,7 @@ final class LeaseRequestsTest {
 
   @Test
   void aMemberWithoutALeaderReleasesItsClientAfterAThirdOfTheTtl() {
-    renew(KeySpaceBatch.LEASE_CLOCK_VERSION);
+    renew(CommandVersion.LEASE_CLOCK.number);
     follow(MemberId.NONE);
     leases.tick(tree, 1_999 * MILLI);
     assertEquals(List.of(), results);

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.conclave.keyspace.CommandCodec;
 import io.conclave.keyspace.Proposer;
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.KeySpaceBatch;
@@ -46,7 +47,7 @@ final class RequestsTest {
     var member = new Membership.Member(SELF, "one", List.of("http://a:2380"), false);
     batch.applyBootstrap(Membership.of(List.of(member)), Stamp.ZERO);
     batch.apply(
-        new Command.Publish(SELF, "one", List.of(), KeySpaceBatch.STANDBY_VERSION - 1), Stamp.ZERO);
+        new Command.Publish(SELF, "one", List.of(), CommandVersion.STANDBY.number - 1), Stamp.ZERO);
     KeySpace old = batch.seal();
     Requests requests =
         new Requests(new Origin(7, SELF, new Incarnation(1, 1), new Boot(1, 7), 1), 1 << 20, 0);
@@ -64,7 +65,7 @@ final class RequestsTest {
     }
 
     Failure notYet =
-        new Failure.NotYet(old.unsupportedVersionMessage(KeySpaceBatch.STANDBY_VERSION));
+        new Failure.NotYet(old.unsupportedVersionMessage(CommandVersion.STANDBY.number));
     assertEquals(List.of(notYet, notYet, notYet), failures);
   }
 

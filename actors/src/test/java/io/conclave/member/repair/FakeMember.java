@@ -7,6 +7,7 @@ import io.conclave.keyspace.DiskValue;
 import io.conclave.keyspace.TreeCodec;
 import io.conclave.keyspace.ValueStore;
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.raft.core.Stamp;
@@ -21,7 +22,7 @@ final class FakeMember implements ValueStore {
   long verifiedBytes;
 
   FakeMember() {
-    apply(new Command.RaiseVersion(KeySpaceBatch.VALUE_FILES_VERSION));
+    apply(new Command.RaiseVersion(CommandVersion.VALUE_FILES.number));
   }
 
   /** All values of equal length have the same checksum, as if a client had crafted them. */

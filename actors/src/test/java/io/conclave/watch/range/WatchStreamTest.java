@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.conclave.base.Bytes;
 import io.conclave.collection.LazyList;
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.HistoryLimits;
 import io.conclave.keyspace.command.KeyChange;
 import io.conclave.keyspace.command.KeyOperation;
@@ -45,7 +46,7 @@ final class WatchStreamTest {
     MemberId one = new MemberId(1);
     var member = new Membership.Member(one, "one", List.of("http://a:2380"), false);
     batch.applyBootstrap(Membership.of(List.of(member)), Stamp.ZERO);
-    int version = KeySpaceBatch.REVISION_VERSION;
+    int version = CommandVersion.REVISION.number;
     batch.apply(new Command.Publish(one, "one", List.of(), version), Stamp.ZERO);
     return batch.seal();
   }

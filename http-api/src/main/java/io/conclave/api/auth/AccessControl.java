@@ -7,12 +7,12 @@ import io.conclave.auth.AuthState;
 import io.conclave.auth.PathRights;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.command.V2Error;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.state.ClientView;
 import io.conclave.keyspace.state.KeySpace;
-import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.log.Causes;
 import io.conclave.member.MemberReply;
 import io.conclave.metrics.Metrics;
@@ -263,11 +263,11 @@ public final class AccessControl {
     KeySpace tree = gateways.published().tree().get();
     if (!client.commonName().isEmpty()
         && !(caller instanceof Caller.Known)
-        && tree.commandVersion() >= KeySpaceBatch.ORIGIN_VERSION) {
+        && tree.supports(CommandVersion.ORIGIN)) {
       Bytes certificate = Bytes.utf8(client.commonName());
       return new Command.WithCaller(caller, slash, recursive, certificate, command);
     }
-    return tree.auth().hasBegun() && tree.commandVersion() >= KeySpaceBatch.WITH_CALLER_VERSION
+    return tree.auth().hasBegun() && tree.supports(CommandVersion.WITH_CALLER)
         ? new Command.WithCaller(caller, slash, recursive, command)
         : command;
   }

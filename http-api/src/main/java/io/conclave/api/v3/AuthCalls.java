@@ -20,9 +20,9 @@ import io.conclave.base.Bytes;
 import io.conclave.keyspace.CommandCodec;
 import io.conclave.keyspace.VersionPolicy;
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.state.KeySpace;
-import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.member.MemberReply;
 import io.conclave.net.grpc.AuthDisableRequest;
 import io.conclave.net.grpc.AuthDisableResponse;
@@ -89,9 +89,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class AuthCalls implements Calls {
   private static final Logger LOG = LoggerFactory.getLogger(AuthCalls.class);
-
-  /** Members below this command version reject every password for a hash with a secret. */
-  private static final int HASHED_PASSWORD_VERSION = 6;
 
   /** The end of a range that has no upper bound. */
   private static final Bytes NO_END = Bytes.utf8("\0");
@@ -166,7 +163,6 @@ public final class AuthCalls implements Calls {
    */
   private record CallContext(
       AuthService.Request request, Credentials from, KeySpace tree, Caller caller) {
-
     /**
      * Whether the call reads the caller's own user or one of its roles, which every user may do.
      */
@@ -359,10 +355,10 @@ public final class AuthCalls implements Calls {
   private CompletionStage<Reply> withHash(
       CallContext context, Bytes plain, Bytes hashed, Function<Bytes, CompletionStage<Reply>> use) {
     if (plain.isEmpty() && !hashed.isEmpty()) {
-      if (context.tree.commandVersion() < HASHED_PASSWORD_VERSION) {
+      if (!context.tree.supports(CommandVersion.HASHED_PASSWORD)) {
         return Reply.now(
             EtcdError.UNAVAILABLE_PLAIN.reply(
-                context.tree.unsupportedVersionMessage(HASHED_PASSWORD_VERSION)));
+                context.tree.unsupportedVersionMessage(CommandVersion.HASHED_PASSWORD.number)));
       }
       Passwords passwords = access.shared().passwords();
       return passwords
@@ -443,7 +439,7 @@ public final class AuthCalls implements Calls {
           default -> false;
         };
     return needsMark
-            || tree.commandVersion() >= KeySpaceBatch.V3_MARKS_VERSION
+            || tree.supports(CommandVersion.V3_MARKS)
             || VersionPolicy.DEFAULT.isFounding(tree)
         ? new AuthChange.ThroughV3(change)
         : change;

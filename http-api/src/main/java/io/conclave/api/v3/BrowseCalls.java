@@ -6,6 +6,7 @@ import io.conclave.api.v3.response.ValueViews;
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.base.Bytes;
 import io.conclave.display.DecodedValue;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.KeyBrowser;
 import io.conclave.keyspace.command.KeyBrowser.Entry;
 import io.conclave.keyspace.command.KeyResult.KeyValue;
@@ -19,7 +20,6 @@ import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.key.KeyRanges;
 import io.conclave.keyspace.lease.Lease;
 import io.conclave.keyspace.state.ClientView;
-import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.net.grpc.BrowseDiffRequest;
 import io.conclave.net.grpc.BrowseDiffResponse;
 import io.conclave.net.grpc.BrowseKeysRequest;
@@ -240,7 +240,7 @@ public final class BrowseCalls {
       }
       throw new Refused(
           EtcdError.REFUSED_PLAIN.status(
-              tree.unsupportedVersionMessage(KeySpaceBatch.VALUE_FILES_VERSION)));
+              tree.unsupportedVersionMessage(CommandVersion.VALUE_FILES.number)));
     }
 
     /** Returns 0 for a time before the history. */

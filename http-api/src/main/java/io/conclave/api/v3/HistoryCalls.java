@@ -5,6 +5,7 @@ import io.conclave.api.v3.Reads.Permission;
 import io.conclave.api.v3.response.KeyMessages;
 import io.conclave.api.v3.response.ReplyHeader;
 import io.conclave.base.Bytes;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.KeyResult.KeyValue;
 import io.conclave.keyspace.history.ChangeSearch;
 import io.conclave.keyspace.history.Origin;
@@ -12,7 +13,6 @@ import io.conclave.keyspace.history.PagedHistory;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.key.KeyRanges;
 import io.conclave.keyspace.state.ClientView;
-import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.net.grpc.Change;
 import io.conclave.net.grpc.ChangeListRequest;
 import io.conclave.net.grpc.ChangeListResponse;
@@ -136,7 +136,7 @@ public final class HistoryCalls {
   private Reply changes(ClientView tree, ChangeSearch.Query query, ChangeListRequest request) {
     if (!(tree.changes() instanceof PagedHistory history)) {
       return EtcdError.REFUSED_PLAIN.reply(
-          tree.unsupportedVersionMessage(KeySpaceBatch.VALUE_FILES_VERSION));
+          tree.unsupportedVersionMessage(CommandVersion.VALUE_FILES.number));
     }
     boolean isCompacted = query.first() > 0 && query.first() < history.first();
     if (isCompacted

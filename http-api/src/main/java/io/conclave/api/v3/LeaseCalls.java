@@ -7,11 +7,11 @@ import io.conclave.api.v3.response.ReplyHeader;
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.collection.LazyList;
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.lease.Lease;
 import io.conclave.keyspace.state.ClientView;
-import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.member.MemberReply;
 import io.conclave.member.peer.PeerMessage.LeaseResponse;
 import io.conclave.net.grpc.Calls;
@@ -156,7 +156,7 @@ public final class LeaseCalls implements Calls {
     if (!(local instanceof Reply.Done done)
         || !(done.message() instanceof LeaseTimeToLiveResponse message)
         || message.ttl() < 0
-        || gateways.commandVersion() < KeySpaceBatch.LEASE_CLOCK_VERSION) {
+        || gateways.commandVersion() < CommandVersion.LEASE_CLOCK.number) {
       return Reply.now(local);
     }
     return gateways

@@ -9,10 +9,10 @@ import io.conclave.auth.AuthState;
 import io.conclave.base.Bytes;
 import io.conclave.collection.LazyList;
 import io.conclave.keyspace.Published;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.KeyChange;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.state.KeySpace;
-import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.metrics.V3Metrics;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.EtcdError;
@@ -228,8 +228,8 @@ public final class WatchCalls {
       this.wakeUp = wakeUp;
       this.watches = new WatchStream(loop.watches, wakeUp);
       KeySpace newest = tree.get();
-      if (newest.commandVersion() < KeySpaceBatch.LEASE_VERSION) {
-        String why = newest.unsupportedVersionMessage(KeySpaceBatch.LEASE_VERSION);
+      if (!newest.supports(CommandVersion.LEASE)) {
+        String why = newest.unsupportedVersionMessage(CommandVersion.LEASE.number);
         fail(EtcdError.UNAVAILABLE_PLAIN.status(why));
         return;
       }

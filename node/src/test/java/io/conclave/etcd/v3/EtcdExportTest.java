@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.command.KeyResult.KeyValue;
 import io.conclave.keyspace.history.RevisionChanges;
@@ -47,7 +48,7 @@ class EtcdExportTest {
   void aRandomStoreSurvivesTheRoundTrip(int seed) throws Exception {
     Random random = new Random(seed);
     // Older command versions keep no history, or a bounded one.
-    apply(new Command.RaiseVersion(random.nextInt(4, KeySpaceBatch.ORIGIN_VERSION + 1)));
+    apply(new Command.RaiseVersion(random.nextInt(4, CommandVersion.ORIGIN.number + 1)));
     for (int steps = random.nextInt(400); steps > 0; steps--) {
       apply(randomCommand(random));
     }
@@ -95,7 +96,7 @@ class EtcdExportTest {
     long revision = Math.max(0, tree.revision() - random.nextInt(3) * random.nextInt(30));
     return switch (random.nextInt(5)) {
       case 0 -> new Command.DiscardHistory(revision);
-      case 1 -> new Command.RaiseVersion(KeySpaceBatch.ORIGIN_VERSION);
+      case 1 -> new Command.RaiseVersion(CommandVersion.ORIGIN.number);
       default -> new Command.Compact(revision);
     };
   }
@@ -166,7 +167,7 @@ class EtcdExportTest {
   }
 
   private void fill(int count) {
-    apply(new Command.RaiseVersion(KeySpaceBatch.VALUE_FILES_VERSION));
+    apply(new Command.RaiseVersion(CommandVersion.VALUE_FILES.number));
     KeySpaceBatch batch = tree.batch();
     for (int i = 0; i < count; i++) {
       batch.apply(new Command.Operate(put(Bytes.utf8("/k/" + i), Bytes.utf8("v"), 0)), Stamp.ZERO);

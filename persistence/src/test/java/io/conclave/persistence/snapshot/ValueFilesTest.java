@@ -11,6 +11,7 @@ import io.conclave.base.UnreadableValue;
 import io.conclave.base.Value;
 import io.conclave.keyspace.DiskValue;
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.HistoryLimits;
 import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.command.KeyResult;
@@ -82,7 +83,7 @@ final class ValueFilesTest {
     }
 
     private Member upgraded() {
-      apply(new Command.RaiseVersion(KeySpaceBatch.VALUE_FILES_VERSION));
+      apply(new Command.RaiseVersion(CommandVersion.VALUE_FILES.number));
       return this;
     }
 
@@ -209,7 +210,7 @@ final class ValueFilesTest {
 
   @Test
   void snapshotsOfAMixedClusterKeepTheFilesOfTheTree() throws IOException {
-    member.apply(new Command.RaiseVersion(KeySpaceBatch.LEASE_VERSION));
+    member.apply(new Command.RaiseVersion(CommandVersion.LEASE.number));
     member.fill(200);
     int hash = member.tree.keysHash();
     for (int i = 0; i < 3; i++) {

@@ -1,11 +1,11 @@
 package io.conclave.testkit.sim;
 
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.KeyChange;
 import io.conclave.keyspace.history.ChangeHistory;
 import io.conclave.keyspace.history.RevisionChanges;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.state.KeySpace;
-import io.conclave.keyspace.state.KeySpaceBatch;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -54,7 +54,7 @@ final class KnownChanges {
     SafetyChecker.check(
         write == null
             || write.getValue().lastIndex() < newest
-            || tree.commandVersion() < KeySpaceBatch.REVISION_VERSION,
+            || !tree.supports(CommandVersion.REVISION),
         "a read reports revision %d, which no write reported",
         newest);
   }

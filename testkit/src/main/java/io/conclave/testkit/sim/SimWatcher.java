@@ -5,6 +5,7 @@ import static io.conclave.testkit.sim.SafetyChecker.check;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.CommandCodec;
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.KeyChange;
 import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.command.KeyResult;
@@ -12,7 +13,6 @@ import io.conclave.keyspace.command.KeyResult.KeyValue;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.state.KeySpace;
-import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.member.loop.Request;
 import io.conclave.watch.range.WatchResponse;
 import io.conclave.watch.range.WatchSpec;
@@ -97,7 +97,7 @@ final class SimWatcher {
     List<SimHost> up = cluster.up();
     SimHost host = up.isEmpty() ? null : up.get(random.nextInt(up.size()));
     if (host == null
-        || host.member().keySpace().tree().commandVersion() < KeySpaceBatch.LEASE_VERSION) {
+        || host.member().keySpace().tree().commandVersion() < CommandVersion.LEASE.number) {
       return;
     }
     member = Optional.of(host.member());

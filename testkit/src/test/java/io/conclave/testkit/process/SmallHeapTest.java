@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.state.KeySpace;
-import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.persistence.backup.Backup;
 import io.conclave.persistence.backup.ClusterOrigin;
 import io.conclave.raft.core.LogPosition;
@@ -79,7 +79,7 @@ class SmallHeapTest {
   private Path backup(int keys, String value) throws IOException {
     Stamp stamp = new Stamp(0, 0);
     KeySpace tree = KeySpace.initial(KeySpace.HISTORY_MAX_DEFAULT);
-    tree = tree.apply(new Command.RaiseVersion(KeySpaceBatch.VALUE_FILES_VERSION), stamp).after();
+    tree = tree.apply(new Command.RaiseVersion(CommandVersion.VALUE_FILES.number), stamp).after();
     Bytes bytes = Bytes.utf8(value);
     for (int i = 0; i < keys; i++) {
       var put = new KeyOperation.Put(Bytes.utf8("/" + i), bytes, false, false, false);

@@ -17,10 +17,10 @@ import io.conclave.etcd.v3.EtcdExport;
 import io.conclave.etcd.v3.ImportOptions;
 import io.conclave.etcd.v3.V3Import;
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.key.Ttl;
 import io.conclave.keyspace.state.KeySpace;
-import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.keyspace.tree.StoredNode;
 import io.conclave.net.grpc.Change;
 import io.conclave.net.grpc.KeyValue;
@@ -69,7 +69,7 @@ class ArchiveRestoreTest {
 
   @BeforeEach
   void begin() throws IOException {
-    apply(new Command.RaiseVersion(KeySpaceBatch.ORIGIN_VERSION));
+    apply(new Command.RaiseVersion(CommandVersion.ORIGIN.number));
     set("/kept", false, Ttl.PERMANENT);
     set("/old-ttl", false, new Ttl.Seconds(500));
     set("/sessions", true, new Ttl.Seconds(500));
