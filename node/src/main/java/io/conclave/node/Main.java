@@ -22,6 +22,7 @@ import io.conclave.node.log.LogFormat;
 import io.conclave.node.log.LogLevels;
 import io.conclave.node.log.LogbackFile;
 import io.conclave.node.log.StartupLog;
+import io.conclave.persistence.disk.DataFile;
 import io.conclave.proxy.Proxy;
 import java.net.SocketAddress;
 import java.net.UnixDomainSocketAddress;
@@ -167,7 +168,7 @@ public final class Main {
     }
     log.info(BuildVersion.running() + ", proxy, data " + settings.dataDirectory());
     LogFlags.levels(values, log).apply();
-    Path directory = settings.dataDirectory().resolve("proxy");
+    Path directory = DataFile.PROXY.in(settings.dataDirectory());
     Optional<List<MemberUrl>> known = Proxy.savedPeerUrls(directory);
     Proxy proxy =
         Proxy.start(

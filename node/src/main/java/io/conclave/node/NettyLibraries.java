@@ -1,5 +1,6 @@
 package io.conclave.node;
 
+import io.conclave.persistence.disk.DataFile;
 import io.netty.channel.epoll.Epoll;
 import io.netty.handler.ssl.OpenSsl;
 import java.io.File;
@@ -28,7 +29,7 @@ final class NettyLibraries {
   static void unpackBeside(Path dataDirectory) {
     if (System.getProperty(WORKDIR_PROPERTY) == null
         && !executes(System.getProperty("java.io.tmpdir"))) {
-      System.setProperty(WORKDIR_PROPERTY, dataDirectory.resolve("native").toString());
+      System.setProperty(WORKDIR_PROPERTY, DataFile.NATIVE.in(dataDirectory).toString());
     }
   }
 

@@ -5,6 +5,7 @@ import static io.conclave.base.Require.require;
 import io.conclave.base.Bytes;
 import io.conclave.base.Value;
 import io.conclave.metrics.Metrics;
+import io.conclave.persistence.disk.DataFile;
 import io.conclave.persistence.disk.DiskReserve;
 import io.conclave.persistence.disk.PersistenceSettings;
 import io.conclave.persistence.snapshot.SnapshotDirectory;
@@ -41,7 +42,7 @@ public final class ChunkedSnapshotStore extends SnapshotStore {
     var settings = PersistenceSettings.of(context().system());
     this.directory =
         new SnapshotDirectory(
-            settings.snapshotDirectory(),
+            settings.path(DataFile.SNAPSHOTS),
             settings.maxSnapshots(),
             DiskReserve.of(settings.directory(), settings.diskReserveBytes()),
             ValueWorker.logOf(context().system()));

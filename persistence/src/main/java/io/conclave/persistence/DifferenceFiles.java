@@ -2,6 +2,7 @@ package io.conclave.persistence;
 
 import io.conclave.base.Bytes;
 import io.conclave.member.DifferenceRecord;
+import io.conclave.persistence.disk.DataFile;
 import io.conclave.persistence.disk.DiskReserve;
 import io.conclave.persistence.disk.DurableFiles;
 import io.conclave.persistence.disk.NoSpace;
@@ -28,7 +29,7 @@ public final class DifferenceFiles implements DifferenceRecord {
 
   public DifferenceFiles(PersistenceSettings settings) {
     this.settings = settings;
-    this.kept = settings.directory().resolve("inspection");
+    this.kept = DataFile.INSPECTION.in(settings.directory());
     Stream.of(Mark.values()).filter(mark -> Files.exists(fileOf(mark))).forEach(marks::add);
   }
 
@@ -58,8 +59,8 @@ public final class DifferenceFiles implements DifferenceRecord {
       return kept;
     }
     Path unfinished = kept.resolveSibling(kept.getFileName() + SnapshotName.TEMPORARY);
-    Path snapshots = settings.snapshotDirectory();
-    Path values = snapshots.resolveSibling("values");
+    Path snapshots = settings.path(DataFile.SNAPSHOTS);
+    Path values = settings.path(DataFile.VALUES);
     delete(unfinished);
     // The majority's state needs space twice: as a download, and in the value files.
     long needed = 2 * (size(snapshots) + size(values)) + size(settings.journalDirectory());
@@ -67,10 +68,10 @@ public final class DifferenceFiles implements DifferenceRecord {
       throw new NoSpace("the disk needs its free space for the majority's data");
     }
     try {
-      Path member = unfinished.resolve("member");
+      Path member = DataFile.MEMBER.in(unfinished);
       keep(snapshots, member.resolve(snapshots.getFileName()), true);
       keep(values, member.resolve(values.getFileName()), true);
-      keep(settings.journalDirectory(), member.resolve("journal"), false);
+      keep(settings.journalDirectory(), DataFile.JOURNAL.in(member), false);
       delete(kept);
       Files.move(unfinished, kept);
       DurableFiles.forceDirectory(settings.directory());

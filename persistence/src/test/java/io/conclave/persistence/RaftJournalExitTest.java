@@ -9,6 +9,7 @@ import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.member.ExitCode;
 import io.conclave.member.Journal;
 import io.conclave.member.loop.MemberPort;
+import io.conclave.persistence.disk.DataFile;
 import io.conclave.persistence.disk.DurableFiles;
 import io.conclave.persistence.disk.PersistenceSettings;
 import io.conclave.persistence.journal.JournalFixture;
@@ -35,14 +36,14 @@ final class RaftJournalExitTest extends JournalRig {
     appendEntries(1, LogPosition.ORIGIN, 5, 10);
     stop();
     WitnessNote note = new WitnessNote(1, 9);
-    note.write(settings.witnessFile());
+    note.write(settings.path(DataFile.WITNESS));
     launch();
     Exit exit = exit();
     assertEquals(ExitCode.DAMAGED_DATA, exit.code());
     assertTrue(exit.reason().contains("commit is 9, the log ends at 5"), exit.reason());
     member.expectNoMessage(Duration.ofMillis(100));
     stop();
-    assertEquals(Optional.of(note), WitnessNote.read(settings.witnessFile()));
+    assertEquals(Optional.of(note), WitnessNote.read(settings.path(DataFile.WITNESS)));
   }
 
   @Test
@@ -52,7 +53,7 @@ final class RaftJournalExitTest extends JournalRig {
     saved(new LogPosition(1, 5), 6);
     stop();
     DurableFiles.deleteTree(settings.journalDirectory());
-    Files.delete(settings.witnessFile());
+    Files.delete(settings.path(DataFile.WITNESS));
     launch();
     Exit exit = exit();
     assertEquals(ExitCode.DAMAGED_DATA, exit.code());

@@ -8,6 +8,7 @@ import io.conclave.member.ExitCode;
 import io.conclave.member.Journal;
 import io.conclave.member.loop.MemberPort;
 import io.conclave.metrics.Metrics;
+import io.conclave.persistence.disk.DataFile;
 import io.conclave.persistence.disk.DurableFiles;
 import io.conclave.persistence.journal.JournalFixture;
 import io.conclave.persistence.snapshot.SnapshotDirectory;
@@ -164,7 +165,7 @@ final class RaftJournalTest extends JournalRig {
     appendOneByOne(61, 90, 5_000);
     saved(new LogPosition(1, 80), 71);
     stop();
-    Path newest = DurableFiles.list(settings.snapshotDirectory()).getLast();
+    Path newest = DurableFiles.list(settings.path(DataFile.SNAPSHOTS)).getLast();
     byte[] bytes = Files.readAllBytes(newest);
     bytes[bytes.length / 2] ^= 4;
     Files.write(newest, bytes);
@@ -179,9 +180,10 @@ final class RaftJournalTest extends JournalRig {
     appendOneByOne(1, 60, 5_000);
     saved(new LogPosition(1, 50), 41);
     stop();
-    assertTrue(Files.exists(settings.witnessFile()));
+    assertTrue(Files.exists(settings.path(DataFile.WITNESS)));
     try (Stream<Path> files = Files.walk(directory)) {
-      for (Path file : files.filter(any -> !any.startsWith(settings.libraryDirectory())).toList()) {
+      for (Path file :
+          files.filter(any -> !any.startsWith(settings.path(DataFile.NATIVE))).toList()) {
         String mode = PosixFilePermissions.toString(Files.getPosixFilePermissions(file));
         assertEquals(Files.isDirectory(file) ? "rwx------" : "rw-------", mode, file.toString());
       }
@@ -195,12 +197,12 @@ final class RaftJournalTest extends JournalRig {
     start();
     appendOneByOne(1, 5, 50);
     SnapshotMeta meta = receive(RESTORED);
-    Path arrived = DurableFiles.list(settings.snapshotDirectory()).getLast();
+    Path arrived = DurableFiles.list(settings.path(DataFile.SNAPSHOTS)).getLast();
     Path copy = Files.copy(arrived, directory.resolve(arrived.getFileName()));
     append(new JournalEvent.Restored(hardState(4, 1_000), meta));
     append(new JournalEvent.Appended(hardState(4, 1_000), RESTORED, List.of(entry(4, 1_001, 10))));
     assertFalse(Files.exists(arrived));
-    assertEquals(1, SnapshotDirectory.names(settings.snapshotDirectory()).size());
+    assertEquals(1, SnapshotDirectory.names(settings.path(DataFile.SNAPSHOTS)).size());
     stop();
     return copy;
   }
@@ -225,13 +227,13 @@ final class RaftJournalTest extends JournalRig {
   @Test
   void aSnapshotThatTheJournalNamesIsFoundWithoutItsOwnersPart() throws IOException {
     Path arrived = restoreTheLog();
-    SnapshotName named = SnapshotDirectory.names(settings.snapshotDirectory()).getFirst();
-    Files.delete(named.in(settings.snapshotDirectory()));
+    SnapshotName named = SnapshotDirectory.names(settings.path(DataFile.SNAPSHOTS)).getFirst();
+    Files.delete(named.in(settings.path(DataFile.SNAPSHOTS)));
     Files.write(arrived, new byte[] {4, 0}, StandardOpenOption.APPEND);
-    Files.move(arrived, settings.snapshotDirectory().resolve(arrived.getFileName()));
+    Files.move(arrived, settings.path(DataFile.SNAPSHOTS).resolve(arrived.getFileName()));
     recoversBehindTheSnapshot();
-    assertEquals(List.of(named), SnapshotDirectory.names(settings.snapshotDirectory()));
-    assertEquals(1, DurableFiles.list(settings.snapshotDirectory()).size());
+    assertEquals(List.of(named), SnapshotDirectory.names(settings.path(DataFile.SNAPSHOTS)));
+    assertEquals(1, DurableFiles.list(settings.path(DataFile.SNAPSHOTS)).size());
     stop();
     recoversBehindTheSnapshot();
   }
@@ -239,7 +241,7 @@ final class RaftJournalTest extends JournalRig {
   @Test
   void withoutTheSnapshotThatTheJournalNamesNothingIsServed() throws Exception {
     restoreTheLog();
-    DurableFiles.deleteTree(settings.snapshotDirectory());
+    DurableFiles.deleteTree(settings.path(DataFile.SNAPSHOTS));
     launch();
     assertEquals(ExitCode.DAMAGED_DATA, exit().code());
   }

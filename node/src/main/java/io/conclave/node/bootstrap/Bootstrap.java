@@ -11,6 +11,7 @@ import io.conclave.node.flags.InitialCluster;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.node.log.StartupLog;
+import io.conclave.persistence.disk.DataFile;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.MemberIds;
 import io.conclave.raft.core.Membership;
@@ -218,7 +219,7 @@ public record Bootstrap(
       }
       try {
         directory.write(identity().asFormed());
-        Files.deleteIfExists(directory.member().resolveSibling(Founders.MARKER_FILE));
+        Files.deleteIfExists(directory.member().resolveSibling(DataFile.DISCOVERY.fileName));
       } catch (IOException e) {
         throw new UncheckedIOException("cannot write the member's identity", e);
       }

@@ -8,6 +8,7 @@ import io.conclave.node.flags.FlagValues;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.node.log.StartupLog;
+import io.conclave.persistence.disk.DataFile;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.MemberIds;
 import java.io.IOException;
@@ -19,12 +20,6 @@ import java.util.Optional;
  * a DNS domain (spec v2-cluster §14, §15).
  */
 public final class Founders {
-  /**
-   * Name of a marker file that is in the data directory from registration until the cluster has
-   * formed.
-   */
-  static final String MARKER_FILE = "discovery";
-
   private Founders() {}
 
   /**
@@ -43,7 +38,7 @@ public final class Founders {
                   self(settings, url),
                   settings.name(),
                   settings.advertisePeerUrls(),
-                  settings.dataDirectory().resolve(MARKER_FILE));
+                  DataFile.DISCOVERY.in(settings.dataDirectory()));
       return settings.founding(settings.name(), members, Discovery.token(url));
     }
     String domain = values.text(Flag.DISCOVERY_SRV);

@@ -16,6 +16,7 @@ import io.conclave.node.flags.StartRefused;
 import io.conclave.node.log.StartupLog;
 import io.conclave.persistence.backup.Backup;
 import io.conclave.persistence.backup.ClusterOrigin;
+import io.conclave.persistence.disk.DataFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -121,7 +122,7 @@ public record Restoring(
       Bootstrap.verify(settings);
       founders.putAll(settings.initialCluster().members());
     }
-    Path inside = source.resolve("member").resolve(Backup.FILE);
+    Path inside = DataFile.BACKUP.in(DataFile.MEMBER.in(source));
     Path file = Files.exists(inside) ? inside : source;
     Backup given;
     try {
@@ -208,7 +209,7 @@ public record Restoring(
       String incarnation = Identity.newIncarnation(random);
       directory.write(
           new Identity(bootstrap.self(), bootstrap.clusterId(), incarnation, 0, false, true));
-      Files.deleteIfExists(directory.member().resolve(Backup.FILE));
+      Files.deleteIfExists(DataFile.BACKUP.in(directory.member()));
     } catch (IOException e) {
       throw StartRefused.because(
           "cannot restore into %s (%s): correct that, and start with the same command again",

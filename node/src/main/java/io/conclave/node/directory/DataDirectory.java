@@ -1,11 +1,6 @@
 package io.conclave.node.directory;
 
-import static io.conclave.node.directory.DataLayout.IDENTITY;
-import static io.conclave.node.directory.DataLayout.LOCK;
-import static io.conclave.node.directory.MemberFiles.OWNER;
 import static io.conclave.node.directory.MemberFiles.SEGMENT;
-import static io.conclave.node.directory.MemberFiles.SNAPSHOTS;
-import static io.conclave.node.directory.MemberFiles.VALUES;
 import static io.conclave.node.directory.MemberFiles.hasFormedOrJoined;
 import static io.conclave.node.directory.MemberFiles.lock;
 import static io.conclave.node.directory.MemberFiles.names;
@@ -14,7 +9,7 @@ import static io.conclave.node.directory.MemberFiles.readIdentity;
 import io.conclave.base.Bytes;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
-import io.conclave.persistence.backup.Backup;
+import io.conclave.persistence.disk.DataFile;
 import io.conclave.persistence.disk.DurableFiles;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -27,34 +22,10 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * A member's data directory, locked for this process. Directories have mode 0700, files 0600:
- *
- * <pre>
- * DATA-DIR/member/lock         locked while the process runs
- *                 identity     the member that owns the data, see {@link Identity}
- *                 pins         the peers' known identities, see {@link PinFile}
- *                 peer-urls    the members' last known peer URLs, see {@link PeerUrls}
- *                 origin       what decides the TLS rules, see {@link OriginNote}
- *                 journal/     or --wal-dir
- *                 snapshots/
- *                 values/      the files of large values
- *                 damaged-keys the keys whose values are damaged, while there are any
- *                 witness      how far the journal was synced
- *                 takeover     if it took over etcd's directory in place, see {@link TakeoverNote}
- *                 snap         an empty file, on which etcd fails before it writes anything
- *                 wal/         a directory by which supervisors recognize a used data directory
- *                 before-move/ see {@link KeptEtcdFiles}
- *                 backup.snapshot  in a backup, instead of all others but snap
- *          fixtures/           self-signed certificates, which do not count as content
- *          discovery           where this member has registered, until its cluster has formed
- * </pre>
- *
- * <p>A journal outside the data directory has its own lock, and a file {@code owner} with the
- * incarnation that it belongs to.
+ * A member's data directory, locked for this process. Directories have mode 0700, files 0600.
+ * {@link DataFile} lists them. A journal outside the data directory has its own lock.
  */
 public final class DataDirectory implements AutoCloseable {
-  private static final String WITNESS = "witness";
-
   private final DataLayout layout;
   private final Path member;
   private final Path journal;
@@ -101,10 +72,10 @@ public final class DataDirectory implements AutoCloseable {
   public static Content contentOf(NodeSettings settings) throws StartRefused {
     Path root = settings.dataDirectory();
     Set<String> names = names(root);
-    if (names.contains("member") && names.contains("proxy")) {
+    if (names.contains(DataFile.MEMBER.fileName) && names.contains(DataFile.PROXY.fileName)) {
       throw StartRefused.because("invalid datadir. Both member and proxy directories exist.");
     }
-    Set<String> memberNames = names(root.resolve("member"));
+    Set<String> memberNames = names(DataFile.MEMBER.in(root));
     DataLayout layout = layoutOf(settings);
     new MoveReversal(layout).refuseUnfinished();
     Optional<Identity> identity = readIdentity(layout.member());
@@ -120,9 +91,10 @@ public final class DataDirectory implements AutoCloseable {
       throw lostIdentity(layout);
     }
     boolean isOfEtcd2 =
-        !memberNames.contains(LOCK)
+        !memberNames.contains(DataFile.LOCK.fileName)
             && identity.isEmpty()
-            && (memberNames.contains(DataLayout.WAL) || Files.isDirectory(layout.etcdSnapshots()));
+            && (memberNames.contains(DataFile.WAL.fileName)
+                || Files.isDirectory(layout.etcdSnapshots()));
     boolean isOfEtcd0 = names.contains("conf") && names.contains("log");
     if (isOfEtcd2 || isOfEtcd0) {
       throw StartRefused.because(
@@ -130,7 +102,7 @@ public final class DataDirectory implements AutoCloseable {
               + " --restore-from=%s",
           root, root);
     }
-    if (names.contains("proxy")) {
+    if (names.contains(DataFile.PROXY.fileName)) {
       return Content.PROXY;
     }
     Path journal = settings.journalDirectory().orElse(root);
@@ -146,7 +118,7 @@ public final class DataDirectory implements AutoCloseable {
       }
       return Content.MEMBER;
     }
-    return memberNames.contains(Backup.FILE) ? Content.BACKUP : Content.NOTHING;
+    return memberNames.contains(DataFile.BACKUP.fileName) ? Content.BACKUP : Content.NOTHING;
   }
 
   private static StartRefused lostIdentity(DataLayout layout) {
@@ -172,7 +144,7 @@ public final class DataDirectory implements AutoCloseable {
       var etcd = new KeptEtcdFiles(layout);
       if (etcd.exist() && !hasFormedOrJoined(readIdentity(layout.member()))) {
         try (DataDirectory directory = open(layout)) {
-          if (!layout.hasMember() && Files.exists(layout.member().resolve(WITNESS))) {
+          if (!layout.hasMember() && Files.exists(DataFile.WITNESS.in(layout.member()))) {
             throw lostIdentity(layout); // the member has run, so etcd's data is out of date
           }
           etcd.requireComplete();
@@ -202,12 +174,12 @@ public final class DataDirectory implements AutoCloseable {
     List<FileChannel> locks = new ArrayList<>();
     try {
       DurableFiles.createDirectories(member);
-      locks.add(lock(member.resolve(LOCK)));
+      locks.add(lock(DataFile.LOCK.in(member)));
       try {
         DurableFiles.createDirectories(journal);
-        DurableFiles.createDirectories(member.resolve(SNAPSHOTS));
+        DurableFiles.createDirectories(DataFile.SNAPSHOTS.in(member));
         if (layout.separateJournal().isPresent()) {
-          locks.add(lock(journal.resolve(LOCK)));
+          locks.add(lock(DataFile.LOCK.in(journal)));
         }
         return new DataDirectory(layout, locks);
       } catch (IOException | StartRefused failure) {
@@ -228,7 +200,7 @@ public final class DataDirectory implements AutoCloseable {
   public static void refuseIfUsed(NodeSettings settings) throws StartRefused {
     Path member = layoutOf(settings).member();
     try {
-      lock(member.resolve(LOCK)).close();
+      lock(DataFile.LOCK.in(member)).close();
     } catch (IOException e) {
       throw StartRefused.because("cannot delete %s: %s", member, StartRefused.problemOf(e));
     }
@@ -248,15 +220,15 @@ public final class DataDirectory implements AutoCloseable {
           member, settings.journalDirectory().get());
     }
     try {
-      FileChannel held = lock(member.resolve(LOCK));
+      FileChannel held = lock(DataFile.LOCK.in(member));
       try {
         for (String name : names(member)) {
-          if (!name.equals(LOCK) && !name.equals(IDENTITY)) {
+          if (!name.equals(DataFile.LOCK.fileName) && !name.equals(DataFile.IDENTITY.fileName)) {
             delete(member.resolve(name));
           }
         }
         DurableFiles.forceDirectory(member);
-        Files.deleteIfExists(member.resolve(IDENTITY));
+        Files.deleteIfExists(DataFile.IDENTITY.in(member));
         DurableFiles.forceDirectory(member);
       } finally {
         held.close();
@@ -306,12 +278,12 @@ public final class DataDirectory implements AutoCloseable {
   /** Replaces the identity; it is durable when the method returns. */
   public void write(Identity next) throws IOException {
     MemberFiles.keepEtcdOut(layout.root());
-    FileSteps.PLAIN.createDirectory(member.resolve(DataLayout.WAL));
+    FileSteps.PLAIN.createDirectory(DataFile.WAL.in(member));
     if (!journal.startsWith(member)
         && identity.filter(old -> old.incarnation().equals(next.incarnation())).isEmpty()) {
-      DurableFiles.write(journal.resolve(OWNER), Bytes.utf8(next.incarnation()));
+      DurableFiles.write(DataFile.OWNER.in(journal), Bytes.utf8(next.incarnation()));
     }
-    replace(IDENTITY, Bytes.utf8(next.encode()));
+    DurableFiles.write(DataFile.IDENTITY.in(member), Bytes.utf8(next.encode()));
     identity = Optional.of(next);
   }
 
@@ -345,15 +317,15 @@ public final class DataDirectory implements AutoCloseable {
     for (String segment : segments) {
       DurableFiles.deleteTree(journal.resolve(segment));
     }
-    Files.deleteIfExists(journal.resolve(OWNER));
+    Files.deleteIfExists(DataFile.OWNER.in(journal));
     DurableFiles.forceDirectory(journal);
-    Files.deleteIfExists(member.resolve(WITNESS));
-    Files.deleteIfExists(member.resolve(IDENTITY));
+    Files.deleteIfExists(DataFile.WITNESS.in(member));
+    Files.deleteIfExists(DataFile.IDENTITY.in(member));
     DurableFiles.forceDirectory(member);
     identity = Optional.empty();
-    DurableFiles.deleteTree(member.resolve(SNAPSHOTS));
-    DurableFiles.deleteTree(member.resolve(VALUES)); // of a restore that was killed
-    DurableFiles.createDirectories(member.resolve(SNAPSHOTS));
+    DurableFiles.deleteTree(DataFile.SNAPSHOTS.in(member));
+    DurableFiles.deleteTree(DataFile.VALUES.in(member)); // of a restore that was killed
+    DurableFiles.createDirectories(DataFile.SNAPSHOTS.in(member));
   }
 
   /**
@@ -365,15 +337,11 @@ public final class DataDirectory implements AutoCloseable {
     write(
         new Identity(
             known.member(), known.clusterId(), known.incarnation(), known.boot(), false, false));
-    for (String name : List.of(PinFile.FILE, PinFile.LINEAGE_FILE, "peer-urls", "damaged-keys")) {
-      Files.deleteIfExists(member.resolve(name));
+    for (DataFile file :
+        List.of(DataFile.PINS, DataFile.STARTS, DataFile.PEER_URLS, DataFile.DAMAGED_KEYS)) {
+      Files.deleteIfExists(file.in(member));
     }
     discardUnformed();
-  }
-
-  /** Atomically and durably replaces a file in the {@code member} directory. */
-  void replace(String name, Bytes content) throws IOException {
-    DurableFiles.write(member.resolve(name), content);
   }
 
   /** Releases the locks, as the end of the process also does. */

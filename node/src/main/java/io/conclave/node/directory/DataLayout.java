@@ -1,6 +1,7 @@
 package io.conclave.node.directory;
 
 import io.conclave.base.Bytes;
+import io.conclave.persistence.disk.DataFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,24 +19,11 @@ import java.util.concurrent.TimeUnit;
  * @param isNested whether the directory still has the {@link NestedLayout} of version 1.0.0
  */
 public record DataLayout(Path root, Optional<Path> walDirectory, boolean isNested) {
-  /** The name of the lock file, which only a {@code member} directory of Conclave has. */
-  static final String LOCK = "lock";
-
-  static final String IDENTITY = "identity";
-  static final String MEMBER = "member";
-
-  /** The name of etcd's directory for its database. Conclave has a regular file in its place. */
-  static final String SNAP = "snap";
-
-  static final String WAL = "wal";
-
-  private static final String NEST = "conclave";
-
   /** Determines the layout from the files that exist. */
   public static DataLayout of(Path root, Optional<Path> walDirectory) {
     var nested = new DataLayout(root, walDirectory, true);
     return nested.withNesting(
-        !Files.exists(root.resolve(MEMBER).resolve(LOCK)) && nested.isTakenOver());
+        !Files.exists(DataFile.LOCK.in(DataFile.MEMBER.in(root))) && nested.isTakenOver());
   }
 
   DataLayout withNesting(boolean nested) {
@@ -44,25 +32,25 @@ public record DataLayout(Path root, Optional<Path> walDirectory, boolean isNeste
 
   /** Returns whether the directory has a member of Conclave. */
   public boolean hasMember() {
-    return Files.exists(member().resolve(IDENTITY));
+    return Files.exists(DataFile.IDENTITY.in(member()));
   }
 
   /** Returns whether the member began on a directory in etcd's format. */
   public boolean isTakenOver() {
-    return Files.exists(member().resolve(TakeoverNote.FILE));
+    return Files.exists(DataFile.TAKEOVER.in(member()));
   }
 
   /** Returns the directory that contains {@link #member}. */
   public Path home() {
-    return isNested ? root.resolve(NEST) : root;
+    return isNested ? DataFile.NEST.in(root) : root;
   }
 
   public Path member() {
-    return home().resolve(MEMBER);
+    return DataFile.MEMBER.in(home());
   }
 
   public Path journal() {
-    return separateJournal().orElse(member().resolve("journal"));
+    return separateJournal().orElse(DataFile.JOURNAL.in(member()));
   }
 
   /** Returns the journal's directory if {@code --wal-dir} chooses it. */
@@ -70,9 +58,9 @@ public record DataLayout(Path root, Optional<Path> walDirectory, boolean isNeste
     if (!isNested) {
       return walDirectory;
     }
-    return hasLogIn(root.resolve(MEMBER))
+    return hasLogIn(DataFile.MEMBER.in(root))
         ? Optional.empty()
-        : walDirectory.map(wal -> wal.resolve(NEST));
+        : walDirectory.map(DataFile.NEST::in);
   }
 
   /** Returns whether {@link #etcdLog} is {@code directory} or below it. */
@@ -84,7 +72,7 @@ public record DataLayout(Path root, Optional<Path> walDirectory, boolean isNeste
   }
 
   Path etcdSnapshots() {
-    return root.resolve(MEMBER).resolve(SNAP);
+    return DataFile.SNAP.in(DataFile.MEMBER.in(root));
   }
 
   public Path etcdDatabase() {
@@ -92,7 +80,7 @@ public record DataLayout(Path root, Optional<Path> walDirectory, boolean isNeste
   }
 
   public Path etcdLog() {
-    return walDirectory.orElse(root.resolve(MEMBER).resolve(WAL));
+    return walDirectory.orElse(DataFile.WAL.in(DataFile.MEMBER.in(root)));
   }
 
   /** Returns etcd's log files, sorted by name. */

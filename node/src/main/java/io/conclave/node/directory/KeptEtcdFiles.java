@@ -1,6 +1,7 @@
 package io.conclave.node.directory;
 
 import io.conclave.etcd.EtcdImport;
+import io.conclave.persistence.disk.DataFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,8 +20,6 @@ import java.util.List;
  * both directions can be repeated after a crash. Callers hold the directory's lock.
  */
 public final class KeptEtcdFiles {
-  static final String NAME = "before-move";
-
   private final DataLayout layout;
   private final FileSteps steps;
   private final Path snapshots;
@@ -33,8 +32,8 @@ public final class KeptEtcdFiles {
   KeptEtcdFiles(DataLayout layout, FileSteps steps) {
     this.layout = layout;
     this.steps = steps;
-    this.snapshots = layout.etcdSnapshots().resolveSibling(NAME);
-    this.log = layout.etcdLog().resolve(NAME);
+    this.snapshots = layout.etcdSnapshots().resolveSibling(DataFile.BEFORE_MOVE.fileName);
+    this.log = DataFile.BEFORE_MOVE.in(layout.etcdLog());
   }
 
   public Path database() {

@@ -1,9 +1,7 @@
 package io.conclave.node.directory;
 
-import static io.conclave.node.directory.DataLayout.IDENTITY;
-import static io.conclave.node.directory.DataLayout.LOCK;
-
 import io.conclave.node.flags.StartRefused;
+import io.conclave.persistence.disk.DataFile;
 import io.conclave.persistence.disk.DurableFiles;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -29,16 +27,13 @@ import java.util.regex.Pattern;
  */
 public final class MemberFiles {
   static final Predicate<String> SEGMENT = Pattern.compile("\\d{10}").asMatchPredicate();
-  static final String OWNER = "owner";
-  static final String SNAPSHOTS = "snapshots";
-  static final String VALUES = "values";
   private static final Collection<FileChannel> LEFT_OPEN = new ConcurrentLinkedQueue<>();
 
   private MemberFiles() {}
 
   /** Makes etcd exit on a data directory, in which it would otherwise found an empty store. */
   public static void keepEtcdOut(Path root) throws IOException {
-    FileSteps.PLAIN.createFile(root.resolve(DataLayout.MEMBER).resolve(DataLayout.SNAP));
+    FileSteps.PLAIN.createFile(DataFile.SNAP.in(DataFile.MEMBER.in(root)));
   }
 
   static FileChannel lock(Path path) throws IOException, StartRefused {
@@ -57,7 +52,7 @@ public final class MemberFiles {
   }
 
   static Optional<Identity> readIdentity(Path member) throws StartRefused {
-    Path file = member.resolve(IDENTITY);
+    Path file = DataFile.IDENTITY.in(member);
     Optional<String> text;
     try {
       text = CheckedLines.read(file);
@@ -77,9 +72,9 @@ public final class MemberFiles {
 
   /** Refuses a directory of etcd in which the operator's files have names that a member uses. */
   static void refuseOccupiedNames(DataLayout layout) throws StartRefused {
-    if (Files.exists(layout.etcdDatabase()) && !Files.exists(layout.member().resolve(LOCK))) {
-      for (String name : List.of(SNAPSHOTS, VALUES)) {
-        Path needed = layout.member().resolve(name);
+    if (Files.exists(layout.etcdDatabase()) && !Files.exists(DataFile.LOCK.in(layout.member()))) {
+      for (DataFile file : List.of(DataFile.SNAPSHOTS, DataFile.VALUES)) {
+        Path needed = file.in(layout.member());
         if (!names(needed).isEmpty()) {
           throw StartRefused.because(
               "%s is not a part of etcd's data, and Conclave needs that name. First run: %s",
@@ -118,8 +113,8 @@ public final class MemberFiles {
    * member that had already formed or joined a cluster.
    */
   static Optional<String> ownerOf(Path journal) throws IOException {
-    Optional<String> noted = CheckedLines.read(journal.resolve(OWNER));
-    Path beside = journal.resolveSibling(IDENTITY);
+    Optional<String> noted = CheckedLines.read(DataFile.OWNER.in(journal));
+    Path beside = journal.resolveSibling(DataFile.IDENTITY.fileName);
     return noted.isPresent() || !Files.isRegularFile(beside)
         ? noted
         : CheckedLines.read(beside).flatMap(Identity::decode).map(Identity::incarnation);
@@ -128,7 +123,8 @@ public final class MemberFiles {
   /** Returns the files of a journal, without its lock and whatever shares its directory. */
   static List<Path> journalFiles(Path journal) throws IOException {
     return FileSteps.list(journal).stream()
-        .filter(file -> SEGMENT.or(OWNER::equals).test(file.getFileName().toString()))
+        .filter(
+            file -> SEGMENT.or(DataFile.OWNER.fileName::equals).test(file.getFileName().toString()))
         .toList();
   }
 

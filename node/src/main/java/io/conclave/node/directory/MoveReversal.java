@@ -1,8 +1,7 @@
 package io.conclave.node.directory;
 
-import static io.conclave.node.directory.DataLayout.LOCK;
-
 import io.conclave.node.flags.StartRefused;
+import io.conclave.persistence.disk.DataFile;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -16,10 +15,14 @@ import java.util.Set;
  * and no member starts meanwhile.
  */
 public final class MoveReversal {
-  private static final String NAME = "after-move";
-  private static final String UNFINISHED = NAME + ".tmp";
+  private static final String UNFINISHED = DataFile.AFTER_MOVE.fileName + ".tmp";
   private static final Set<String> STAYING =
-      Set.of(LOCK, DataLayout.SNAP, DataLayout.WAL, KeptEtcdFiles.NAME, "lost+found");
+      Set.of(
+          DataFile.LOCK.fileName,
+          DataFile.SNAP.fileName,
+          DataFile.WAL.fileName,
+          DataFile.BEFORE_MOVE.fileName,
+          "lost+found");
 
   private final DataLayout layout;
   private final FileSteps steps;
@@ -82,34 +85,36 @@ public final class MoveReversal {
 
   private FileChannel lock() throws IOException, StartRefused {
     try {
-      return MemberFiles.lock(layout.member().resolve(LOCK));
+      return MemberFiles.lock(DataFile.LOCK.in(layout.member()));
     } catch (StartRefused locked) {
       throw StartRefused.because("a member runs on %s: stop all members first", layout.root());
     }
   }
 
   private DataLayout exchange() throws IOException {
-    Path target = FileSteps.unused(layout.member().resolve(NAME).toString());
+    Path target = FileSteps.unused(DataFile.AFTER_MOVE.in(layout.member()).toString());
     Optional<Path> journal = layout.separateJournal().map(wal -> wal.resolve(target.getFileName()));
     if (etcd.exist()) {
       etcd.requireComplete();
-      Path member = unfinished.resolve(DataLayout.MEMBER);
+      Path member = DataFile.MEMBER.in(unfinished);
       steps.createDirectory(member);
-      steps.createFile(member.resolve(DataLayout.SNAP));
+      steps.createFile(DataFile.SNAP.in(member));
       steps.moveInto(member, FileSteps.list(layout.member()).stream().filter(this::moves).toList());
       if (journal.isPresent()) {
         steps.moveInto(journal.get(), MemberFiles.journalFiles(layout.journal()));
-        steps.delete(layout.journal().resolve(LOCK));
+        steps.delete(DataFile.LOCK.in(layout.journal()));
       }
       etcd.putBack();
     }
-    steps.delete(layout.member().resolve(LOCK));
+    steps.delete(DataFile.LOCK.in(layout.member()));
     steps.rename(unfinished, target);
     return DataLayout.of(target, journal);
   }
 
   private boolean moves(Path entry) {
     String name = entry.getFileName().toString();
-    return !STAYING.contains(name) && !name.startsWith(NAME) && !layout.hasLogIn(entry);
+    return !STAYING.contains(name)
+        && !name.startsWith(DataFile.AFTER_MOVE.fileName)
+        && !layout.hasLogIn(entry);
   }
 }

@@ -1,7 +1,5 @@
 package io.conclave.node.directory;
 
-import static io.conclave.node.directory.DataLayout.IDENTITY;
-import static io.conclave.node.directory.DataLayout.LOCK;
 import static io.conclave.node.directory.DataLayout.commandToMoveAside;
 
 import io.conclave.etcd.EtcdData;
@@ -10,6 +8,7 @@ import io.conclave.etcd.EtcdImport;
 import io.conclave.etcd.EtcdWriter;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.persistence.backup.Backup;
+import io.conclave.persistence.disk.DataFile;
 import io.conclave.raft.core.LogPosition;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -18,7 +17,6 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -45,7 +43,7 @@ public final class NestedLayout {
   boolean migrate() throws IOException, StartRefused {
     boolean moves = isLive();
     if (moves) {
-      FileChannel held = MemberFiles.lock(nested.member().resolve(LOCK));
+      FileChannel held = MemberFiles.lock(DataFile.LOCK.in(nested.member()));
       try (held) {
         if (isLive()) { // another process may have held the lock until now
           duplicate();
@@ -86,11 +84,11 @@ public final class NestedLayout {
         steps.delete(ofEarlierAttempt);
       }
       duplicateInto(flat.journal(), MemberFiles.journalFiles(nested.journal()));
-      duplicateInto(flat.member(), entriesExcept(Set.of(LOCK, "journal")));
+      duplicateInto(flat.member(), entriesExcept(DataFile.LOCK, DataFile.JOURNAL));
     } else {
-      duplicateInto(flat.member(), entriesExcept(Set.of(LOCK)));
+      duplicateInto(flat.member(), entriesExcept(DataFile.LOCK));
     }
-    steps.createFile(flat.member().resolve(LOCK));
+    steps.createFile(DataFile.LOCK.in(flat.member()));
   }
 
   private void duplicateInto(Path directory, List<Path> entries) throws IOException {
@@ -103,24 +101,24 @@ public final class NestedLayout {
 
   /** Removes the nested files, which would otherwise return when {@code member} is deleted. */
   private void retire() throws IOException {
-    if (!CheckedLines.read(nested.member().resolve(IDENTITY))
-        .equals(CheckedLines.read(flat.member().resolve(IDENTITY)))) {
+    if (!CheckedLines.read(DataFile.IDENTITY.in(nested.member()))
+        .equals(CheckedLines.read(DataFile.IDENTITY.in(flat.member())))) {
       // The live data is not their duplicate, so they may be the only copy of other data.
       steps.rename(nested.member(), FileSteps.unused(nested.member() + ".old"));
       return;
     }
     steps.delete(nested.journal());
-    for (Path entry : entriesExcept(Set.of(IDENTITY, TakeoverNote.FILE))) {
+    for (Path entry : entriesExcept(DataFile.IDENTITY, DataFile.TAKEOVER)) {
       steps.delete(entry);
     }
-    steps.delete(nested.member().resolve(TakeoverNote.FILE));
+    steps.delete(DataFile.TAKEOVER.in(nested.member()));
     steps.delete(nested.member());
     nested.home().toFile().delete(); // fails if it is a mount point or has other files
   }
 
-  private List<Path> entriesExcept(Set<String> names) throws IOException {
+  private List<Path> entriesExcept(DataFile... files) throws IOException {
     return FileSteps.list(nested.member()).stream()
-        .filter(entry -> !names.contains(entry.getFileName().toString()))
+        .filter(entry -> Stream.of(files).noneMatch(file -> entry.endsWith(file.fileName)))
         .toList();
   }
 
@@ -196,8 +194,8 @@ public final class NestedLayout {
   /** In the original, the note is older than the identity and than the member's last write. */
   private static boolean hasLostItsTimes(DataLayout layout) throws IOException {
     Path member = layout.member();
-    FileTime noted = Files.getLastModifiedTime(member.resolve(TakeoverNote.FILE));
-    return noted.compareTo(Files.getLastModifiedTime(member.resolve(IDENTITY))) >= 0
+    FileTime noted = Files.getLastModifiedTime(DataFile.TAKEOVER.in(member));
+    return noted.compareTo(Files.getLastModifiedTime(DataFile.IDENTITY.in(member))) >= 0
         || noted.toMillis() > Backup.ofMember(member, layout.journal()).tree().stamp().wallTime();
   }
 }

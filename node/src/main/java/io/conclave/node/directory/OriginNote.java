@@ -3,6 +3,7 @@ package io.conclave.node.directory;
 import io.conclave.base.Bytes;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.persistence.backup.ClusterOrigin;
+import io.conclave.persistence.disk.DataFile;
 import io.conclave.persistence.disk.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -16,8 +17,6 @@ import java.util.Optional;
  */
 public final class OriginNote {
   public static final String PATH = "/origin";
-
-  static final String FILE = "origin";
 
   private static final String VERSION = "conclave-origin 1";
   private static final String FROM_ETCD_3 = "from-etcd-3 ";
@@ -34,7 +33,7 @@ public final class OriginNote {
    * @throws StartRefused if the note is damaged, because a guess could weaken the TLS rules
    */
   public static Optional<ClusterOrigin> read(Path member) throws IOException, StartRefused {
-    Path file = member.resolve(FILE);
+    Path file = DataFile.ORIGIN.in(member);
     Optional<String> text = CheckedLines.read(file);
     return text.isEmpty()
         ? Optional.empty()
@@ -44,8 +43,8 @@ public final class OriginNote {
   /** Saves the note, unless it is there already. It is durable when the method returns. */
   public static void write(ClusterOrigin origin, Path member) throws IOException {
     String text = encode(origin);
-    if (!CheckedLines.read(member.resolve(FILE)).equals(Optional.of(text))) {
-      DurableFiles.write(member.resolve(FILE), Bytes.utf8(text));
+    if (!CheckedLines.read(DataFile.ORIGIN.in(member)).equals(Optional.of(text))) {
+      DurableFiles.write(DataFile.ORIGIN.in(member), Bytes.utf8(text));
     }
   }
 

@@ -3,6 +3,7 @@ package io.conclave.node.directory;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.net.http.MemberUrl;
+import io.conclave.persistence.disk.DataFile;
 import io.conclave.persistence.disk.DurableFiles;
 import io.conclave.raft.core.MemberId;
 import java.io.IOException;
@@ -25,8 +26,6 @@ public record PeerUrls(SortedMap<MemberId, List<String>> byMember) {
   /** The value for a member that has not saved any URLs. */
   public static final PeerUrls NONE = new PeerUrls(new TreeMap<>());
 
-  private static final String FILE = "peer-urls";
-
   private static final String VERSION = "conclave-peer-urls 1";
 
   public PeerUrls {
@@ -41,17 +40,17 @@ public record PeerUrls(SortedMap<MemberId, List<String>> byMember) {
 
   /** Reads the saved URLs. Returns empty if the file is missing or damaged. */
   public static Optional<PeerUrls> read(Path member) throws IOException {
-    return CheckedLines.read(member.resolve(FILE))
+    return CheckedLines.read(DataFile.PEER_URLS.in(member))
         .flatMap(CheckedLines::open)
         .filter(lines -> lines.getFirst().equals(VERSION))
         .map(PeerUrls::ofLines);
   }
 
   /** Saves the URLs. They are durable when the method returns. */
-  public void write(Path memberDirectory) throws IOException {
+  public void write(Path directory) throws IOException {
     var lines = new ArrayList<String>(List.of(VERSION));
     byMember.forEach((member, urls) -> lines.add(member + " " + String.join(",", urls)));
-    DurableFiles.write(memberDirectory.resolve(FILE), Bytes.utf8(CheckedLines.seal(lines)));
+    DurableFiles.write(DataFile.PEER_URLS.in(directory), Bytes.utf8(CheckedLines.seal(lines)));
   }
 
   /** Returns the sorted peer URLs of {@code member}; empty if the member is unknown. */

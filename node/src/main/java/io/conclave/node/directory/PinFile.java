@@ -5,6 +5,8 @@ import io.conclave.base.MalformedData;
 import io.conclave.member.peer.Lineage;
 import io.conclave.member.peer.Pins;
 import io.conclave.node.flags.StartRefused;
+import io.conclave.persistence.disk.DataFile;
+import io.conclave.persistence.disk.DurableFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -18,9 +20,6 @@ import java.util.zip.CRC32C;
  * file of that form, which earlier releases ignore.
  */
 public record PinFile(DataDirectory directory) {
-  static final String FILE = "pins";
-  static final String LINEAGE_FILE = "starts";
-
   /** Upper bound on the file's size, in bytes. It is enough for 256 pins. */
   private static final int BYTES_MAX = 1 << 16;
 
@@ -30,7 +29,7 @@ public record PinFile(DataDirectory directory) {
    * @throws StartRefused if the file is damaged, because a wiped peer would then go undetected
    */
   public Pins load() throws StartRefused {
-    Path file = directory.member().resolve(FILE);
+    Path file = DataFile.PINS.in(directory.member());
     try {
       if (Files.size(file) <= BYTES_MAX) {
         return Pins.decode(read(file)).withLineage(loadLineage());
@@ -47,7 +46,7 @@ public record PinFile(DataDirectory directory) {
 
   /** Missing starts only make a check impossible, so a damaged file is replaced. */
   private Lineage loadLineage() {
-    Path file = directory.member().resolve(LINEAGE_FILE);
+    Path file = DataFile.STARTS.in(directory.member());
     try {
       return Files.size(file) <= BYTES_MAX ? Lineage.decode(read(file)) : Lineage.NONE;
     } catch (IOException | MalformedData unknown) {
@@ -57,17 +56,17 @@ public record PinFile(DataDirectory directory) {
 
   /** Saves the pins. Synchronized, because a save by a failed Raft subtree may still be running. */
   public synchronized void save(Pins pins) throws IOException {
-    write(FILE, pins.encode());
+    write(DataFile.PINS, pins.encode());
     if (!pins.lineage().equals(loadLineage())) {
-      write(LINEAGE_FILE, pins.lineage().encode());
+      write(DataFile.STARTS, pins.lineage().encode());
     }
   }
 
-  private void write(String name, Bytes encoded) throws IOException {
+  private void write(DataFile file, Bytes encoded) throws IOException {
     ByteBuffer body = encoded.asBuffer();
     ByteBuffer content = ByteBuffer.allocate(Integer.BYTES + body.remaining());
     content.putInt(crc(body.duplicate())).put(body);
-    directory.replace(name, Bytes.adopt(content.array()));
+    DurableFiles.write(file.in(directory.member()), Bytes.adopt(content.array()));
   }
 
   private static Bytes read(Path file) throws IOException {

@@ -2,6 +2,7 @@ package io.conclave.node.directory;
 
 import io.conclave.base.Bytes;
 import io.conclave.etcd.v3.StoreDigest;
+import io.conclave.persistence.disk.DataFile;
 import io.conclave.persistence.disk.DurableFiles;
 import io.conclave.raft.core.LogPosition;
 import java.io.IOException;
@@ -32,8 +33,6 @@ public record TakeoverNote(
     List<StoreDigest> stores) {
   public static final String PATH = "/takeover";
 
-  static final String FILE = "takeover";
-
   private static final String VERSION = "conclave-takeover 1";
   private static final int LINES = 6;
   private static final int DIGEST_BYTES = 16;
@@ -60,7 +59,7 @@ public record TakeoverNote(
 
   /** Reads the note in a {@code member} directory. Returns empty if it is missing or damaged. */
   public static Optional<TakeoverNote> read(Path member) throws IOException {
-    return CheckedLines.read(member.resolve(FILE)).flatMap(TakeoverNote::decode);
+    return CheckedLines.read(DataFile.TAKEOVER.in(member)).flatMap(TakeoverNote::decode);
   }
 
   /** Parses the output of {@link #encode}. Returns empty for any other text. */
@@ -98,7 +97,7 @@ public record TakeoverNote(
 
   /** Saves the note in a {@code member} directory. It is durable when the method returns. */
   public void write(Path member) throws IOException {
-    DurableFiles.write(member.resolve(FILE), Bytes.utf8(encode()));
+    DurableFiles.write(DataFile.TAKEOVER.in(member), Bytes.utf8(encode()));
   }
 
   /** Returns this member's note for when it continues from the data of {@code source}. */

@@ -8,6 +8,7 @@ import io.conclave.net.tls.TlsPolicy;
 import io.conclave.net.tls.UnusableFile;
 import io.conclave.node.log.StartupLog;
 import io.conclave.persistence.backup.ClusterOrigin;
+import io.conclave.persistence.disk.DataFile;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -58,7 +59,7 @@ public record TlsSettings(
     }
     Optional<AutoTls> auto = Optional.empty();
     if (values.isOn(side.autoTls) && given.isEmpty()) {
-      Path directory = dataDirectory.resolve("fixtures").resolve(side.text());
+      Path directory = DataFile.FIXTURES.in(dataDirectory).resolve(side.text());
       auto = Optional.of(new AutoTls(directory, values.number(Flag.SELF_SIGNED_CERT_VALIDITY)));
     } else if (values.isOn(side.autoTls)) {
       log.warn("%s is ignored, because %s is given".formatted(name(side.autoTls), name(side.cert)));

@@ -8,6 +8,7 @@ import io.conclave.keyspace.TreeCodec;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.tree.StoredNode;
 import io.conclave.persistence.disk.DamagedData;
+import io.conclave.persistence.disk.DataFile;
 import io.conclave.persistence.disk.DiskReserve;
 import io.conclave.persistence.disk.DurableFiles;
 import io.conclave.persistence.disk.NoSpace;
@@ -76,9 +77,6 @@ public record Backup(
    * treats it like 0, whereas an unknown origin code would weaken its TLS rules.
    */
   private static final long ONLY_V3_CUT = -1;
-
-  /** File name of a backup that is stored as a data directory, relative to {@code member}. */
-  public static final String FILE = "backup.snapshot";
 
   /**
    * Maximum number of attempts to read the files of a running member, which may change meanwhile.
@@ -223,19 +221,20 @@ public record Backup(
   public static void ofDirectory(
       Path dataDirectory, Optional<Path> journal, ClusterOrigin origin, Path copy)
       throws IOException {
-    Path member = dataDirectory.resolve("member");
+    Path member = DataFile.MEMBER.in(dataDirectory);
     if (Files.notExists(member)) {
       throw new IOException(dataDirectory + " is not the data directory of a member");
     }
     refuseExisting(copy);
-    ofMember(member, journal.orElse(member.resolve("journal")))
+    ofMember(member, journal.orElse(DataFile.JOURNAL.in(member)))
         .withOrigin(origin)
         .writeTo(copy, file -> {});
   }
 
   private static void refuseExisting(Path copy) throws IOException {
-    Path target = copy.resolve("member");
-    Path unfinished = target.resolve(FILE + SnapshotName.TEMPORARY); // left by a killed attempt
+    Path target = DataFile.MEMBER.in(copy);
+    // A killed attempt leaves this file.
+    Path unfinished = target.resolve(DataFile.BACKUP.fileName + SnapshotName.TEMPORARY);
     if (Files.exists(target) && !DurableFiles.list(target).equals(List.of(unfinished))) {
       throw new IOException(target + " already exists");
     }
@@ -250,10 +249,10 @@ public record Backup(
    */
   public void writeTo(Path copy, Consumer<String> progress) throws IOException {
     refuseExisting(copy);
-    Path target = copy.resolve("member");
+    Path target = DataFile.MEMBER.in(copy);
     DurableFiles.createDirectories(target);
     try {
-      write(target.resolve(FILE), progress);
+      write(DataFile.BACKUP.in(target), progress);
     } catch (IOException failed) {
       target.toFile().delete(); // the empty directory would block the next attempt
       throw failed;
@@ -261,12 +260,12 @@ public record Backup(
   }
 
   private static Backup readMember(Path member, Path journal) throws IOException {
-    Optional<WitnessNote> witnessNote = WitnessNote.read(member.resolve("witness"));
+    Optional<WitnessNote> witnessNote = WitnessNote.read(DataFile.WITNESS.in(member));
     KeySpace tree = KeySpace.initial(KeySpace.HISTORY_MAX_DEFAULT);
     Optional<SnapshotMeta> loaded = Optional.empty();
     JournalFold fold = new JournalFold(loaded, HardState.INITIAL, 0);
     long cut = 0;
-    Path snapshots = member.resolve("snapshots");
+    Path snapshots = DataFile.SNAPSHOTS.in(member);
     for (SnapshotName name : SnapshotDirectory.names(snapshots).reversed()) {
       Path file = name.in(snapshots);
       try {
@@ -366,7 +365,7 @@ public record Backup(
     if (JournalFileCheck.read(journal, SegmentReader.EventVisitor.NONE).last() > 0) {
       throw new IOException(journal + " holds the journal of another member");
     }
-    Path snapshots = member.resolve("snapshots");
+    Path snapshots = DataFile.SNAPSHOTS.in(member);
     KeySpace restored =
         endedCluster.isPresent() ? tree.continuedFor(founders) : tree.restoredFor(founders);
     SnapshotHandle handle =

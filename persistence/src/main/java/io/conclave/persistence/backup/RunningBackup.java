@@ -4,6 +4,7 @@ import static java.nio.file.StandardOpenOption.DELETE_ON_CLOSE;
 import static java.nio.file.StandardOpenOption.READ;
 
 import io.conclave.keyspace.state.KeySpace;
+import io.conclave.persistence.disk.DataFile;
 import io.conclave.persistence.disk.DiskReserve;
 import io.conclave.persistence.disk.PersistenceSettings;
 import io.conclave.persistence.snapshot.SnapshotHandle;
@@ -20,9 +21,6 @@ import org.apache.pekko.actor.ClassicActorSystemProvider;
 
 /** Makes the {@link Backup} that a client downloads from a running member. */
 public final class RunningBackup {
-  /** Temporary name of a backup for a client. The name is removed before the first byte is sent. */
-  private static final String UNSENT = "backup.sending";
-
   private RunningBackup() {}
 
   /**
@@ -36,7 +34,7 @@ public final class RunningBackup {
       throws IOException {
     PersistenceSettings settings = PersistenceSettings.of(member);
     Path directory = settings.directory();
-    Path file = directory.resolve(UNSENT);
+    Path file = DataFile.UNSENT_BACKUP.in(directory);
     DiskReserve reserve = DiskReserve.of(directory, settings.diskReserveBytes());
     Runnable hold = holdValues(member);
     try {
@@ -61,6 +59,6 @@ public final class RunningBackup {
    * Deletes the temporary file of a process that ended while making a backup. Called at startup.
    */
   public static void deleteUnsent(Path directory) {
-    directory.resolve(UNSENT).toFile().delete();
+    DataFile.UNSENT_BACKUP.in(directory).toFile().delete();
   }
 }

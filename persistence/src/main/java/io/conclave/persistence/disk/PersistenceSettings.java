@@ -65,7 +65,7 @@ public record PersistenceSettings(
     var settings =
         new PersistenceSettings(
             Path.of(directory),
-            journal.isEmpty() ? Path.of(directory, "journal") : Path.of(journal),
+            journal.isEmpty() ? DataFile.JOURNAL.in(Path.of(directory)) : Path.of(journal),
             engine,
             (int) reader.bytes("segment-size", 64 * KIBIBYTE, 256 * MEBIBYTE),
             reader.bytes("disk-reserve", 0, Long.MAX_VALUE),
@@ -79,20 +79,8 @@ public record PersistenceSettings(
     return settings;
   }
 
-  public Path snapshotDirectory() {
-    return directory.resolve("snapshots");
-  }
-
-  public Path libraryDirectory() {
-    return directory.resolve("native");
-  }
-
-  public Path damagedKeysFile() {
-    return directory.resolve("damaged-keys");
-  }
-
-  public Path witnessFile() {
-    return directory.resolve("witness");
+  public Path path(DataFile file) {
+    return file.in(directory);
   }
 
   /** Returns a write buffer size so large that LevelDB never compacts a segment into tables. */

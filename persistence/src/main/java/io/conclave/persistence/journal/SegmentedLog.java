@@ -3,6 +3,7 @@ package io.conclave.persistence.journal;
 import static io.conclave.base.Require.require;
 import static scala.jdk.javaapi.FutureConverters.asJava;
 
+import io.conclave.persistence.disk.DataFile;
 import io.conclave.persistence.disk.DiskReserve;
 import io.conclave.persistence.disk.DurableFiles;
 import io.conclave.persistence.disk.NoSpace;
@@ -95,14 +96,14 @@ public final class SegmentedLog implements Closeable {
       }
     }
     JournalFiles files = JournalFileCheck.read(journal, EventVisitor.NONE);
-    JournalFileCheck.checkAgainstWitness(files, WitnessNote.read(settings.witnessFile()));
+    JournalFileCheck.checkAgainstWitness(files, WitnessNote.read(settings.path(DataFile.WITNESS)));
     // A member with data starts within the reserve, so that the data can be read and deleted.
     long needed = Math.max(files.last() == 0 ? reserve.reserveBytes() : 0, 2 * GROWTH_BYTES);
     if (!reserve.fits(needed)) {
       throw new IOException(
           "No space: " + journal + " must have " + needed + " bytes free to start");
     }
-    LeveldbEngine engine = LeveldbEngine.load(settings.engine(), settings.libraryDirectory());
+    LeveldbEngine engine = LeveldbEngine.load(settings.engine(), settings.path(DataFile.NATIVE));
     SegmentedLog log = new SegmentedLog(settings, background, engine, reserve, files);
     log.begin(files);
     return log;

@@ -1,5 +1,6 @@
 package io.conclave.persistence.snapshot;
 
+import io.conclave.persistence.disk.DataFile;
 import io.conclave.persistence.disk.DiskReserve;
 import io.conclave.persistence.disk.DurableFiles;
 import io.conclave.persistence.values.ValueDisk;
@@ -24,7 +25,7 @@ public class ValueDirectory implements ValueDisk {
 
   /** Returns the directory that belongs to a directory of snapshots. */
   public static ValueDirectory beside(Path snapshots, DiskReserve reserve) {
-    return new ValueDirectory(snapshots.resolveSibling("values"), reserve);
+    return new ValueDirectory(snapshots.resolveSibling(DataFile.VALUES.fileName), reserve);
   }
 
   /** Returns a disk whose only file, with the number 0, is {@code file}. */

@@ -1,5 +1,6 @@
 package io.conclave.persistence.snapshot;
 
+import io.conclave.persistence.disk.DataFile;
 import io.conclave.persistence.disk.DiskReserve;
 import io.conclave.persistence.disk.PersistenceSettings;
 import io.conclave.persistence.values.ValueLog;
@@ -45,7 +46,7 @@ public final class ValueWorker implements Extension {
     this.rewriteBytesPerSecond = values.rewriteBytesPerSecond();
     this.log =
         new ValueLog(
-            ValueDirectory.beside(settings.snapshotDirectory(), reserve),
+            ValueDirectory.beside(settings.path(DataFile.SNAPSHOTS), reserve),
             new ValueLog.Options(values.fileBytes(), values.cacheBytes(), reserve.reserveBytes()),
             System::nanoTime,
             this::scheduleWrite);

@@ -1,5 +1,6 @@
 package io.conclave.persistence.journal;
 
+import io.conclave.persistence.disk.DataFile;
 import io.conclave.persistence.disk.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -226,8 +227,8 @@ enum FileDamage {
   DAMAGED_NOTE(false) {
     @Override
     void apply(JournalImage image) throws IOException {
-      new WitnessNote(1_000_000, 0).write(image.settings.witnessFile());
-      JournalImage.flip(image.settings.witnessFile(), 12);
+      new WitnessNote(1_000_000, 0).write(image.settings.path(DataFile.WITNESS));
+      JournalImage.flip(image.settings.path(DataFile.WITNESS), 12);
     }
   };
 

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.persistence.disk.DamagedData;
+import io.conclave.persistence.disk.DataFile;
 import io.conclave.persistence.disk.DurableFiles;
 import io.conclave.persistence.disk.PersistenceSettings;
 import io.conclave.persistence.journal.RecordFormat.Mark;
@@ -85,9 +86,9 @@ final class JournalCrashTest {
     Write write = interruptedWrite(3, 300);
     int cut = (write.begin() + write.end()) / 2;
     Files.write(write.log, Arrays.copyOf(write.after, cut));
-    new WitnessNote(OLD_EVENTS, 0).write(write.settings.witnessFile());
+    new WitnessNote(OLD_EVENTS, 0).write(write.settings.path(DataFile.WITNESS));
     assertEquals(OLD_EVENTS, JournalFixture.read(write.settings));
-    new WitnessNote(OLD_EVENTS + 3, 0).write(write.settings.witnessFile());
+    new WitnessNote(OLD_EVENTS + 3, 0).write(write.settings.path(DataFile.WITNESS));
     assertThrows(DamagedData.class, () -> JournalFixture.read(write.settings));
     assertThrows(DamagedData.class, () -> JournalFixture.open(write.settings));
   }

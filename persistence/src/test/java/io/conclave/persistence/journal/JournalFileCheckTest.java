@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.persistence.disk.DamagedData;
+import io.conclave.persistence.disk.DataFile;
 import io.conclave.persistence.journal.RecordFormat.Mark;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -95,7 +96,7 @@ final class JournalFileCheckTest {
     Path log = JournalFixture.log(unsealed, 6);
     JournalImage.flip(log, JournalImage.end(log) - 20);
     assertEquals(image.events + 1, JournalFixture.read(unsealed));
-    new WitnessNote(image.events + 2, 0).write(unsealed.witnessFile());
+    new WitnessNote(image.events + 2, 0).write(unsealed.path(DataFile.WITNESS));
     assertThrows(DamagedData.class, () -> JournalFixture.read(unsealed));
   }
 

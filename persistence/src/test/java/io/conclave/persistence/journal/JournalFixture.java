@@ -1,5 +1,6 @@
 package io.conclave.persistence.journal;
 
+import io.conclave.persistence.disk.DataFile;
 import io.conclave.persistence.disk.DiskReserve;
 import io.conclave.persistence.disk.DurableFiles;
 import io.conclave.persistence.disk.PersistenceSettings;
@@ -77,7 +78,7 @@ public final class JournalFixture {
               last[0] = sequenceNr;
             });
     JournalFiles files = JournalFileCheck.read(settings.journalDirectory(), replay);
-    JournalFileCheck.checkAgainstWitness(files, WitnessNote.read(settings.witnessFile()));
+    JournalFileCheck.checkAgainstWitness(files, WitnessNote.read(settings.path(DataFile.WITNESS)));
     if (files.last() != last[0]) {
       throw new AssertionError("read " + last[0] + " events of " + files.last());
     }
@@ -87,7 +88,7 @@ public final class JournalFixture {
   /** Checks the files as a start does; sequence number of the newest event, 0 if there is none. */
   public static long check(PersistenceSettings settings) throws IOException {
     JournalFiles files = JournalFileCheck.read(settings.journalDirectory(), EventVisitor.NONE);
-    JournalFileCheck.checkAgainstWitness(files, WitnessNote.read(settings.witnessFile()));
+    JournalFileCheck.checkAgainstWitness(files, WitnessNote.read(settings.path(DataFile.WITNESS)));
     return files.last();
   }
 

@@ -1,5 +1,6 @@
 package io.conclave.persistence.journal;
 
+import io.conclave.persistence.disk.DataFile;
 import io.conclave.persistence.disk.DurableFiles;
 import io.conclave.persistence.disk.PersistenceSettings;
 import java.io.IOException;
@@ -80,7 +81,7 @@ public final class JournalImage {
   }
 
   void note() throws IOException {
-    new WitnessNote(events, 0).write(settings.witnessFile());
+    new WitnessNote(events, 0).write(settings.path(DataFile.WITNESS));
   }
 
   void delete(int number) throws IOException {

@@ -20,6 +20,7 @@ import io.conclave.node.directory.NestedLayout;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.persistence.backup.Backup;
 import io.conclave.persistence.backup.ClusterOrigin;
+import io.conclave.persistence.disk.DataFile;
 import io.conclave.persistence.disk.DurableFiles;
 import java.io.IOException;
 import java.io.InputStream;
@@ -204,7 +205,7 @@ public final class Backups {
       }
       DurableFiles.createDirectories(path(copy));
       Path temporary = Files.createTempDirectory(path(copy), "keys");
-      Path file = temporary.resolve(Backup.FILE);
+      Path file = DataFile.BACKUP.in(temporary);
       try {
         save(file);
         backups.write(Backup.read(file), false, etcd, path(copy));

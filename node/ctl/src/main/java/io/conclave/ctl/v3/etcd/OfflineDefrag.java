@@ -4,6 +4,7 @@ import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.v3.command.Exit;
 import io.conclave.ctl.v3.command.V3Command;
+import io.conclave.persistence.disk.DataFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
@@ -27,8 +28,8 @@ public final class OfflineDefrag extends V3Command {
   /** Fails unless {@code directory} is a data directory, so that a wrong path is noticed. */
   static void check(String directory, Console console) throws Failure {
     // Release 1.0.0 kept the data of a moved member in the second place.
-    if (Stream.of("member", "conclave/member")
-        .noneMatch(member -> Files.isDirectory(Path.of(directory, member)))) {
+    if (Stream.of(Path.of(directory), DataFile.NEST.in(Path.of(directory)))
+        .noneMatch(home -> Files.isDirectory(DataFile.MEMBER.in(home)))) {
       throw Exit.ERROR.because(
           "Failed to defragment etcd data[%s] (it has no readable directory 'member')"
               .formatted(directory));
