@@ -108,6 +108,7 @@ final class LogLineLayoutTest {
   void originsAreShort() {
     assertEquals("raft/peer", LogOrigins.of("io.conclave.member.peer.PeerTransport"));
     assertEquals("pekko/actor", LogOrigins.of("org.apache.pekko.actor.ActorSystemImpl"));
+    assertEquals("persistence", LogOrigins.of("io.conclave.persistence.journal.LeveldbEngine"));
     assertEquals("ROOT", LogOrigins.of("ROOT"));
     assertEquals("node", LogOrigins.of("io.conclave.node.Main$1"));
   }
