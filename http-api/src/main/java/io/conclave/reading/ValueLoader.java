@@ -1,7 +1,6 @@
 package io.conclave.reading;
 
 import java.util.Iterator;
-import java.util.List;
 import java.util.function.BiFunction;
 import java.util.function.ToLongFunction;
 
@@ -20,7 +19,4 @@ public interface ValueLoader {
       Iterator<T> elements,
       ToLongFunction<T> storedBytes,
       BiFunction<T, ValueReads, T> withValuesOrNull);
-
-  /** Loads elements that have {@code bytes} of values. The previous batch must have been sent. */
-  <T> List<T> load(List<T> batch, long bytes, BiFunction<T, ValueReads, T> withValuesOrNull);
 }

@@ -3,18 +3,24 @@ package io.conclave.api.keys;
 import io.conclave.base.Bytes;
 import io.conclave.base.UnreadableValue;
 import io.conclave.base.Value;
+import io.conclave.json.JsonBytes;
 import io.conclave.keyspace.command.KeyEvent;
 import io.conclave.keyspace.command.Lookup;
 import io.conclave.keyspace.command.NodeView;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.command.V2Error;
 import io.conclave.keyspace.key.HeapBytes;
+import io.conclave.net.grpc.LongResponses;
+import io.conclave.net.grpc.PiecewiseBody;
 import io.conclave.net.http.ResponseBudget;
+import io.conclave.net.wire.StreamedBody;
 import io.conclave.net.wire.TransferBudget.Reservation;
 import io.conclave.reading.ReadThreads;
 import io.conclave.reading.ReadThreads.Pool;
+import io.conclave.reading.ValueLoader;
 import io.conclave.reading.ValueReads;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -25,9 +31,9 @@ import java.util.function.Supplier;
 /**
  * Loads the values of v1 and v2 results that may be on disk, so that a response can be measured and
  * written from the heap. Loaded bytes are counted in the budget until the response is built. Only a
- * long listing is left as it is, for {@link LongListings}.
+ * long listing is left as it is, for {@link #inPieces}.
  */
-final class EventValues {
+public final class EventValues {
   /** A listing with more stored values than this is sent in pieces. */
   private static final long LISTING_BYTES_MAX = 1 << 20;
 
@@ -155,7 +161,44 @@ final class EventValues {
     }
   }
 
-  static boolean isLongListing(KeyEvent event) {
+  /** Writes a listing. {@code loaded} iterates over a directory's children with their values. */
+  @FunctionalInterface
+  public interface ListingWriter {
+    void write(JsonBytes json, Function<List<NodeView>, Iterator<NodeView>> loaded);
+  }
+
+  /**
+   * Builds the response for a long listing, or the refusal if its nodes find no memory. The text is
+   * written as the client reads it, so its length is unknown, and an unreadable value aborts it.
+   */
+  public static <A> A inPieces(
+      LongResponses responses,
+      KeyEvent listing,
+      ListingWriter writer,
+      Function<StreamedBody, A> response,
+      Function<String, A> refusal) {
+    PiecewiseBody.Content text =
+        (body, pieceBytes, values) -> {
+          JsonBytes json = new JsonBytes(pieceBytes, body::put);
+          writer.write(json, nodes -> loaded(nodes, values));
+          body.put(json.drain());
+        };
+    long bytes = listedBytes(listing.node()) + LongResponses.SEND_BYTES_MIN;
+    Optional<Reservation> reservation = responses.budget().reserve(bytes);
+    return reservation.isPresent()
+        ? response.apply(responses.open(reservation, text).orElseThrow())
+        : refusal.apply(responses.budget().refusalMessage(bytes));
+  }
+
+  private static Iterator<NodeView> loaded(List<NodeView> nodes, ValueLoader values) {
+    return values.loaded(
+        nodes.iterator(),
+        node -> ValueReads.storedBytes(node.content()),
+        EventValues::withValuesOrNull);
+  }
+
+  /** Whether the values of this result are too many to load at once, and are left on disk. */
+  public static boolean isLongListing(KeyEvent event) {
     return event.node().dir() && storedBytes(event.node()) > LISTING_BYTES_MAX;
   }
 
@@ -182,7 +225,7 @@ final class EventValues {
   }
 
   /** Returns the heap that the views of a node's descendants take. */
-  static long listedBytes(NodeView node) {
+  private static long listedBytes(NodeView node) {
     long bytes = 0;
     for (NodeView child : node.nodes()) {
       bytes +=
@@ -204,7 +247,7 @@ final class EventValues {
         : event.with(node, before.orElse(null));
   }
 
-  static NodeView withValuesOrNull(NodeView node, ValueReads reads) {
+  private static NodeView withValuesOrNull(NodeView node, ValueReads reads) {
     if (node.nodes().isEmpty()) {
       if (node.content() instanceof Bytes) {
         return node;

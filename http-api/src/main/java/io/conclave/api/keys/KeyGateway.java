@@ -145,7 +145,7 @@ public final class KeyGateway {
 
   /**
    * Runs a v1 or v2 read and builds its response: at once, or on another thread if there may be
-   * much to read. The result has its values in the heap, unless it is for {@link LongListings}.
+   * much to read. The result has its values in the heap, unless it is a long listing.
    */
   public <A> CompletionStage<A> read(
       KeySpace tree, KeyRequest.Get get, Function<Lookup, A> toResponse) {

@@ -19,7 +19,6 @@ import io.conclave.api.auth.TokenOptions;
 import io.conclave.api.auth.Tokens;
 import io.conclave.api.keys.KeyGateway;
 import io.conclave.api.keys.KeyLimits;
-import io.conclave.api.keys.LongListings;
 import io.conclave.api.keys.OpenWatches;
 import io.conclave.api.v1.MachinesRoute;
 import io.conclave.api.v1.V1Route;
@@ -140,22 +139,11 @@ public final class Apis {
     this.longResponses =
         new LongResponses(
             responseBudget, gateway::newest, gateways.space().limit().heapBytesMax(), threads);
-    var listings = new LongListings(responseBudget, longResponses);
     this.keys =
         new KeysRoute(
-            system,
-            limits,
-            gateway,
-            watches,
-            access,
-            headers,
-            bodies,
-            responseBudget,
-            listings,
-            counters);
+            system, limits, gateway, watches, access, headers, bodies, longResponses, counters);
     this.v1Keys =
-        new V1Route(
-            system, limits, gateway, watches, access, bodies, responseBudget, listings, counters);
+        new V1Route(system, limits, gateway, watches, access, bodies, longResponses, counters);
     this.machines = new MachinesRoute(gateways);
     this.members = new MembersRoute(gateways, access, headers, bodies);
     this.stats = new StatsRoute(gateways, counters);
@@ -194,13 +182,11 @@ public final class Apis {
         Probes.ofEtcd3(gateways, metrics, () -> gateways.spaceProblem().isPresent());
     this.probes =
         settings.v3Api().etcd3Conventions() ? monitoringProbes : Probes.ofEtcd2(gateways, metrics);
-    var values = new ResponseValues(responseBudget, gateway::newest, threads);
     var services =
         new EtcdCalls(
             gateways,
             keyCalls,
-            new RangeStreams(
-                keyCalls, values, gateways.values(), longResponses, settings.idleTimeout()),
+            new RangeStreams(keyCalls, gateways.values(), longResponses, settings.idleTimeout()),
             new LeaseCalls(gateways, gateway, v3Access, header),
             watchCalls,
             new LockCalls(gateway, limits, watchCalls, v3Access, header),
@@ -212,14 +198,13 @@ public final class Apis {
                 gateway,
                 v3Access,
                 header,
-                responseBudget,
                 longResponses,
                 settings.idleTimeout(),
                 version),
             new BrowseCalls(gateway, v3Access, responseBudget, header),
             new AuthCalls(gateways, v3Access, header, version),
             new HistoryCalls(gateway, v3Access, responseBudget, header, settings.v3Api()),
-            values);
+            new ResponseValues(longResponses));
     var calls = new AgreementGate(gateways, oldTrees, services);
     this.v3 = settings.v3();
     this.servesGateway = v3 && settings.v3Api().gateway();
@@ -231,7 +216,6 @@ public final class Apis {
         new GatewayRoute(
             calls,
             bodies,
-            responseBudget,
             longResponses,
             callCounters,
             messageLimits,

@@ -1,6 +1,6 @@
 package io.conclave.api.v1;
 
-import io.conclave.api.keys.LongListings;
+import io.conclave.api.keys.EventValues;
 import io.conclave.api.keys.OpenWatches;
 import io.conclave.base.Bytes;
 import io.conclave.base.Value;
@@ -8,6 +8,7 @@ import io.conclave.json.JsonBytes;
 import io.conclave.keyspace.command.KeyEvent;
 import io.conclave.keyspace.command.NodeView;
 import io.conclave.keyspace.command.V2Error;
+import io.conclave.net.grpc.LongResponses;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.http.Responses;
 import java.time.Instant;
@@ -47,11 +48,11 @@ final class V1Responses {
       };
 
   private final ResponseBudget budget;
-  private final LongListings listings;
+  private final LongResponses longResponses;
 
-  V1Responses(ResponseBudget budget, LongListings listings) {
-    this.listings = listings;
-    this.budget = budget;
+  V1Responses(LongResponses longResponses) {
+    this.longResponses = longResponses;
+    this.budget = longResponses.budget();
   }
 
   /** The errors whose number or message differs from v2. */
@@ -91,8 +92,9 @@ final class V1Responses {
   /** Builds the response that lists the children of a directory, always as an array. */
   HttpResponse listing(KeyEvent directory) {
     List<NodeView> nodes = directory.node().nodes();
-    if (LongListings.isLong(directory)) {
-      return listings.respond(
+    if (EventValues.isLongListing(directory)) {
+      return EventValues.inPieces(
+          longResponses,
           directory,
           (json, children) -> write(children.apply(nodes), directory.index(), json),
           body -> Responses.streamed(HttpResponse.create(), Responses.TEXT, body),

@@ -14,7 +14,6 @@ import io.conclave.api.keys.KeyGateway;
 import io.conclave.api.keys.KeyLimits;
 import io.conclave.api.keys.KeyRequest;
 import io.conclave.api.keys.KeyRequest.Method;
-import io.conclave.api.keys.LongListings;
 import io.conclave.api.keys.OpenWatch;
 import io.conclave.api.keys.OpenWatches;
 import io.conclave.api.keys.OpenWatches.Opened;
@@ -33,6 +32,7 @@ import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.MemberAccess;
 import io.conclave.member.MemberReply;
 import io.conclave.metrics.Metrics;
+import io.conclave.net.grpc.LongResponses;
 import io.conclave.net.http.ClientGone;
 import io.conclave.net.http.RequestBodies;
 import io.conclave.net.http.RequestBody;
@@ -88,8 +88,7 @@ public final class V1Route implements RequestHandler {
       OpenWatches watches,
       AccessControl access,
       RequestBodies bodies,
-      ResponseBudget budget,
-      LongListings listings,
+      LongResponses longResponses,
       ReadCounters counters) {
     this.access = access;
     this.limits = limits;
@@ -97,7 +96,7 @@ public final class V1Route implements RequestHandler {
     this.watches = watches;
     this.bodies = bodies;
     this.counters = counters;
-    this.responses = new V1Responses(budget, listings);
+    this.responses = new V1Responses(longResponses);
     this.metrics = new MeteredRequests(Metrics.of(system));
     this.system = system;
     this.executor = system.executionContext();

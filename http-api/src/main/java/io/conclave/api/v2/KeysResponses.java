@@ -1,9 +1,10 @@
 package io.conclave.api.v2;
 
 import io.conclave.api.EtcdHeaders;
-import io.conclave.api.keys.LongListings;
+import io.conclave.api.keys.EventValues;
 import io.conclave.keyspace.command.KeyEvent;
 import io.conclave.keyspace.command.V2Error;
+import io.conclave.net.grpc.LongResponses;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.http.Responses;
 import io.conclave.raft.core.LogPosition;
@@ -16,7 +17,7 @@ import org.apache.pekko.util.ByteString;
 final class KeysResponses {
   private final EtcdHeaders headers;
   private final ResponseBudget budget;
-  private final LongListings listings;
+  private final LongResponses longResponses;
   private final Supplier<LogPosition> raft;
 
   /**
@@ -34,21 +35,18 @@ final class KeysResponses {
   /**
    * @param raft supplies the log position for responses that have none of their own
    */
-  KeysResponses(
-      EtcdHeaders headers,
-      ResponseBudget budget,
-      LongListings listings,
-      Supplier<LogPosition> raft) {
-    this.listings = listings;
+  KeysResponses(EtcdHeaders headers, LongResponses longResponses, Supplier<LogPosition> raft) {
+    this.longResponses = longResponses;
     this.headers = headers;
-    this.budget = budget;
+    this.budget = longResponses.budget();
     this.raft = raft;
   }
 
   /** Builds the response to a successful read. */
   HttpResponse read(KeyEvent event, LogPosition position) {
-    if (LongListings.isLong(event)) {
-      return listings.respond(
+    if (EventValues.isLongListing(event)) {
+      return EventValues.inPieces(
+          longResponses,
           event,
           (json, children) -> V2Json.write(event, json, children),
           body -> Responses.streamed(head(200, event.index(), position), Responses.JSON, body),

@@ -10,7 +10,6 @@ import io.conclave.api.keys.KeyGateway;
 import io.conclave.api.keys.KeyLimits;
 import io.conclave.api.keys.KeyRequest;
 import io.conclave.api.keys.KeyRequest.Method;
-import io.conclave.api.keys.LongListings;
 import io.conclave.api.keys.OpenWatch;
 import io.conclave.api.keys.OpenWatches;
 import io.conclave.api.keys.OpenWatches.Opened;
@@ -25,12 +24,12 @@ import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.MemberAccess;
 import io.conclave.member.MemberReply;
 import io.conclave.metrics.Metrics;
+import io.conclave.net.grpc.LongResponses;
 import io.conclave.net.http.ClientGone;
 import io.conclave.net.http.RequestBodies;
 import io.conclave.net.http.RequestBody;
 import io.conclave.net.http.RequestHandler;
 import io.conclave.net.http.RequestTarget;
-import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.http.Responses;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.ProposalTracker.Failure;
@@ -73,8 +72,7 @@ public final class KeysRoute implements RequestHandler {
       AccessControl access,
       EtcdHeaders headers,
       RequestBodies bodies,
-      ResponseBudget budget,
-      LongListings listings,
+      LongResponses longResponses,
       ReadCounters counters) {
     this.access = access;
     this.parser = new KeyRequestParser(limits);
@@ -83,7 +81,7 @@ public final class KeysRoute implements RequestHandler {
     this.keys = keys;
     this.watches = watches;
     this.scheduler = system.scheduler();
-    this.responses = new KeysResponses(headers, budget, listings, keys::raft);
+    this.responses = new KeysResponses(headers, longResponses, keys::raft);
     this.metrics = new MeteredRequests(Metrics.of(system));
   }
 

@@ -2,6 +2,7 @@ package io.conclave.api.v3;
 
 import io.conclave.api.keys.KeyGateway;
 import io.conclave.api.v3.response.ReplyHeader;
+import io.conclave.api.v3.response.ResultMemory;
 import io.conclave.api.v3.response.ValueViews;
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.base.Bytes;
@@ -41,17 +42,14 @@ import io.conclave.net.grpc.BrowsedRevision;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.LongReply.Refused;
-import io.conclave.net.grpc.LongResponses;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Reply;
 import io.conclave.net.grpc.ResponseHeader;
 import io.conclave.net.grpc.Rpc;
 import io.conclave.net.http.ResponseBudget;
-import io.conclave.net.wire.TransferBudget.Reservation;
 import io.conclave.reading.ReadThreads.Pool;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -151,11 +149,7 @@ public final class BrowseCalls {
       } catch (Refused refused) {
         return new Reply.Failed(refused.status());
       }
-      long needed = 2 * bytes + LongResponses.SEND_BYTES_MIN;
-      Optional<Reservation> reservation = budget.reserve(needed);
-      return reservation.isEmpty()
-          ? EtcdError.EXHAUSTED.reply(budget.refusalMessage(needed))
-          : new Reply.Done(response, reservation);
+      return ResultMemory.reply(budget, 2 * bytes, () -> response);
     }
 
     private BrowseKeysResponse listKeys(BrowseKeysRequest request) {

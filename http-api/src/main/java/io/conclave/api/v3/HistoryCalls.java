@@ -4,6 +4,7 @@ import io.conclave.api.keys.KeyGateway;
 import io.conclave.api.v3.Reads.Permission;
 import io.conclave.api.v3.response.KeyMessages;
 import io.conclave.api.v3.response.ReplyHeader;
+import io.conclave.api.v3.response.ResultMemory;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.KeyResult.KeyValue;
@@ -19,7 +20,6 @@ import io.conclave.net.grpc.ChangeListResponse;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.HistoryService;
-import io.conclave.net.grpc.LongResponses;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Reply;
 import io.conclave.net.grpc.RevisionGetRequest;
@@ -27,12 +27,10 @@ import io.conclave.net.grpc.RevisionGetResponse;
 import io.conclave.net.grpc.Rpc;
 import io.conclave.net.grpc.UsageGetRequest;
 import io.conclave.net.http.ResponseBudget;
-import io.conclave.net.wire.TransferBudget.Reservation;
 import io.conclave.reading.ReadThreads.Pool;
 import io.conclave.settings.v3.V3Settings;
 import java.time.Instant;
 import java.util.List;
-import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -145,30 +143,26 @@ public final class HistoryCalls {
     }
     ChangeSearch.Result found =
         isCompacted ? ChangeSearch.runWithRetained(history, query) : tree.searchChanges(query);
-    long bytes =
-        2 * found.bytes() + CHANGE_BYTES * found.changes().size() + LongResponses.SEND_BYTES_MIN;
-    Optional<Reservation> reservation = budget.reserve(bytes);
-    if (reservation.isEmpty()) {
-      return EtcdError.EXHAUSTED.reply(budget.refusalMessage(bytes));
-    }
-    try {
-      List<Change> changes =
-          found.changes().stream().map(change -> message(change, query.withValues())).toList();
-      var response =
-          new ChangeListResponse()
-              .header(header.at(tree.revision()))
-              .changes(changes)
-              .firstRevision(history.first())
-              .maxTxnOps(request.txnLimits() ? settings.txnOperationsMax() : 0)
-              .maxRequestBytes(request.txnLimits() ? settings.requestBytesMax() : 0)
-              .directoryTtlsFrom(request.txnLimits() ? history.directoryTtlsFrom() : 0)
-              .more(found.next().isPresent());
-      found.next().ifPresent(next -> response.nextRevision(next.revision()).nextSkip(next.skip()));
-      return new Reply.Done(response, reservation);
-    } catch (RuntimeException failed) {
-      reservation.get().release();
-      throw failed;
-    }
+    return ResultMemory.reply(
+        budget,
+        2 * found.bytes() + CHANGE_BYTES * found.changes().size(),
+        () -> {
+          List<Change> changes =
+              found.changes().stream().map(change -> message(change, query.withValues())).toList();
+          var response =
+              new ChangeListResponse()
+                  .header(header.at(tree.revision()))
+                  .changes(changes)
+                  .firstRevision(history.first())
+                  .maxTxnOps(request.txnLimits() ? settings.txnOperationsMax() : 0)
+                  .maxRequestBytes(request.txnLimits() ? settings.requestBytesMax() : 0)
+                  .directoryTtlsFrom(request.txnLimits() ? history.directoryTtlsFrom() : 0)
+                  .more(found.next().isPresent());
+          found
+              .next()
+              .ifPresent(next -> response.nextRevision(next.revision()).nextSkip(next.skip()));
+          return response;
+        });
   }
 
   private static Change message(ChangeSearch.Change change, boolean withValues) {

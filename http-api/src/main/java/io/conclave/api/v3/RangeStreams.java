@@ -1,7 +1,6 @@
 package io.conclave.api.v3;
 
 import io.conclave.api.v3.response.ProducedStream;
-import io.conclave.api.v3.response.ResponseValues;
 import io.conclave.keyspace.ValueStore;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.EtcdError;
@@ -53,7 +52,6 @@ public final class RangeStreams {
   private final Semaphore tightStreams = new Semaphore(64);
 
   private final KeyCalls keys;
-  private final ResponseValues values;
   private final ValueStore files;
   private final LongResponses longResponses;
   private final Duration stallTimeout;
@@ -62,13 +60,8 @@ public final class RangeStreams {
    * Creates the service. A client that stops reading loses its stream after {@code stallTimeout}.
    */
   public RangeStreams(
-      KeyCalls keys,
-      ResponseValues values,
-      ValueStore files,
-      LongResponses longResponses,
-      Duration stallTimeout) {
+      KeyCalls keys, ValueStore files, LongResponses longResponses, Duration stallTimeout) {
     this.keys = keys;
-    this.values = values;
     this.files = files;
     this.longResponses = longResponses;
     this.stallTimeout = stallTimeout;
@@ -96,7 +89,7 @@ public final class RangeStreams {
           .whenComplete(
               (reply, failure) -> {
                 switch (reply) {
-                  case null -> stream.finish(statusOf(failure));
+                  case null -> stream.finish(longResponses.statusOf(failure));
                   case Reply.Failed(Status status) -> stream.finish(status);
                   case Reply.OverBudget overBudget ->
                       stream.finish(EtcdError.TOO_MANY_REQUESTS.status());
@@ -117,7 +110,7 @@ public final class RangeStreams {
       return;
     }
     Runnable evict = () -> stream.abort(EtcdError.READ_TOO_SLOWLY.status());
-    Runnable untrack = longResponses.track(evict::run);
+    Runnable untrack = longResponses.track(evict);
     Runnable releaseFiles = files.holdWhileRoom();
     try {
       memory.ifPresent(held -> held.awaitReader(MESSAGE_BYTES, evict));
@@ -134,7 +127,7 @@ public final class RangeStreams {
     } catch (IOException stalledOrEnded) {
       evict.run();
     } catch (RuntimeException failure) {
-      stream.finish(statusOf(failure));
+      stream.finish(longResponses.statusOf(failure));
     } finally {
       releaseFiles.run();
       untrack.run();
@@ -154,9 +147,5 @@ public final class RangeStreams {
       heapBytes += key.encodedBytes() - key.storedBytes() + KEY_OVERHEAD_BYTES;
     }
     return taken;
-  }
-
-  private Status statusOf(Throwable failure) {
-    return values.status(failure).orElseGet(() -> EtcdError.INTERNAL.status(failure));
   }
 }

@@ -17,7 +17,6 @@ import io.conclave.net.grpc.SnapshotRequest;
 import io.conclave.net.grpc.Status;
 import io.conclave.net.grpc.Status.Code;
 import io.conclave.net.grpc.StreamedCall;
-import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.wire.TransferBudget.Reservation;
 import java.io.IOException;
 import java.time.Duration;
@@ -52,7 +51,6 @@ public final class SnapshotCalls {
   private final Reads reads;
   private final ReplyHeader header;
   private final EtcdVersion version;
-  private final ResponseBudget budget;
   private final LongResponses longResponses;
   private final Duration stallTimeout;
   private final Semaphore permits = new Semaphore(CONCURRENT_MAX);
@@ -65,7 +63,6 @@ public final class SnapshotCalls {
       KeyGateway keys,
       V3Access access,
       ReplyHeader header,
-      ResponseBudget budget,
       LongResponses longResponses,
       Duration stallTimeout,
       EtcdVersion version) {
@@ -73,7 +70,6 @@ public final class SnapshotCalls {
     this.reads = new Reads(keys, access);
     this.header = header;
     this.version = version;
-    this.budget = budget;
     this.longResponses = longResponses;
     this.stallTimeout = stallTimeout;
   }
@@ -97,7 +93,7 @@ public final class SnapshotCalls {
     if (!permits.tryAcquire()) {
       throw new Refused(TOO_MANY);
     }
-    var reserved = budget.reserve(BLOBS_IN_MEMORY * SMALL_BLOB_BYTES);
+    var reserved = longResponses.budget().reserve(BLOBS_IN_MEMORY * SMALL_BLOB_BYTES);
     if (reserved.isEmpty()) {
       permits.release();
       throw new Refused(EtcdError.TOO_MANY_REQUESTS.status());
@@ -120,7 +116,7 @@ public final class SnapshotCalls {
       send(client, latest, stream, isLarge ? BLOB_BYTES : SMALL_BLOB_BYTES);
       status = Status.OK;
     } catch (IOException | RuntimeException failure) {
-      status = statusOf(failure, latest);
+      status = statusOf(failure, latest, stream);
       LOG.atWarn()
           .addKeyValue("client", client)
           .addKeyValue("reason", status.message())
@@ -162,11 +158,11 @@ public final class SnapshotCalls {
     }
   }
 
-  private static Status statusOf(Exception failure, Latest latest) {
+  private static Status statusOf(Exception failure, Latest latest, ProducedStream stream) {
     return switch (Causes.root(failure)) {
       case UnreadableValue value -> EtcdError.of(value, latest.tree());
-      case ProducedStream.Ended ended -> ended.status();
-      case IOException cause -> EtcdError.SNAPSHOT_FAILED.status(cause.getMessage());
+      case IOException cause ->
+          stream.failure().orElse(EtcdError.SNAPSHOT_FAILED.status(cause.getMessage()));
       default -> internal(failure);
     };
   }

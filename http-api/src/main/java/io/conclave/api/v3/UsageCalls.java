@@ -2,6 +2,7 @@ package io.conclave.api.v3;
 
 import io.conclave.api.keys.KeyGateway;
 import io.conclave.api.v3.response.ReplyHeader;
+import io.conclave.api.v3.response.ResultMemory;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.history.UsageSearch;
 import io.conclave.keyspace.history.UsageSearch.Usage;
@@ -9,12 +10,10 @@ import io.conclave.keyspace.key.KeyRanges;
 import io.conclave.keyspace.state.ClientView;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.EtcdError;
-import io.conclave.net.grpc.LongResponses;
 import io.conclave.net.grpc.Reply;
 import io.conclave.net.grpc.UsageGetRequest;
 import io.conclave.net.grpc.UsageGetResponse;
 import io.conclave.net.http.ResponseBudget;
-import io.conclave.net.wire.TransferBudget.Reservation;
 import io.conclave.raft.core.ProposalTracker.Failure;
 import io.conclave.reading.ReadThreads.Pool;
 import java.time.Duration;
@@ -95,14 +94,11 @@ final class UsageCalls {
             .total(message(found.total()))
             .more(found.more())
             .recentSeconds(RECENT.toSeconds());
-    long bytes = LongResponses.SEND_BYTES_MIN + 2L * query.prefix().length();
+    long bytes = 2L * query.prefix().length();
     for (Usage child : found.children()) {
       bytes += CHILD_BYTES + 2L * child.prefix().length();
     }
-    Optional<Reservation> reservation = budget.reserve(bytes);
-    return reservation.isPresent()
-        ? new Reply.Done(response, reservation)
-        : EtcdError.EXHAUSTED.reply(budget.refusalMessage(bytes));
+    return ResultMemory.reply(budget, bytes, () -> response);
   }
 
   private static io.conclave.net.grpc.Usage message(Usage usage) {

@@ -143,7 +143,10 @@ final class GrpcResponseWriter {
   boolean send(Message message, Optional<Reservation> reserved, boolean isLast) {
     if (server.longResponses().needsPieces(message, reserved)) {
       Optional<PiecewiseBody> body =
-          server.longResponses().open(message, reserved, GrpcResponseWriter::encode);
+          server
+              .longResponses()
+              .open(
+                  reserved, (to, bytes, values) -> encode(message.loading(values), bytes, to::put));
       body.ifPresent(pieces -> sendInPieces(pieces, isLast));
       return body.isPresent();
     }

@@ -1,17 +1,17 @@
 package io.conclave.net.grpc;
 
-import io.conclave.base.UnreadableValue;
+import io.conclave.json.JsonBytes;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.wire.TransferBudget.Reservation;
 import io.conclave.reading.ReadThreads;
+import io.conclave.reading.ValueReads;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 
@@ -36,15 +36,8 @@ public final class LongResponses {
   private final Supplier<KeySpace> newest;
   private final long keptBytesMax;
 
-  /** The responses that keep a tree alive. */
-  private final Map<Evictable, Source> open = new ConcurrentHashMap<>();
-
-  /** A response that can be ended to release its tree. */
-  @FunctionalInterface
-  public interface Evictable {
-    /** May be called from any thread, and repeatedly. */
-    void evict();
-  }
+  /** The actions that evict the responses that keep a tree alive. */
+  private final Map<Runnable, Source> open = new ConcurrentHashMap<>();
 
   /**
    * The size of the tree that was current when a response began.
@@ -76,6 +69,21 @@ public final class LongResponses {
     this.keptBytesMax = treeBytesMax + Math.min(treeBytesMax / 2, Long.MAX_VALUE - treeBytesMax);
   }
 
+  public ResponseBudget budget() {
+    return budget;
+  }
+
+  public ReadThreads threads() {
+    return threads;
+  }
+
+  /** Returns the status of a response that has failed, because of an unreadable value or a bug. */
+  public Status statusOf(Throwable failure) {
+    return ValueReads.unreadable(failure)
+        .map(value -> EtcdError.of(value, newest.get()))
+        .orElseGet(() -> EtcdError.INTERNAL.status(failure));
+  }
+
   /**
    * Decides whether a message is sent in pieces. If it can be encoded at once, this enlarges its
    * reservation as needed.
@@ -91,48 +99,18 @@ public final class LongResponses {
   }
 
   /**
-   * Returns the body of a message that {@link #needsPieces}, which the caller has to close. Empty
-   * if the message has no reservation and there is no memory for one.
+   * Opens a body, which the caller has to close. Returns empty if the response has no reservation
+   * and there is no memory for one.
    */
   public Optional<PiecewiseBody> open(
-      Message message, Optional<Reservation> reserved, PiecewiseBody.Encoding encoding) {
-    return open(
-        reserved,
-        (pieceBytes, values, pieces) ->
-            encoding.encode(message.loading(values), pieceBytes, pieces));
-  }
-
-  /** Like {@link #open(Message, Optional, PiecewiseBody.Encoding)}, for any content. */
-  public Optional<PiecewiseBody> open(
       Optional<Reservation> reserved, PiecewiseBody.Content content) {
-    return open(reserved, content, new AtomicLong());
-  }
-
-  /** Opens a body whose content may set {@code length} before it writes its first piece. */
-  private Optional<PiecewiseBody> open(
-      Optional<Reservation> reserved, PiecewiseBody.Content content, AtomicLong length) {
-    PiecewiseBody.Content checked =
-        (pieceBytes, values, pieces) -> {
-          try {
-            content.write(pieceBytes, values, pieces);
-          } catch (UnreadableValue unreadable) {
-            throw new LongReply.Refused(EtcdError.of(unreadable, newest.get()));
-          }
-        };
     return reserved
         .or(() -> budget.reserve(SEND_BYTES_MIN))
-        .map(
-            reservation -> {
-              int pieceBytes =
-                  reservation.tryGrow(SEND_BYTES - SEND_BYTES_MIN)
-                      ? PIECE_BYTES
-                      : SMALL_PIECE_BYTES;
-              var body =
-                  new PiecewiseBody(
-                      checked, length, pieceBytes, budget, threads, reservation, open::remove);
-              open.put(body, Source.of(newest.get()));
-              return body;
-            });
+        .map(memory -> new PiecewiseBody(this, memory, growForPieces(memory), content));
+  }
+
+  private static int growForPieces(Reservation memory) {
+    return memory.tryGrow(SEND_BYTES - SEND_BYTES_MIN) ? PIECE_BYTES : SMALL_PIECE_BYTES;
   }
 
   /**
@@ -145,45 +123,45 @@ public final class LongResponses {
       String before,
       String after,
       LongConsumer sentBytes) {
-    var length = new AtomicLong();
     return open(
         reserved,
-        (pieceBytes, values, pieces) -> {
-          length.set(MessageJsonWriter.length(message) + before.length() + after.length());
+        (body, pieceBytes, values) -> {
+          body.announce(MessageJsonWriter.length(message) + before.length() + after.length());
           sentBytes.accept(message.encodedBytes());
-          MessageJsonWriter.between(before, after)
-              .encode(message.loading(values), pieceBytes, pieces);
-        },
-        length);
+          JsonBytes json = new JsonBytes(pieceBytes, body::put).raw(before);
+          MessageJsonWriter.write(json, message.loading(values));
+          body.put(json.raw(after).drain());
+        });
   }
 
   /**
    * Counts a stream that keeps {@code tree} alive like a long response, until the result is run.
+   * {@code evict} may run on any thread, and repeatedly.
    */
-  public Runnable track(KeySpace tree, Evictable stream) {
-    open.put(stream, Source.of(tree));
-    return () -> open.remove(stream);
+  public Runnable track(KeySpace tree, Runnable evict) {
+    open.put(evict, Source.of(tree));
+    return () -> open.remove(evict);
   }
 
   /**
-   * Like {@link #track(KeySpace, Evictable)}, for a stream that is about to read the newest tree.
+   * Like {@link #track(KeySpace, Runnable)}, for a stream that is about to read the newest tree.
    */
-  public Runnable track(Evictable stream) {
-    return track(newest.get(), stream);
+  public Runnable track(Runnable evict) {
+    return track(newest.get(), evict);
   }
 
   /** Evicts the responses whose trees take too much memory. To be called every second. */
   public void sweep() {
-    List<Map.Entry<Evictable, Source>> newestFirst = new ArrayList<>(open.entrySet());
+    List<Map.Entry<Runnable, Source>> newestFirst = new ArrayList<>(open.entrySet());
     newestFirst.sort(Comparator.comparingLong(each -> -each.getValue().releasedBytes));
     KeySpace tree = newest.get();
     Source later = Source.of(tree);
     long keptBytes = tree.treeHeapBytes();
-    for (Map.Entry<Evictable, Source> each : newestFirst) {
+    for (Map.Entry<Runnable, Source> each : newestFirst) {
       keptBytes += each.getValue().bytesBeside(later);
       later = each.getValue();
       if (keptBytes > Math.max(keptBytesMax, tree.treeHeapBytes())) {
-        each.getKey().evict();
+        each.getKey().run();
       }
     }
   }

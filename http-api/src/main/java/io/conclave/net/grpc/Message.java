@@ -109,7 +109,7 @@ public abstract class Message {
       return this;
     }
     if (!hasList) {
-      return ahead.load(List.of(this), storedBytes, Message::withValuesOrNull).getFirst();
+      return loading(List.of(this), ahead).next();
     }
     Message copy = type.create();
     copy.originalOrNull = this;

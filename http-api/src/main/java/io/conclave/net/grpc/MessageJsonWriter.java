@@ -8,60 +8,41 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.Consumer;
 
 /** Writes messages in the JSON form that {@link MessageJson} reads, whole or in pieces. */
 public final class MessageJsonWriter {
   /** Values are converted to base64 in slices of this size, a multiple of three. */
   private static final int SLICE_BYTES = 1_536;
 
-  /** A piece is sent when it is this close to its size, so that its buffer does not grow. */
-  private static final int SPARE_BYTES = 2_560;
-
   private final JsonBytes json;
-  private final int fullBytes;
-  private final Consumer<Bytes> pieces;
 
   /**
    * Present if the writer only measures. It then adds the length of base64 instead of writing it.
    */
-  private Optional<LongAdder> measured = Optional.empty();
+  private final Optional<LongAdder> measured;
 
-  private MessageJsonWriter(JsonBytes json, int fullBytes, Consumer<Bytes> pieces) {
+  private MessageJsonWriter(JsonBytes json, Optional<LongAdder> measured) {
     this.json = json;
-    this.fullBytes = fullBytes;
-    this.pieces = pieces;
+    this.measured = measured;
   }
 
   /** Appends a whole message to {@code json}. */
   public static void write(JsonBytes json, Message message) {
-    new MessageJsonWriter(json, Integer.MAX_VALUE, piece -> {}).write(message);
+    new MessageJsonWriter(json, Optional.empty()).write(message);
   }
 
   /** Returns the length of a message in JSON. It reads no value from disk, but may take long. */
   static long length(Message message) {
     var length = new LongAdder();
-    var json = new JsonBytes(2 * SPARE_BYTES);
-    var writer =
-        new MessageJsonWriter(
-            json,
-            SPARE_BYTES,
+    var json =
+        new JsonBytes(
+            2 * SLICE_BYTES,
             piece -> {
               length.add(piece.length());
               Protobuf.yieldToOthers();
             });
-    writer.measured = Optional.of(length);
-    writer.write(message);
+    new MessageJsonWriter(json, Optional.of(length)).write(message);
     return length.sum() + json.length();
-  }
-
-  /** Returns the encoding that writes a message between two texts. */
-  public static PiecewiseBody.Encoding between(String before, String after) {
-    return (message, pieceBytes, pieces) -> {
-      JsonBytes json = new JsonBytes(pieceBytes).raw(before);
-      new MessageJsonWriter(json, pieceBytes - SPARE_BYTES, pieces).write(message);
-      pieces.accept(json.raw(after).drain());
-    };
   }
 
   private void write(Message message) {
@@ -99,7 +80,6 @@ public final class MessageJsonWriter {
   }
 
   private void write(Field field, Object value) {
-    sendIfFull();
     switch (field.kind()) {
       case BOOL -> json.raw((Long) value == 0 ? "false" : "true");
       case INT64 -> json.raw('"').raw(Long.toString((Long) value)).raw('"');
@@ -130,16 +110,9 @@ public final class MessageJsonWriter {
   private void writeBase64(Bytes value) {
     json.raw('"');
     for (int from = 0; from < value.length(); from += SLICE_BYTES) {
-      sendIfFull();
       Bytes slice = value.slice(from, Math.min(value.length(), from + SLICE_BYTES));
       json.raw(Bytes.adopt(Base64.getEncoder().encode(slice.unsafeArray())));
     }
     json.raw('"');
-  }
-
-  private void sendIfFull() {
-    if (json.length() >= fullBytes) {
-      pieces.accept(json.drain());
-    }
   }
 }

@@ -2,115 +2,90 @@ package io.conclave.net.grpc;
 
 import io.conclave.base.Bytes;
 import io.conclave.net.http.ReadAhead;
-import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.wire.StreamedBody;
 import io.conclave.net.wire.TransferBudget.Reservation;
-import io.conclave.reading.ReadThreads;
+import io.conclave.reading.ValueLoader;
+import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.ArrayBlockingQueue;
-import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Consumer;
 
 /**
  * One response message that is encoded while the client reads it. A virtual thread encodes it and
  * waits whenever the connection has not taken the previous piece. So the memory does not depend on
  * the size of the message, and the event loop only copies finished pieces.
  */
-public final class PiecewiseBody implements StreamedBody, LongResponses.Evictable {
-  /** The piece in the encoder and its copy, one in the queue, and one in the connection. */
+public final class PiecewiseBody implements StreamedBody {
+  /** The piece in the encoder and its copy, one in the handover, and one in the connection. */
   static final int PIECES_IN_MEMORY = 4;
 
   /** Reported as progress with the first piece, because the client could not read before. */
   private static final int FIRST_PROGRESS_BYTES = 1 << 20;
 
-  private final BlockingQueue<Bytes> queue = new ArrayBlockingQueue<>(1);
+  /** The connection and the budget end a response that stalls. */
+  private static final Duration NO_TIMEOUT = Duration.ofNanos(Long.MAX_VALUE);
+
+  private volatile Runnable wakeUp = () -> {};
+  private final Handover<Bytes> pieces = new Handover<>(() -> wakeUp.run(), NO_TIMEOUT);
   private final Reservation reservation;
-  private final Consumer<PiecewiseBody> closed;
+  private final Runnable untrack;
   private final Thread encoder;
   private final ReadAhead values;
-  private volatile Runnable wakeUp = () -> {};
-  private volatile boolean encoded;
-  private volatile Optional<Status> failure = Optional.empty();
   private boolean begun;
 
   /** The bytes that the connection has yet to take. It is positive only for measured content. */
-  private final AtomicLong untaken;
+  private final AtomicLong untaken = new AtomicLong();
 
-  /** A wire format. */
-  @FunctionalInterface
-  public interface Encoding {
-    /**
-     * @param pieceBytes the size of a piece; a long text field may exceed it
-     * @param pieces blocks until the connection can take the piece
-     */
-    void encode(Message message, int pieceBytes, Consumer<Bytes> pieces) throws LongReply.Refused;
-  }
-
-  /** Writes a whole response. */
+  /** Writes a whole response to a body, in pieces of about {@code pieceBytes}. */
   @FunctionalInterface
   public interface Content {
-    /**
-     * @param values loads the values that are on disk
-     * @param pieces blocks until the connection can take the piece
-     */
-    void write(int pieceBytes, ReadAhead values, Consumer<Bytes> pieces) throws LongReply.Refused;
+    void write(PiecewiseBody body, int pieceBytes, ValueLoader values) throws LongReply.Refused;
   }
 
-  PiecewiseBody(
-      Content content,
-      AtomicLong untaken,
-      int pieceBytes,
-      ResponseBudget budget,
-      ReadThreads threads,
-      Reservation reservation,
-      Consumer<PiecewiseBody> closed) {
-    this.values = new ReadAhead(budget, this::evict, threads);
+  PiecewiseBody(LongResponses responses, Reservation reservation, int pieceBytes, Content content) {
+    this.values = new ReadAhead(responses.budget(), this::evict, responses.threads());
     this.reservation = reservation;
-    this.closed = closed;
-    this.untaken = untaken;
-    this.encoder = Thread.ofVirtual().unstarted(() -> encode(content, pieceBytes));
+    this.encoder = Thread.ofVirtual().unstarted(() -> encode(responses, content, pieceBytes));
+    this.untrack = responses.track(this::evict);
   }
 
-  private void encode(Content content, int pieceBytes) {
+  private void encode(LongResponses responses, Content content, int pieceBytes) {
     try {
       Protobuf.yieldToOthers();
-      content.write(pieceBytes, values, this::put);
-      encoded = true;
-      wakeUp.run();
+      content.write(this, pieceBytes, values);
+      pieces.finish(Status.OK);
     } catch (CancellationException alreadyClosed) {
-      queue.clear();
+      pieces.remove();
     } catch (LongReply.Refused refused) {
-      fail(refused.status());
-    } catch (RuntimeException bug) {
-      fail(EtcdError.INTERNAL.status(bug));
+      pieces.abort(refused.status());
+    } catch (RuntimeException failure) {
+      pieces.abort(responses.statusOf(failure));
     } finally {
       values.release();
     }
   }
 
-  private void put(Bytes piece) {
+  /** Declares the length of the content before its first piece, so that it forms one chunk. */
+  void announce(long bytes) {
+    untaken.set(bytes);
+  }
+
+  /** Blocks until the connection can take the piece. */
+  public void put(Bytes piece) {
     try {
-      queue.put(piece);
-    } catch (InterruptedException alreadyClosed) {
+      pieces.send(piece);
+    } catch (IOException alreadyClosed) {
       throw new CancellationException();
     }
-    wakeUp.run();
     Protobuf.yieldToOthers();
   }
 
   /** Ends the response because other requests need its memory. Safe for any thread. */
-  @Override
-  public void evict() {
+  private void evict() {
+    pieces.abort(EtcdError.READ_TOO_SLOWLY.status());
     encoder.interrupt();
-    fail(EtcdError.READ_TOO_SLOWLY.status());
-  }
-
-  private void fail(Status why) {
-    failure = Optional.of(why);
-    wakeUp.run();
   }
 
   /** Whether the connection has taken a part of the message. */
@@ -120,7 +95,7 @@ public final class PiecewiseBody implements StreamedBody, LongResponses.Evictabl
 
   /** Returns the reason for the failure if the state is {@code BROKEN}. */
   public Optional<Status> failure() {
-    return failure;
+    return pieces.failure();
   }
 
   @Override
@@ -136,7 +111,7 @@ public final class PiecewiseBody implements StreamedBody, LongResponses.Evictabl
 
   @Override
   public Optional<ByteBuffer> next() {
-    Bytes piece = failure.isPresent() ? null : queue.poll();
+    Bytes piece = pieces.remove().orElse(null);
     if (piece == null) {
       return Optional.empty();
     }
@@ -157,9 +132,10 @@ public final class PiecewiseBody implements StreamedBody, LongResponses.Evictabl
 
   @Override
   public State state() {
-    return failure.isPresent()
-        ? State.BROKEN
-        : encoded && queue.isEmpty() ? State.WHOLE : State.GOING_ON;
+    return pieces
+        .end()
+        .map(end -> end.equals(Status.OK) ? State.WHOLE : State.BROKEN)
+        .orElse(State.GOING_ON);
   }
 
   /** A client that has closed its sending side may still read. */
@@ -170,6 +146,6 @@ public final class PiecewiseBody implements StreamedBody, LongResponses.Evictabl
   public void close() {
     encoder.interrupt();
     reservation.release();
-    closed.accept(this);
+    untrack.run();
   }
 }

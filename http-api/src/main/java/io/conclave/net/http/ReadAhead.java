@@ -21,7 +21,7 @@ import java.util.function.ToLongFunction;
 /**
  * Loads the values of one long response in batches, as its encoder reaches them. The current batch
  * is counted in the budget for responses, so a stalled client holds one batch at most and can be
- * evicted. The loading methods block; they throw {@link CancellationException} if the thread is
+ * evicted. The iterators block; they throw {@link CancellationException} if the thread is
  * interrupted or the response is evicted.
  */
 public final class ReadAhead implements ValueLoader {
@@ -73,38 +73,22 @@ public final class ReadAhead implements ValueLoader {
       private void loadBatch(T first) {
         List<T> batch = new ArrayList<>(List.of(first));
         long bytes = storedBytes.applyAsLong(first);
-        T plainOrNull = null;
-        while (plainOrNull == null && bytes < BATCH_BYTES && elements.hasNext()) {
-          T next = elements.next();
-          long more = storedBytes.applyAsLong(next);
-          if (more == 0) {
-            plainOrNull = next;
-          } else {
-            batch.add(next);
-            bytes += more;
-          }
+        for (long last = bytes; last > 0 && bytes < BATCH_BYTES && elements.hasNext(); ) {
+          batch.add(elements.next());
+          last = storedBytes.applyAsLong(batch.getLast());
+          bytes += last;
         }
-        ready.addAll(load(batch, bytes, withValuesOrNull));
-        if (plainOrNull != null) {
-          ready.add(plainOrNull);
-        }
+        reserve(bytes);
+        ready.addAll(threads.await(() -> batch.stream().map(this::read).toList(), Pool.VALUES));
+        batchOrNull.awaitReader(evict);
+      }
+
+      private T read(T element) {
+        return storedBytes.applyAsLong(element) == 0
+            ? element
+            : withValuesOrNull.apply(element, ValueReads.UNCACHED);
       }
     };
-  }
-
-  @Override
-  public <T> List<T> load(
-      List<T> batch, long bytes, BiFunction<T, ValueReads, T> withValuesOrNull) {
-    reserve(bytes);
-    List<T> loaded =
-        threads.await(
-            () ->
-                batch.stream()
-                    .map(each -> withValuesOrNull.apply(each, ValueReads.UNCACHED))
-                    .toList(),
-            Pool.VALUES);
-    batchOrNull.awaitReader(evict);
-    return loaded;
   }
 
   private void reserve(long bytes) {

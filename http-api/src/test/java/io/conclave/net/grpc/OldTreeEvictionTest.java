@@ -55,7 +55,7 @@ final class OldTreeEvictionTest {
 
   private PiecewiseBody open() {
     var message = new RangeResponse();
-    return responses.open(message, Optional.empty(), MessageJsonWriter.between("", "")).get();
+    return responses.openJson(message, Optional.empty(), "", "", bytes -> {}).get();
   }
 
   @Test

@@ -29,7 +29,7 @@ final class ReadAheadTest {
   private int load(int bytes) {
     ReadAhead ahead = new ReadAhead(budget, () -> {}, new ReadThreads(2));
     try {
-      return ahead.load(List.of(bytes), bytes, (each, unused) -> each).getFirst();
+      return ahead.loaded(List.of(bytes).iterator(), each -> each, (each, unused) -> each).next();
     } finally {
       ahead.release();
     }

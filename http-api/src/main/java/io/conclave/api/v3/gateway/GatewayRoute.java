@@ -76,7 +76,6 @@ public final class GatewayRoute {
   public GatewayRoute(
       Calls calls,
       RequestBodies bodies,
-      ResponseBudget budget,
       LongResponses longResponses,
       CallCounters counters,
       GrpcServer.Limits limits,
@@ -89,7 +88,7 @@ public final class GatewayRoute {
     this.longResponses = longResponses;
     this.calls = calls;
     this.bodies = bodies;
-    this.budget = budget;
+    this.budget = longResponses.budget();
     this.requestBytesMax = limits.requestBytesMax();
     this.limits = limits;
   }
@@ -227,8 +226,7 @@ public final class GatewayRoute {
   private CompletionStage<HttpResponse> stream(
       Rpc<?, ?> call, List<Message> requests, HttpRequest http, Consumer<StreamedCall> opened) {
     String lineEnd = GatewaySocket.isHandshake(http) ? "" : "\n";
-    var stream =
-        new GatewayStream(budget, longResponses, format, lineEnd, needsLeader(http), open::remove);
+    var stream = new GatewayStream(longResponses, format, lineEnd, needsLeader(http), open::remove);
     StreamedCall begun =
         lacksLeader(http)
             ? StreamedCall.failed(EtcdError.NO_LEADER.status())

@@ -51,7 +51,6 @@ final class GatewayStream implements StreamedBody {
    * @param closed called when the stream is closed
    */
   GatewayStream(
-      ResponseBudget budget,
       LongResponses longResponses,
       GatewayFormat format,
       String lineEnd,
@@ -61,7 +60,7 @@ final class GatewayStream implements StreamedBody {
     this.lineEnd = lineEnd;
     this.needsLeader = needsLeader;
     this.longResponses = longResponses;
-    this.budget = budget;
+    this.budget = longResponses.budget();
     this.closed = closed;
   }
 

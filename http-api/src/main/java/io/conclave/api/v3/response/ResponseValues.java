@@ -1,8 +1,6 @@
 package io.conclave.api.v3.response;
 
 import io.conclave.base.UnreadableValue;
-import io.conclave.keyspace.state.KeySpace;
-import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.LongReply;
 import io.conclave.net.grpc.LongResponses;
 import io.conclave.net.grpc.Message;
@@ -11,14 +9,12 @@ import io.conclave.net.grpc.Status;
 import io.conclave.net.grpc.StreamedCall;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.wire.TransferBudget.Reservation;
-import io.conclave.reading.ReadThreads;
 import io.conclave.reading.ReadThreads.Pool;
 import io.conclave.reading.ValueReads;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -33,14 +29,10 @@ public final class ResponseValues {
   /** A response with more bytes than this is a scan, and does not displace the cached values. */
   private static final long SHARED_BYTES_MAX = 64 << 10;
 
-  private final ReadThreads threads;
-  private final ResponseBudget budget;
-  private final Supplier<KeySpace> newest;
+  private final LongResponses responses;
 
-  public ResponseValues(ResponseBudget budget, Supplier<KeySpace> newest, ReadThreads threads) {
-    this.threads = threads;
-    this.budget = budget;
-    this.newest = newest;
+  public ResponseValues(LongResponses responses) {
+    this.responses = responses;
   }
 
   /** Returns the reply to a unary call, with its values loaded if it is short. */
@@ -58,7 +50,7 @@ public final class ResponseValues {
 
   /** Returns a streaming call whose responses have their values loaded if they are short. */
   public StreamedCall loaded(StreamedCall call, Runnable wakeUp) {
-    return new LoadingStream(call, this, wakeUp, threads);
+    return new LoadingStream(call, wakeUp);
   }
 
   private static boolean isLazy(Reply reply) {
@@ -85,29 +77,26 @@ public final class ResponseValues {
           cached != null && cached.encodedBytes() <= LongResponses.SEND_BYTES_MIN
               || reservation.get().tryGrow(message.storedBytes());
     } else if (message.storedBytes() > ResponseBudget.SMALL_BYTES) {
-      reservation = budget.tryReserve(message.storedBytes() + LongResponses.SEND_BYTES_MIN);
+      reservation =
+          responses.budget().tryReserve(message.storedBytes() + LongResponses.SEND_BYTES_MIN);
       fits = reservation.isPresent();
     }
     if (cached != null) { // cached values are readable, so previous values need no check
       return Reply.now(fits ? new Reply.Done(cached, reservation) : done);
     }
-    return fits
-        ? reply(() -> readResponse(message), threads.pool(Pool.VALUES), reservation)
-        : unloaded(done);
+    return fits ? reply(() -> readResponse(message), Pool.VALUES, reservation) : unloaded(done);
   }
 
   private CompletionStage<Reply> unloaded(Reply.Done done) {
     return PreviousValues.areIn(done.message())
         ? reply(
-            () -> PreviousValues.withoutUnreadable(done.message()),
-            threads.pool(Pool.SCAN),
-            done.reservation())
+            () -> PreviousValues.withoutUnreadable(done.message()), Pool.SCAN, done.reservation())
         : Reply.now(done);
   }
 
   private CompletionStage<Reply> reply(
-      Supplier<Message> read, Executor pool, Optional<Reservation> reservation) {
-    return CompletableFuture.supplyAsync(read, pool)
+      Supplier<Message> read, Pool pool, Optional<Reservation> reservation) {
+    return CompletableFuture.supplyAsync(read, responses.threads().pool(pool))
         .handle(
             (message, failure) -> {
               if (failure == null) {
@@ -129,31 +118,123 @@ public final class ResponseValues {
     }
   }
 
-  private Reply failed(Throwable failure) {
-    return new Reply.Failed(
-        status(failure)
-            .orElseThrow(
-                () ->
-                    failure instanceof CompletionException wrapped
-                        ? wrapped
-                        : new CompletionException(failure)));
+  /** Returns the reply for an unreadable value. Any other failure is a bug, and is thrown again. */
+  private Reply.Failed failed(Throwable failure) {
+    if (ValueReads.unreadable(failure).isEmpty()) {
+      throw failure instanceof CompletionException same ? same : new CompletionException(failure);
+    }
+    return new Reply.Failed(responses.statusOf(failure));
   }
 
-  /** Returns the status for a failure, if an unreadable value caused it. */
-  public Optional<Status> status(Throwable failure) {
-    return ValueReads.unreadable(failure).map(value -> EtcdError.of(value, newest.get()));
-  }
-
-  Optional<Reservation> reserve(Message message) {
-    return budget.tryReserve(message.storedBytes());
-  }
-
-  static boolean isShort(Message message) {
+  private static boolean isShort(Message message) {
     return !message.hasLazyList() && message.storedBytes() <= AT_ONCE_BYTES_MAX;
   }
 
   private static Message read(Message message) {
     return message.withValuesOrNull(
         message.storedBytes() <= SHARED_BYTES_MAX ? ValueReads.SHARED : ValueReads.UNCACHED);
+  }
+
+  private record Load(CompletableFuture<Message> result, Reservation reservation) {}
+
+  /**
+   * While one response is loaded, the call has no other, so their order is kept. The values go
+   * through the cache, because other watches usually need the same ones.
+   */
+  private final class LoadingStream extends StreamedCall.Filter {
+    private final Runnable wakeUp;
+
+    /** A response, without its values, that {@link #call} can no longer take back. */
+    private Optional<Message> held = Optional.empty();
+
+    /** Whether the connection has {@link #held}, which it may still take back. */
+    private boolean taken;
+
+    private Load loadOrNull;
+    private Optional<Status> failure = Optional.empty();
+
+    LoadingStream(StreamedCall call, Runnable wakeUp) {
+      super(call);
+      this.wakeUp = wakeUp;
+    }
+
+    @Override
+    public Optional<Message> next() {
+      if (failure.isPresent() || (loadOrNull != null && !loadOrNull.result.isDone())) {
+        return Optional.empty();
+      }
+      if (taken) {
+        held = Optional.empty();
+      }
+      taken = held.isPresent();
+      if (loadOrNull != null) {
+        return endLoad();
+      }
+      Optional<Message> next = taken ? held : call.next();
+      return next.isPresent() && next.get().isLazy() && isShort(next.get())
+          ? load(next.get())
+          : next;
+    }
+
+    private Optional<Message> load(Message message) {
+      Message cached = message.withValuesOrNull(ValueReads.CACHED);
+      if (cached != null) {
+        return Optional.of(cached);
+      }
+      Optional<Reservation> reservation = responses.budget().tryReserve(message.storedBytes());
+      if (reservation.isEmpty()) {
+        return Optional.of(message); // it is sent in pieces, and waits for memory there
+      }
+      held = Optional.of(message);
+      taken = false;
+      CompletableFuture<Message> result = new CompletableFuture<>();
+      loadOrNull = new Load(result, reservation.get());
+      result.whenComplete(
+          (loaded, failure) -> {
+            if (!result.isCancelled()) {
+              wakeUp.run();
+            }
+          });
+      result.completeAsync(
+          () -> message.withValuesOrNull(ValueReads.SHARED), responses.threads().pool(Pool.VALUES));
+      return Optional.empty();
+    }
+
+    /** The transport reserves the memory of the response from here on. */
+    private Optional<Message> endLoad() {
+      CompletableFuture<Message> result = loadOrNull.result;
+      loadOrNull.reservation.release();
+      loadOrNull = null;
+      if (!result.isCompletedExceptionally()) {
+        return Optional.of(result.join());
+      }
+      if (!ValueReads.isReleased(result.exceptionNow()) || !call.discardAsCompacted(held.get())) {
+        failure = Optional.of(failed(result.exceptionNow()).status());
+      }
+      return next();
+    }
+
+    @Override
+    public void takeBack() {
+      if (!taken) {
+        call.takeBack();
+      }
+      taken = false;
+    }
+
+    @Override
+    public Optional<Status> end() {
+      return held.isPresent() ? failure : call.end();
+    }
+
+    @Override
+    public void close() {
+      if (loadOrNull != null) {
+        loadOrNull.result.cancel(false);
+        loadOrNull.reservation.release();
+        loadOrNull = null;
+      }
+      call.close();
+    }
   }
 }

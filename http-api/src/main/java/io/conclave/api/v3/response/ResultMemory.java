@@ -11,8 +11,9 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
-/** Reserves the memory that the responses of the service {@code KV} need until they are sent. */
+/** Reserves the memory that responses need until they are sent. */
 public final class ResultMemory {
   private final ResponseBudget budget;
 
@@ -61,6 +62,20 @@ public final class ResultMemory {
                 reservation.get().release();
               }
             });
+  }
+
+  /** Builds a response that takes {@code heapBytes}, or refuses it without waiting for memory. */
+  public static Reply reply(ResponseBudget budget, long heapBytes, Supplier<Message> response) {
+    long bytes = heapBytes + LongResponses.SEND_BYTES_MIN;
+    Optional<Reservation> reservation = budget.reserve(bytes);
+    try {
+      return reservation.isPresent()
+          ? new Reply.Done(response.get(), reservation)
+          : EtcdError.EXHAUSTED.reply(budget.refusalMessage(bytes));
+    } catch (RuntimeException failed) {
+      reservation.ifPresent(Reservation::release);
+      throw failed;
+    }
   }
 
   private Reply overBudget(long bytes) {
