@@ -4,6 +4,7 @@ import io.conclave.raft.core.Input;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.RaftCore;
 import io.conclave.raft.core.RaftMessage.AppendEntries;
+import io.conclave.raft.core.RaftMessage.Heartbeat;
 import io.conclave.raft.core.Role;
 
 /**
@@ -25,6 +26,8 @@ final class FollowerBehavior extends RoleBehavior {
     if (input instanceof Input.PeerMessage(MemberId leader, AppendEntries append)
         && !append.entries().isEmpty()) {
       member.published().replication().received(append, member.nanos());
+    } else if (input instanceof Input.PeerMessage peer && peer.message() instanceof Heartbeat) {
+      member.published().replication().heartbeatReceived();
     }
   }
 }

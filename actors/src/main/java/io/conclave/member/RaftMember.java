@@ -168,6 +168,7 @@ final class RaftMember implements MemberPort {
       case MemberCommand.Tick() -> {
         long now = System.nanoTime();
         if (now - tickedNanos < setup.raft().tick().toNanos() / 2) {
+          setup.published().replication().tickDropped();
           return behavior; // skips the burst of timer messages after a pause
         }
         countIfLate(now - tickedNanos);

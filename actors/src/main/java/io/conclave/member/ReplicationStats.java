@@ -31,6 +31,8 @@ public final class ReplicationStats {
       new ConcurrentSkipListMap<>();
   private final LongAdder leadersSeen = new LongAdder();
   private final LongAdder lateHeartbeats = new LongAdder();
+  private final LongAdder receivedHeartbeats = new LongAdder();
+  private final LongAdder droppedTicks = new LongAdder();
 
   /** The unacknowledged messages with entries, by follower. Used only by the member's thread. */
   private final Map<MemberId, Deque<Sent>> unacknowledged = new HashMap<>();
@@ -71,6 +73,24 @@ public final class ReplicationStats {
 
   void heartbeatLate() {
     lateHeartbeats.increment();
+  }
+
+  /** Returns the number of heartbeats that this member has received as a follower. */
+  public long receivedHeartbeats() {
+    return receivedHeartbeats.sum();
+  }
+
+  void heartbeatReceived() {
+    receivedHeartbeats.increment();
+  }
+
+  /** Returns the number of ticks that were skipped because they followed another too closely. */
+  public long droppedTicks() {
+    return droppedTicks.sum();
+  }
+
+  void tickDropped() {
+    droppedTicks.increment();
   }
 
   /** Resets the followers' statistics, because this member has become leader. */

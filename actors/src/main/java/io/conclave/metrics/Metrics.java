@@ -159,6 +159,12 @@ public final class Metrics extends Declarations implements Extension {
       total(
           "etcd_server_heartbeat_send_failures_total",
           "Times that this member, as the leader, stalled for more than two heartbeat intervals.");
+  public final Value receivedHeartbeats =
+      total("etcd_raft_heartbeats_received_total", "Heartbeats received as a follower.");
+  public final Value droppedTicks =
+      total(
+          "etcd_raft_ticks_dropped_total",
+          "Ticks that were skipped after a stall. Each delays heartbeats and elections.");
   public final Value leadersSeen =
       total(
           "etcd_server_leader_changes_seen_total",

@@ -89,6 +89,8 @@ public final class MetricsRoutes {
     metrics.isLearner.read(() -> isLearner(view.get().self()) ? 1 : 0);
     metrics.memberId.read(view.get().self().toString(), () -> 1);
     metrics.lateHeartbeats.read(gateways.published().replication()::lateHeartbeats);
+    metrics.receivedHeartbeats.read(gateways.published().replication()::receivedHeartbeats);
+    metrics.droppedTicks.read(gateways.published().replication()::droppedTicks);
     metrics.term.read(() -> view.get().term());
     metrics.committed.read(() -> view.get().commitIndex());
     metrics.applied.read(() -> view.get().appliedIndex());
