@@ -4,6 +4,7 @@ import io.conclave.net.tls.TlsFiles;
 import io.conclave.net.tls.UnusableFile;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import javax.net.ssl.SSLContext;
 
@@ -14,18 +15,16 @@ public record Certificates(Path directory) {
 
   /** Generates the certificates, which needs {@code openssl}. */
   public static Certificates generate(Path directory) throws IOException, InterruptedException {
+    return generate(directory, List.of("--member", "member", "--client", "me"));
+  }
+
+  /** Generates the certificates that these options of the script name. */
+  public static Certificates generate(Path directory, List<String> options)
+      throws IOException, InterruptedException {
     Path script = LaunchCommand.projectRoot().resolve("deploy/tls/make-certificates");
-    Process process =
-        new ProcessBuilder(
-                "sh",
-                script.toString(),
-                directory.toString(),
-                "--member",
-                "member",
-                "--client",
-                "me")
-            .inheritIO()
-            .start();
+    List<String> command = new ArrayList<>(List.of("sh", script.toString(), directory.toString()));
+    command.addAll(options);
+    Process process = new ProcessBuilder(command).inheritIO().start();
     if (process.waitFor() != 0) {
       throw new IOException("no certificates");
     }
@@ -63,7 +62,8 @@ public record Certificates(Path directory) {
         "--cacert=" + file("ca.crt"), "--cert=" + file("me.crt"), "--key=" + file("me.key"));
   }
 
-  private String file(String name) {
+  /** Returns the path of one of the files. */
+  public String file(String name) {
     return directory.resolve(name).toString();
   }
 }

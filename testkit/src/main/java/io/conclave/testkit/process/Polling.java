@@ -5,7 +5,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /** Waits for a fact. The pauses grow, because each poll takes processor time from other tests. */
-final class Polling {
+public final class Polling {
   private static final int FIRST_PAUSE_MILLIS = 10;
   private static final int PAUSE_MILLIS_MAX = 160;
 
@@ -16,7 +16,7 @@ final class Polling {
    *
    * @param what describes the fact in the timeout's message
    */
-  static void await(Supplier<String> what, BooleanSupplier fact)
+  public static void await(Supplier<String> what, BooleanSupplier fact)
       throws TimeoutException, InterruptedException {
     long deadlineNanos = System.nanoTime() + ProcessCluster.PATIENCE.toNanos();
     int pause = FIRST_PAUSE_MILLIS;

@@ -156,11 +156,17 @@ final class DiscoveryTest {
     String token = Discovery.newToken(client, 1);
     try (MemberProcess founder = prepare("founder", List.of());
         MemberProcess late = prepare("late", List.of())) {
-      founder.start(List.of("--discovery", token));
+      // The service accepts absolute URLs, so it can act as the proxy for a closed port.
+      String unreachable = "http://127.0.0.1:" + FreePort.take() + URI.create(token).getPath();
+      founder.start(List.of("--discovery=" + unreachable, "--discovery-proxy=" + serviceUrl));
       founder.awaitReady();
       Keys.of(founder).set("founded", "1");
       assertFalse(
           Files.exists(founder.dataDirectory().resolve("discovery")), "it would found again");
+      late.start(List.of("--discovery", token, "--discovery-fallback=exit"));
+      assertEquals(1, late.awaitExit(ProcessCluster.PATIENCE).orElseThrow());
+      assertTrue(late.log().contains("is full"), late::logTail);
+
       late.start(List.of("--discovery", token));
       late.awaitReady();
       assertEquals("1", Keys.of(late).quorumGet("founded").orElseThrow());
@@ -189,14 +195,16 @@ final class DiscoveryTest {
                   "--bind-interfaces",
                   "--pid-file=",
                   "--port=" + port,
-                  record(one),
-                  record(two))
+                  record("_etcd-server._tcp", one),
+                  record("_etcd-server._tcp", two),
+                  record("_etcd-server-blue._tcp.named", one),
+                  record("_etcd-server-blue._tcp.named", two))
               .inheritIO()
               .start();
       try {
         awaitListening(port);
         one.start(List.of("--discovery-srv", "conclave.test"));
-        two.start(List.of("--discovery-srv", "conclave.test"));
+        two.start(List.of("--discovery-srv=named.conclave.test", "--discovery-srv-name=blue"));
         one.awaitReady();
         Keys.of(one).set("by-dns", "1");
         two.awaitReady();
@@ -221,8 +229,8 @@ final class DiscoveryTest {
     }
   }
 
-  private static String record(MemberProcess member) {
-    return "--srv-host=_etcd-server._tcp.conclave.test,localhost," + member.peerUrl().getPort();
+  private static String record(String service, MemberProcess member) {
+    return "--srv-host=" + service + ".conclave.test,localhost," + member.peerUrl().getPort();
   }
 
   private static MemberProcess prepare(String name, List<String> jvmFlags) throws IOException {
