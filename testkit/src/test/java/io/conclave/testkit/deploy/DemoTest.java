@@ -51,7 +51,6 @@ final class DemoTest {
         "tls",
         "kill-leader",
         "kill-all-and-restart",
-        "grow-and-shrink",
         "bad-member-add",
         "discovery",
         "undo",

@@ -4,6 +4,7 @@ import static java.util.stream.Collectors.toSet;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.conclave.loopback.FreePort;
 import io.conclave.testkit.process.LaunchCommand;
@@ -24,8 +25,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * The manual's commands do what its pages say: those in blocks that are marked as {@code sh}. Other
- * blocks need more machines, or never end.
+ * The manual's commands do what its pages say: those in blocks that are marked as {@code sh}, and
+ * all those of the pages that {@link ManualProcedures} follows.
  */
 @Tag("campaign")
 final class ManualTest {
@@ -97,6 +98,24 @@ final class ManualTest {
       for (String block : commands) {
         type(member, block);
       }
+    }
+  }
+
+  @Test
+  void aProductionClusterIsArchivedRestoredAndResized() throws Exception {
+    assumeInstalled("etcdctl", "rsync");
+    new ManualProcedures(home).follow("start_cluster", List.of("archive", "backup", "cluster"));
+  }
+
+  @Test
+  void aProductionClusterMovesFromEtcdAndBack() throws Exception {
+    assumeInstalled("etcdctl", "etcd");
+    new ManualProcedures(home).follow("", List.of("migrate"));
+  }
+
+  private static void assumeInstalled(String... programs) {
+    for (String program : programs) {
+      assumeTrue(Files.exists(Path.of("/usr/bin", program)), program + " is missing");
     }
   }
 

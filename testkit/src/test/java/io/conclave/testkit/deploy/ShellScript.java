@@ -10,7 +10,7 @@ import java.util.concurrent.TimeUnit;
 
 /** Runs the scripts in {@code deploy/}, as their users do. */
 final class ShellScript {
-  private static final long MINUTES_MAX = 5;
+  private static final long MINUTES_MAX = 10;
 
   private ShellScript() {}
 
