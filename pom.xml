@@ -471,7 +471,7 @@
   </build>
 
   <profiles>
-    <!-- The shipped programs, node and node/ctl, get their libraries, licence notices and AOT caches. -->
+    <!-- The shipped programs, node and node/ctl, get their libraries and AOT caches. -->
     <profile>
       <id>programs</id>
       <activation>
@@ -500,23 +500,6 @@
                   <outputDirectory>${project.build.directory}/lib</outputDirectory>
                 </configuration>
               </execution>
-              <execution>
-                <id>license-files-of-libraries</id>
-                <phase>package</phase>
-                <goals>
-                  <goal>unpack-dependencies</goal>
-                </goals>
-                <configuration>
-                  <includeScope>runtime</includeScope>
-                  <excludeGroupIds>io.conclave</excludeGroupIds>
-                  <includes>**/*LICENSE*,**/*NOTICE*,**/COPYING*</includes>
-                  <excludes>**/*.class</excludes>
-                  <outputDirectory>${conclave.licenses}/jars</outputDirectory>
-                  <useSubDirectoryPerArtifact>true</useSubDirectoryPerArtifact>
-                  <overWriteReleases>true</overWriteReleases>
-                  <silent>true</silent>
-                </configuration>
-              </execution>
             </executions>
           </plugin>
           <!-- Both directories are shipped whole, so they must not keep the files of earlier versions. -->
@@ -540,6 +523,85 @@
                       <directory>${conclave.licenses}</directory>
                     </fileset>
                   </filesets>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <!-- The launchers run the JDK that the build chose. Its file says that the module is complete. -->
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>record-jdk</id>
+                <phase>package</phase>
+                <goals>
+                  <goal>exec</goal>
+                </goals>
+                <configuration>
+                  <executable>java</executable>
+                  <arguments>
+                    <argument>-XshowSettings:properties</argument>
+                    <argument>-version</argument>
+                  </arguments>
+                  <outputFile>${project.build.directory}/jdk.properties</outputFile>
+                </configuration>
+              </execution>
+              <!-- Members start in less than half the time with them; they start without them, too. -->
+              <execution>
+                <id>make-aot-caches</id>
+                <phase>package</phase>
+                <goals>
+                  <goal>exec</goal>
+                </goals>
+                <configuration>
+                  <skip>${conclave.aot.skip}</skip>
+                  <executable>sh</executable>
+                  <arguments>
+                    <argument>-c</argument>
+                    <argument>. "$0/jdk.sh"; find_jdk "$1/jdk.properties"; exec "$0/caches" "$1" "$CONCLAVE_JDK"</argument>
+                    <argument>${conclave.root}/deploy</argument>
+                    <argument>${project.build.directory}</argument>
+                  </arguments>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <!-- The programs also get the licence notices of their libraries, except in the build of a launcher. -->
+    <profile>
+      <id>licenses</id>
+      <activation>
+        <file>
+          <exists>${basedir}/src/main/java/io/conclave/aot</exists>
+        </file>
+        <property>
+          <name>!conclave.licenses.skip</name>
+        </property>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-dependency-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>license-files-of-libraries</id>
+                <phase>package</phase>
+                <goals>
+                  <goal>unpack-dependencies</goal>
+                </goals>
+                <configuration>
+                  <includeScope>runtime</includeScope>
+                  <excludeGroupIds>io.conclave</excludeGroupIds>
+                  <includes>**/*LICENSE*,**/*NOTICE*,**/COPYING*</includes>
+                  <excludes>**/*.class</excludes>
+                  <outputDirectory>${conclave.licenses}/jars</outputDirectory>
+                  <useSubDirectoryPerArtifact>true</useSubDirectoryPerArtifact>
+                  <overWriteReleases>true</overWriteReleases>
+                  <silent>true</silent>
                 </configuration>
               </execution>
             </executions>
@@ -582,46 +644,6 @@
                   <outputDirectory>${conclave.licenses}</outputDirectory>
                   <force>true</force>
                   <failOnMissing>true</failOnMissing>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-          <!-- The launchers run the JDK that the build chose. Its file says that the module is complete. -->
-          <plugin>
-            <groupId>org.codehaus.mojo</groupId>
-            <artifactId>exec-maven-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>record-jdk</id>
-                <phase>package</phase>
-                <goals>
-                  <goal>exec</goal>
-                </goals>
-                <configuration>
-                  <executable>java</executable>
-                  <arguments>
-                    <argument>-XshowSettings:properties</argument>
-                    <argument>-version</argument>
-                  </arguments>
-                  <outputFile>${project.build.directory}/jdk.properties</outputFile>
-                </configuration>
-              </execution>
-              <!-- Members start in less than half the time with them; they start without them, too. -->
-              <execution>
-                <id>make-aot-caches</id>
-                <phase>package</phase>
-                <goals>
-                  <goal>exec</goal>
-                </goals>
-                <configuration>
-                  <skip>${conclave.aot.skip}</skip>
-                  <executable>sh</executable>
-                  <arguments>
-                    <argument>-c</argument>
-                    <argument>. "$0/jdk.sh"; find_jdk "$1/jdk.properties"; exec "$0/caches" "$1" "$CONCLAVE_JDK"</argument>
-                    <argument>${conclave.root}/deploy</argument>
-                    <argument>${project.build.directory}</argument>
-                  </arguments>
                 </configuration>
               </execution>
             </executions>

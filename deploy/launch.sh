@@ -91,7 +91,8 @@ build() {
   fi
   if ! is_built; then
     echo "Building Conclave; this happens once and takes a few minutes." >&2
-    mvn -B -f "$CONCLAVE_ROOT/pom.xml" -DskipTests -pl "node/ctl,$conclave_module" -am package 9<&- </dev/null 2>&1 | progress
+    mvn -B -f "$CONCLAVE_ROOT/pom.xml" -Dmaven.test.skip -Dconclave.licenses.skip \
+      -pl "node/ctl,$conclave_module" -am package 9<&- </dev/null 2>&1 | progress
   fi
   exec 9<&-
   if ! is_built; then
