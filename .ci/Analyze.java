@@ -1,4 +1,3 @@
-import java.io.ByteArrayOutputStream;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -22,13 +21,16 @@ import javax.tools.ToolProvider;
  */
 final class Analyze {
   private static final Path UNCHECKED = Path.of(".ci/unchecked.txt");
+  private static final Path FINDINGS = Path.of("target/findings.txt");
 
   /** The profile writes this file in each module. */
   private static final String CLASS_PATH_FILE = "target/test-classpath";
 
+  private static final String TOOLS = System.getProperty("java.class.path");
+
   private Analyze() {}
 
-  public static void main(String[] args) throws IOException {
+  public static void main(String[] args) throws IOException, InterruptedException {
     List<Path> modules = find(Path.of(""), 2, path -> Files.exists(path.resolve(CLASS_PATH_FILE)));
     List<Path> sources = new ArrayList<>(javaFiles(Path.of(".ci")));
     for (Path module : modules) {
@@ -45,10 +47,13 @@ final class Analyze {
             ? List.of(args)
             : sources.stream().filter(isExempt.negate()).map(Path::toString).toList();
 
-    List<String> options = new ArrayList<>(files);
-    options.addAll(List.of("-d", "target/analyzed", "-classpath", classPath(modules)));
-    options.addAll(List.of("-processorpath", System.getProperty("java.class.path"), "-proc:none"));
-    options.addAll(List.of("--release", "21", "-Xmaxwarns", "1000"));
+    String classPath = classPath(modules);
+    List<String> options = compilerWithModel(classPath);
+    options.addAll(files);
+    options.addAll(List.of("-d", "target/analyzed", "-classpath", classPath));
+    options.addAll(List.of("-processorpath", TOOLS, "-proc:none"));
+    options.addAll(
+        List.of("--release", "21", "-Xmaxwarns", "1000", "-Xstdout", FINDINGS.toString()));
     options.addAll(
         List.of(
             "-XDcompilePolicy=simple",
@@ -65,12 +70,33 @@ final class Analyze {
     System.out.println("Error Prone checks " + files.size() + " files.");
     // Any output is a failure. With -Werror, the compiler would stop at the first file with a
     // finding.
-    var findings = new ByteArrayOutputStream();
-    int status =
-        ToolProvider.getSystemJavaCompiler()
-            .run(null, null, findings, options.toArray(String[]::new));
-    findings.writeTo(System.err);
-    System.exit(findings.size() > 0 ? 1 : status);
+    Process compiler = new ProcessBuilder(options).inheritIO().start();
+    int status = compiler.waitFor();
+    String findings = Files.readString(FINDINGS);
+    System.err.print(findings);
+    System.exit(findings.isEmpty() ? status : 1);
+  }
+
+  /**
+   * Compiles {@code OrNullModel}, and returns the command of a compiler that uses it. That needs a
+   * new JVM, because NullAway looks for models only on its own class path.
+   */
+  private static List<String> compilerWithModel(String classPath) throws IOException {
+    String model = "target/null-model";
+    Path services = Files.createDirectories(Path.of(model, "META-INF/services"));
+    Files.writeString(services.resolve("com.uber.nullaway.LibraryModels"), "OrNullModel\n");
+    String[] options = {"-proc:none", "-d", model, "-classpath", TOOLS, ".ci/OrNullModel.java"};
+    if (ToolProvider.getSystemJavaCompiler().run(null, null, null, options) != 0) {
+      throw new IOException("OrNullModel does not compile.");
+    }
+    return new ArrayList<>(
+        List.of(
+            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+            "@.ci/compiler.options",
+            "-Dconclave.classes=" + classPath,
+            "-classpath",
+            model + File.pathSeparator + TOOLS,
+            "com.sun.tools.javac.Main"));
   }
 
   /** A file is exempt if it is listed, or has the name of a listed file that has left its place. */
@@ -90,8 +116,10 @@ final class Analyze {
     for (Path module : modules) {
       entries.add(module.resolve("target/classes").toString());
       entries.add(module.resolve("target/test-classes").toString());
-      entries.add(Files.readString(module.resolve(CLASS_PATH_FILE)).strip());
+      String libraries = Files.readString(module.resolve(CLASS_PATH_FILE)).strip();
+      entries.addAll(List.of(libraries.split(File.pathSeparator, -1)));
     }
+    entries.add(TOOLS);
     return String.join(File.pathSeparator, entries);
   }
 
