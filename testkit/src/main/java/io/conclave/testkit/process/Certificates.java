@@ -12,6 +12,8 @@ import javax.net.ssl.SSLContext;
  * The TLS files that {@code deploy/tls/make-certificates} generates for test members and clients.
  */
 public record Certificates(Path directory) {
+  /** A test that calls {@link #use} must lock the JUnit resource of this name. */
+  public static final String DEFAULT_CONTEXT = "default TLS context";
 
   /** Generates the certificates, which needs {@code openssl}. */
   public static Certificates generate(Path directory) throws IOException, InterruptedException {

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.conclave.node.flags.BuildVersion;
 import io.conclave.testkit.process.LaunchCommand;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -22,8 +23,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("campaign")
 @Tag("release")
 final class ExampleProjectTest {
-  private static final String INSTALL =
-      "org.apache.maven.plugins:maven-install-plugin:3.1.4:install-file";
   private static final String OWN_JDK = System.getProperty("java.home");
 
   @TempDir private static Path directory;
@@ -34,13 +33,16 @@ final class ExampleProjectTest {
     Path shared = Path.of(System.getProperty("localRepository"));
     linkEntries(shared, directory.resolve("repository"), "io");
     linkEntries(shared.resolve("io"), directory.resolve("repository/io"), "conclave");
-    Path parent = root.resolve("pom.xml");
-    maven(directory, INSTALL, "-Dfile=" + parent, "-DpomFile=" + parent);
-    maven(
-        directory,
-        INSTALL,
-        "-Dfile=" + root.resolve("testkit/junit/target/conclave-junit.jar"),
-        "-DpomFile=" + root.resolve("testkit/junit/pom.xml"));
+    install(root.resolve("pom.xml"), "conclave", "pom");
+    install(root.resolve("testkit/junit/pom.xml"), "conclave-junit", "pom");
+    install(root.resolve("testkit/junit/target/conclave-junit.jar"), "conclave-junit", "jar");
+  }
+
+  private static void install(Path file, String artifact, String type) throws IOException {
+    String version = BuildVersion.conclave();
+    Path target = directory.resolve(Path.of("repository/io/conclave", artifact, version));
+    Files.createDirectories(target);
+    Files.copy(file, target.resolve(artifact + "-" + version + "." + type));
   }
 
   @Test
@@ -96,6 +98,7 @@ final class ExampleProjectTest {
     Path output = Files.createTempFile(directory, "maven", ".log");
     var builder = new ProcessBuilder(command).directory(project.toFile());
     builder.environment().put("JAVA_HOME", OWN_JDK);
+    builder.environment().merge("MAVEN_OPTS", " -XX:TieredStopAtLevel=1", String::concat);
     Process maven = builder.redirectErrorStream(true).redirectOutput(output.toFile()).start();
     try {
       assertTrue(maven.waitFor(10, TimeUnit.MINUTES), "Maven has not ended");

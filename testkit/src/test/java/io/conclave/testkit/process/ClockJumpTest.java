@@ -20,13 +20,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Isolated;
 
 /**
  * Tests a member whose clock is set to another hour, which libfaketime simulates for one process.
  */
 @Tag("campaign")
-@Isolated
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 final class ClockJumpTest {
   private static final ObjectMapper JSON = new ObjectMapper();

@@ -1,8 +1,12 @@
 package io.conclave.testkit.process;
 
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.WRITE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.persistence.disk.DurableFiles;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -18,16 +22,35 @@ final class ReleasedBuild {
   private ReleasedBuild() {}
 
   /**
-   * Builds the release in an empty directory, unless the system property {@code conclave.released}
-   * names the {@code bin/conclave} of an installed one.
+   * Builds the release or takes it from the cache, unless the system property {@code
+   * conclave.released} names the {@code bin/conclave} of an installed one.
    */
-  static LaunchCommand member(Path directory) throws Exception {
+  static LaunchCommand member() throws Exception {
     String installed = System.getProperty("conclave.released", "");
-    return LaunchCommand.installed(installed.isBlank() ? build(directory) : Path.of(installed))
+    return LaunchCommand.installed(installed.isBlank() ? cached() : Path.of(installed))
         .under(List.of("env", "JAVA_OPTS=-Xms32m -Xmx256m -XX:TieredStopAtLevel=1"));
   }
 
-  private static Path build(Path directory) throws Exception {
+  /** Returns the launcher of the cached build, which all checkouts of this user share. */
+  private static synchronized Path cached() throws Exception {
+    String configured = System.getenv().getOrDefault("XDG_CACHE_HOME", "");
+    String home = System.getenv().getOrDefault("HOME", System.getProperty("user.home"));
+    Path caches = configured.isEmpty() ? Path.of(home, ".cache") : Path.of(configured);
+    Path cache = caches.toAbsolutePath().resolve("conclave-ci/release-" + COMMIT);
+    Path tree = Files.createDirectories(cache.resolve("tree"));
+    Path complete = tree.resolve("complete");
+    try (var lock = FileChannel.open(cache.resolve("lock"), CREATE, WRITE)) {
+      lock.lock();
+      if (Files.notExists(complete)) {
+        DurableFiles.deleteTree(tree);
+        build(Files.createDirectory(tree));
+        Files.createFile(complete);
+      }
+    }
+    return tree.resolve("deploy/bin/conclave");
+  }
+
+  private static void build(Path directory) throws Exception {
     String root = LaunchCommand.projectRoot().toString();
     String sources = directory.resolve("sources.tar").toString();
     run(
@@ -54,7 +77,6 @@ final class ReleasedBuild {
         "node",
         "-am",
         "package");
-    return directory.resolve("deploy/bin/conclave");
   }
 
   private static void run(Path directory, String failure, String... command) throws Exception {

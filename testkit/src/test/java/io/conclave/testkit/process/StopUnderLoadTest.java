@@ -27,12 +27,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Isolated;
 
 /** SIGTERM in the middle of all that clients do, as a supervisor sends it. */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("campaign")
-@Isolated
 class StopUnderLoadTest {
   private static final Duration ANSWER = Duration.ofMinutes(3);
   private static final int WRITERS = 24;

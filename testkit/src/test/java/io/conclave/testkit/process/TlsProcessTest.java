@@ -27,12 +27,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Isolated;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** Members with TLS, as processes of their own. */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("campaign")
-@Isolated
+@ResourceLock(Certificates.DEFAULT_CONTEXT)
 final class TlsProcessTest {
   private static final int HANDSHAKES_MAX = 10_000;
 

@@ -27,17 +27,19 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Isolated;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 /**
  * Upgrades three members of the last release and takes the upgrade back in both ways, with TLS and
  * users, while a client writes to each member.
  */
+@Order(1)
 @Tag("campaign")
-@Isolated("It sets the default TLS context.")
+@ResourceLock(Certificates.DEFAULT_CONTEXT)
 final class UpgradeFromReleaseTest {
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);
@@ -63,10 +65,10 @@ final class UpgradeFromReleaseTest {
   }
 
   @Test
-  void bothWaysBackKeepEveryAcknowledgedWrite(@TempDir Path build) throws Exception {
+  void bothWaysBackKeepEveryAcknowledgedWrite() throws Exception {
     certificates = Certificates.generate(home.resolve("certificates"));
     certificates.use();
-    LaunchCommand released = ReleasedBuild.member(build).secured(certificates);
+    LaunchCommand released = ReleasedBuild.member().secured(certificates);
     LaunchCommand current = LaunchCommand.member().secured(certificates);
     found(released);
     Path file = home.resolve("saved.db");
