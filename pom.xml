@@ -72,10 +72,13 @@
     <conclave.internal>false</conclave.internal>
     <!-- JaCoCo sets this in the profile checks. -->
     <conclave.coverage.agent/>
-    <!-- Tags of tests to leave out: CONTRIBUTING.md explains "slow" and "campaign". -->
-    <excludedGroups>campaign</excludedGroups>
+    <!-- Tags of tests to leave out: CONTRIBUTING.md explains "slow", "campaign" and "nightly". -->
+    <excludedGroups>campaign | nightly</excludedGroups>
     <!-- Test classes at once. Most of them wait: for elections, disks, members that start. -->
     <conclave.tests.at-once>4</conclave.tests.at-once>
+    <!-- Campaigns start more processes. Those that measure how long something takes are @Isolated. -->
+    <conclave.campaigns.at-once>3</conclave.campaigns.at-once>
+    <conclave.tests.args>${conclave.jvm.args} -Xmx1g -Djdk.tls.rejectClientInitiatedRenegotiation=true</conclave.tests.args>
     <!-- A test JVM lives for a minute or two: what the second compiler would do for it costs more.
          Without it the code cache would be 48 MB, which is tight for two copies of the server. -->
     <conclave.tests.compiler>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m</conclave.tests.compiler>
@@ -262,7 +265,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.5.6</version>
           <configuration>
-            <argLine>@{conclave.coverage.agent} ${conclave.jvm.args} ${conclave.tests.compiler} -Xmx1g -Djdk.tls.rejectClientInitiatedRenegotiation=true</argLine>
+            <argLine>@{conclave.coverage.agent} ${conclave.tests.args} ${conclave.tests.compiler}</argLine>
             <properties>
               <configurationParameters>
                 junit.jupiter.extensions.autodetection.enabled = true
@@ -271,11 +274,11 @@
                 junit.jupiter.execution.parallel.mode.classes.default = concurrent
                 junit.jupiter.execution.parallel.config.strategy = fixed
                 junit.jupiter.testclass.order.default = org.junit.jupiter.api.ClassOrderer$OrderAnnotation
-                junit.jupiter.execution.parallel.config.fixed.parallelism = ${conclave.tests.at-once}
-                junit.jupiter.execution.parallel.config.fixed.max-pool-size = ${conclave.tests.at-once}
               </configurationParameters>
             </properties>
             <systemPropertyVariables>
+              <junit.jupiter.execution.parallel.config.fixed.parallelism>${conclave.tests.at-once}</junit.jupiter.execution.parallel.config.fixed.parallelism>
+              <junit.jupiter.execution.parallel.config.fixed.max-pool-size>${conclave.tests.at-once}</junit.jupiter.execution.parallel.config.fixed.max-pool-size>
               <conclave.quick-start>true</conclave.quick-start>
               <!-- LeakCheck follows every buffer. Recording each access as well would slow the tests down. -->
               <io.netty.leakDetection.targetRecords>0</io.netty.leakDetection.targetRecords>
@@ -823,14 +826,54 @@
         </plugins>
       </build>
     </profile>
-    <!-- Only what takes minutes: simulated clusters by the thousand, planted bugs, faults under load, demos. -->
+    <!-- Runs only the campaigns: faults under load, client libraries, demos and packages. -->
     <profile>
       <id>campaigns</id>
       <properties>
         <groups>campaign</groups>
+        <excludedGroups>nightly</excludedGroups>
+        <conclave.tests.at-once>${conclave.campaigns.at-once}</conclave.tests.at-once>
+        <conclave.tests.compiler/>
+      </properties>
+    </profile>
+    <!-- Runs the campaigns of each module after its other tests, so that one build serves both. -->
+    <profile>
+      <id>with-campaigns</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>campaigns</id>
+                <phase>integration-test</phase>
+                <goals>
+                  <goal>test</goal>
+                </goals>
+                <configuration>
+                  <groups>campaign</groups>
+                  <excludedGroups>nightly</excludedGroups>
+                  <argLine>${conclave.tests.args}</argLine>
+                  <reportsDirectory>${project.build.directory}/surefire-reports/campaigns</reportsDirectory>
+                  <systemPropertyVariables>
+                    <junit.jupiter.execution.parallel.config.fixed.parallelism>${conclave.campaigns.at-once}</junit.jupiter.execution.parallel.config.fixed.parallelism>
+                    <junit.jupiter.execution.parallel.config.fixed.max-pool-size>${conclave.campaigns.at-once}</junit.jupiter.execution.parallel.config.fixed.max-pool-size>
+                  </systemPropertyVariables>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <!-- Runs only the nightly tests. Most of them use all processors, so they run one at a time. -->
+    <profile>
+      <id>nightly</id>
+      <properties>
+        <groups>nightly</groups>
         <excludedGroups/>
-        <!-- Those that measure how long something takes are @Isolated. -->
-        <conclave.tests.at-once>2</conclave.tests.at-once>
+        <conclave.tests.at-once>1</conclave.tests.at-once>
         <conclave.tests.compiler/>
       </properties>
     </profile>

@@ -4,13 +4,15 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: "17 2 * * *"
   workflow_dispatch:
 
 permissions:
   contents: read
 
 concurrency:
-  group: ${{ github.workflow }}-${{ github.ref }}
+  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
@@ -50,7 +52,13 @@ jobs:
           path: /root/.m2/repository
           key: maven-${{ hashFiles('**/pom.xml') }}
           restore-keys: maven-
+      - uses: actions/cache@v5
+        with:
+          path: ~/.cache/conclave-ci/release-*
+          key: release-${{ hashFiles('**/ReleasedBuild.java') }}
       - run: .ci/run
+      - run: .ci/nightly
+        if: ${{ !cancelled() && github.event_name == 'schedule' }}
       - name: Keep the test reports
         if: failure()
         uses: actions/upload-artifact@v6

@@ -113,13 +113,13 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
+        <configuration>
+          <classpathDependencyExcludes>io.conclave:*</classpathDependencyExcludes>
+        </configuration>
         <executions>
           <execution>
             <id>default-test</id>
             <phase>integration-test</phase>
-            <configuration>
-              <classpathDependencyExcludes>io.conclave:*</classpathDependencyExcludes>
-            </configuration>
           </execution>
         </executions>
       </plugin>

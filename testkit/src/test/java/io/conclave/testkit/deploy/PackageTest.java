@@ -20,11 +20,13 @@ import java.util.jar.JarFile;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks the contents of a release's packages, and that they run elsewhere on their own Java. */
+@Order(1)
 @Tag("campaign")
 @Tag("release")
 final class PackageTest {

@@ -31,6 +31,7 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -42,7 +43,8 @@ import org.junit.jupiter.params.provider.MethodSource;
  * {@code resources/released} holds a data directory or a backup, and the responses of the member
  * that wrote it; the script there creates more.
  */
-@Tag("campaign")
+@Order(1)
+@Tag("slow")
 final class ReleasedDataTest {
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final Duration PATIENCE = Duration.ofMinutes(2);

@@ -64,7 +64,7 @@ final class MutantTest {
   }
 
   @Test
-  @Tag("campaign")
+  @Tag("nightly")
   void everyDeliberateBugIsFound() throws Exception {
     List<SourcePatch> patches = new ArrayList<>(SourcePatch.readAll(PATCHES));
     patches.removeIf(patch -> patch.seed().isEmpty());

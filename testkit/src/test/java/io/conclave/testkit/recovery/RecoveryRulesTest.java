@@ -53,7 +53,7 @@ public final class RecoveryRulesTest {
   }
 
   @Test
-  @Tag("campaign")
+  @Tag("nightly")
   void plantedFaultsAreFound() throws IOException {
     List<SourcePatch> faults =
         SourcePatch.readAll(ROOT.resolve("testkit/src/test/resources/recovery-mutants"));

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 class SiegeTest {
   /** The member must survive, respond and keep its data. On failure its files stay below target. */
   @Test
-  @Tag("campaign")
+  @Tag("nightly")
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
   void aMemberWithASmallHeapBearsHostileClientsAndNoSmallWriteTakesASecond() throws Exception {
     long seed = ThreadLocalRandom.current().nextLong(1L << 32);

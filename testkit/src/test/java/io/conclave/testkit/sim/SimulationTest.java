@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 final class SimulationTest {
   private static final long FIRST_SEED = 1;
   private static final long SEEDS = 1800;
+  private static final long CAMPAIGN_SEEDS = 300;
   private static final long FEW_SEEDS = 50;
   private static final long FEW_SEEDS_FROM = 5001;
   private static final long SOME_SEED = 7;
@@ -23,9 +24,15 @@ final class SimulationTest {
     run(FEW_SEEDS_FROM, FEW_SEEDS);
   }
 
-  /** Also shows that each fault and each rare path is really met. */
   @Test
   @Tag("campaign")
+  void promisesHoldInSomeHundredRuns() throws InterruptedException {
+    run(FIRST_SEED, CAMPAIGN_SEEDS);
+  }
+
+  /** Also shows that each fault and each rare path is really met. */
+  @Test
+  @Tag("nightly")
   void promisesHoldUnderEveryFaultAndProgressReturnsAfterwards() throws InterruptedException {
     Campaign campaign = run(FIRST_SEED, SEEDS);
     assertEquals(SEEDS, campaign.seeds());

@@ -31,12 +31,14 @@ class TortureTest {
   private static final int FAULTS_MIN = 5;
 
   @Test
+  @Tag("nightly")
   void aClusterUnderFaultsKeepsItsWord() throws Exception {
     torture("all", 55, FAULTS_MIN, ACKNOWLEDGED_MIN, false);
   }
 
   /** A short run with all faults may not reach these. */
   @Test
+  @Tag("nightly")
   void soDoesOneWhoseMembersAreReplaced() throws Exception {
     torture("replace,leader-replace,partition-replace", 10, 3, 1, false);
   }
