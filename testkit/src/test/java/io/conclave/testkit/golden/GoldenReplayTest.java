@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 /**
  * Replays every recording of etcd 2.3.8. System properties: {@code conclave.replay.only} is a
@@ -49,6 +50,7 @@ class GoldenReplayTest {
 
   /** TLS does not change the responses. */
   @Test
+  @ResourceLock(Certificates.DEFAULT_CONTEXT)
   void overTlsTheSame(@TempDir Path home) throws Exception {
     Certificates certificates = Certificates.generate(home);
     certificates.use();
