@@ -168,6 +168,7 @@ public final class RunningMember implements AutoCloseable {
                   directory.identity().orElseThrow().member(),
                   settings.dataDirectory()));
       log.info("this member follows " + values.conventions().describe());
+      NodeConfig.warn(host.config(), NodeConfig.ofFlags(settings, directory), log::warn);
       ArteryAddress address = address(directory, settings, log);
       applyLogLevels.run();
       var member =

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.conclave.settings.InvalidSettings;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -18,6 +19,22 @@ final class NodeConfigTest {
   private List<String> problems(String overridden) {
     Config other = ConfigFactory.parseString(overridden).withFallback(ours);
     return assertThrows(InvalidSettings.class, () -> NodeConfig.check(other)).problems();
+  }
+
+  @Test
+  void aSettingThatAFlagReplacesCausesAWarning() {
+    Config files =
+        ConfigFactory.parseString(
+                "conclave.raft { election-timeout = 5s, heartbeat-interval = 0.1s }")
+            .withFallback(ours);
+    Config effective = ConfigFactory.parseString("conclave.http.ui = off").withFallback(ours);
+    List<String> warnings = new ArrayList<>();
+    NodeConfig.warn(files, effective, warnings::add);
+    assertEquals(
+        List.of(
+            "the setting conclave.raft.election-timeout has no effect: use --election-timeout,"
+                + " which sets it to \"1000 ms\""),
+        warnings);
   }
 
   @Test
