@@ -11,6 +11,7 @@ import io.conclave.base.MalformedData;
 import io.conclave.etcd.EtcdStore.Comparison;
 import io.conclave.etcd.EtcdStore.Node;
 import io.conclave.net.grpc.Etcd04Entry;
+import io.conclave.persistence.disk.DurableFiles;
 import io.conclave.raft.core.LogPosition;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -18,7 +19,6 @@ import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -86,21 +86,17 @@ final class Etcd04Data {
 
   /** Lists the snapshots, newest first. */
   private static List<Snapshot> snapshots(Path directory) throws IOException {
-    try {
-      return EtcdLog.files(directory).stream()
-          .map(file -> SNAPSHOT.matcher(file.getFileName().toString()))
-          .filter(Matcher::matches)
-          .map(
-              name ->
-                  new Snapshot(
-                      new LogPosition(Long.parseLong(name.group(1)), Long.parseLong(name.group(2))),
-                      directory.resolve(name.group())))
-          .sorted(
-              Comparator.comparingLong((Snapshot snapshot) -> snapshot.position.index()).reversed())
-          .toList();
-    } catch (NoSuchFileException none) {
-      return List.of();
-    }
+    return DurableFiles.list(directory).stream()
+        .map(file -> SNAPSHOT.matcher(file.getFileName().toString()))
+        .filter(Matcher::matches)
+        .map(
+            name ->
+                new Snapshot(
+                    new LogPosition(Long.parseLong(name.group(1)), Long.parseLong(name.group(2))),
+                    directory.resolve(name.group())))
+        .sorted(
+            Comparator.comparingLong((Snapshot snapshot) -> snapshot.position.index()).reversed())
+        .toList();
   }
 
   /** Parses the number in a header, which is padded with spaces. */

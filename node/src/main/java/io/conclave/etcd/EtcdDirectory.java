@@ -5,10 +5,11 @@ import io.conclave.etcd.format.BoltFile;
 import io.conclave.etcd.v3.ImportOptions;
 import io.conclave.etcd.v3.ImportRefused;
 import io.conclave.etcd.v3.V3Replay;
+import io.conclave.persistence.disk.DataFile;
+import io.conclave.persistence.disk.DurableFiles;
 import io.conclave.raft.core.LogPosition;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -46,9 +47,9 @@ public record EtcdDirectory(Path root, Path snapshots, Path log) {
    * @param log the WAL directory, if it is in a separate location
    */
   public static Optional<EtcdDirectory> at(Path root, Optional<Path> log) {
-    for (Path member : List.of(root.resolve("member"), root)) {
-      Path wal = log.orElse(member.resolve("wal"));
-      Path snapshots = member.resolve("snap");
+    for (Path member : List.of(DataFile.MEMBER.in(root), root)) {
+      Path wal = log.orElse(DataFile.WAL.in(member));
+      Path snapshots = DataFile.SNAP.in(member);
       if (Files.isRegularFile(snapshots)) {
         return Optional.empty(); // Conclave keeps etcd out of its directories with this file
       }
@@ -68,8 +69,8 @@ public record EtcdDirectory(Path root, Path snapshots, Path log) {
    */
   public static void requireReadable(Path root) throws IOException {
     Files.newDirectoryStream(root).close();
-    if (Files.isDirectory(root.resolve("member"))) {
-      Files.newDirectoryStream(root.resolve("member")).close();
+    if (Files.isDirectory(DataFile.MEMBER.in(root))) {
+      Files.newDirectoryStream(DataFile.MEMBER.in(root)).close();
     }
   }
 
@@ -135,13 +136,9 @@ public record EtcdDirectory(Path root, Path snapshots, Path log) {
   }
 
   private List<Path> snapshotFiles() throws IOException {
-    try {
-      return EtcdLog.files(snapshots).stream()
-          .filter(file -> file.getFileName().toString().endsWith(".snap"))
-          .toList();
-    } catch (NoSuchFileException none) {
-      return List.of();
-    }
+    return DurableFiles.list(snapshots).stream()
+        .filter(file -> file.getFileName().toString().endsWith(".snap"))
+        .toList();
   }
 
   private EtcdData read(

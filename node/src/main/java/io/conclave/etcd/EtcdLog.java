@@ -10,6 +10,7 @@ import io.conclave.net.grpc.WalMetadata;
 import io.conclave.net.grpc.WalRecord;
 import io.conclave.net.grpc.WalSnapshot;
 import io.conclave.net.grpc.WalState;
+import io.conclave.persistence.disk.DurableFiles;
 import io.conclave.raft.core.LogPosition;
 import java.io.BufferedInputStream;
 import java.io.Closeable;
@@ -18,7 +19,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -181,17 +181,7 @@ final class EtcdLog implements Closeable {
       throw new IOException(
           directory + " does not exist: if etcd ran with --wal-dir, give the same directory");
     }
-    return files(directory);
-  }
-
-  /** Lists the files of a directory, sorted by name. */
-  static List<Path> files(Path directory) throws IOException {
-    List<Path> files = new ArrayList<>();
-    try (DirectoryStream<Path> all = Files.newDirectoryStream(directory)) {
-      all.forEach(files::add);
-    }
-    files.sort(null);
-    return files;
+    return DurableFiles.list(directory);
   }
 
   private static long hex(String number) {

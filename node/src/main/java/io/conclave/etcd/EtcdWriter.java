@@ -13,6 +13,7 @@ import io.conclave.etcd.v3.V3Replay;
 import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.persistence.backup.Progress;
+import io.conclave.persistence.disk.DataFile;
 import io.conclave.persistence.disk.DurableFiles;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberIds;
@@ -186,7 +187,7 @@ public final class EtcdWriter {
 
   /** Throws unless {@code directory} is without a {@code member} directory. */
   public static void refuseExisting(Path directory) throws IOException {
-    Path member = directory.resolve("member");
+    Path member = DataFile.MEMBER.in(directory);
     if (Files.exists(member)) {
       throw new IOException(member + " exists already");
     }
@@ -203,9 +204,9 @@ public final class EtcdWriter {
     Path unfinished = directory.resolve(UNFINISHED);
     DurableFiles.deleteTree(unfinished);
     try {
-      Path snap = unfinished.resolve("snap");
+      Path snap = DataFile.SNAP.in(unfinished);
       DurableFiles.createDirectories(snap);
-      Path wal = logDirectory.orElse(unfinished.resolve("wal"));
+      Path wal = logDirectory.orElse(DataFile.WAL.in(unfinished));
       DurableFiles.createDirectories(wal);
       long databaseBytes = version == Version.TWO ? 0 : database.write(snap.resolve("db"));
       Path snapshot = snap.resolve("%016x-%016x.snap".formatted(position.term(), position.index()));
@@ -214,7 +215,7 @@ public final class EtcdWriter {
       DurableFiles.forceDirectory(snap);
       writeLog(wal.resolve("%016x-%016x.wal".formatted(0, 0)));
       DurableFiles.forceDirectory(unfinished);
-      DurableFiles.replace(unfinished, directory.resolve("member"));
+      DurableFiles.replace(unfinished, DataFile.MEMBER.in(directory));
       return new Written(self, v2Tree.revision(), databaseBytes, snapshotBytes, onlyInV3);
     } catch (UnreadableValue unreadable) {
       throw new IOException(unreadable.getMessage(), unreadable);

@@ -10,6 +10,7 @@ import io.conclave.etcd.v3.EtcdExport;
 import io.conclave.etcd.v3.ImportOptions;
 import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.persistence.backup.ClusterOrigin;
+import io.conclave.persistence.disk.DurableFiles;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberId;
 import java.io.IOException;
@@ -206,7 +207,7 @@ final class V3RecoveryTest {
   }
 
   private void dropSnapFiles(String sample) throws IOException {
-    for (Path file : EtcdLog.files(directory(sample).snapshots())) {
+    for (Path file : DurableFiles.list(directory(sample).snapshots())) {
       if (file.toString().endsWith(".snap")) {
         Files.delete(file);
       }
@@ -215,7 +216,7 @@ final class V3RecoveryTest {
 
   /** Makes the log look as if etcd had deleted its first file. */
   private void dropStartOfLog(String sample) throws IOException {
-    Path first = EtcdLog.files(directory(sample).log()).getFirst();
+    Path first = DurableFiles.list(directory(sample).log()).getFirst();
     Files.move(first, first.resolveSibling("%016x-%016x.wal".formatted(1, 1)));
   }
 
@@ -243,7 +244,7 @@ final class V3RecoveryTest {
   /** Returns the name under which etcd receives the database of the newest snapshot. */
   private Path received(String sample) throws IOException {
     Path snapshots = directory(sample).snapshots();
-    String newest = EtcdLog.files(snapshots).get(1).getFileName().toString();
+    String newest = DurableFiles.list(snapshots).get(1).getFileName().toString();
     return snapshots.resolve(newest.split("-")[1] + ".db");
   }
 }

@@ -61,7 +61,7 @@ public final class DifferenceFiles implements DifferenceRecord {
     Path unfinished = kept.resolveSibling(kept.getFileName() + SnapshotName.TEMPORARY);
     Path snapshots = settings.path(DataFile.SNAPSHOTS);
     Path values = settings.path(DataFile.VALUES);
-    delete(unfinished);
+    DurableFiles.deleteTree(unfinished);
     // The majority's state needs space twice: as a download, and in the value files.
     long needed = 2 * (size(snapshots) + size(values)) + size(settings.journalDirectory());
     if (!DiskReserve.of(settings.directory(), 0).fits(needed + 2 * settings.diskReserveBytes())) {
@@ -72,11 +72,11 @@ public final class DifferenceFiles implements DifferenceRecord {
       keep(snapshots, member.resolve(snapshots.getFileName()), true);
       keep(values, member.resolve(values.getFileName()), true);
       keep(settings.journalDirectory(), DataFile.JOURNAL.in(member), false);
-      delete(kept);
+      DurableFiles.deleteTree(kept);
       Files.move(unfinished, kept);
       DurableFiles.forceDirectory(settings.directory());
     } finally {
-      delete(unfinished);
+      DurableFiles.deleteTree(unfinished);
     }
     return kept;
   }
@@ -107,11 +107,5 @@ public final class DifferenceFiles implements DifferenceRecord {
       }
     }
     return bytes;
-  }
-
-  private static void delete(Path directory) throws IOException {
-    if (Files.exists(directory)) {
-      DurableFiles.deleteTree(directory);
-    }
   }
 }

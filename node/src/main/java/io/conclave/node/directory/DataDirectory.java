@@ -224,7 +224,7 @@ public final class DataDirectory implements AutoCloseable {
       try {
         for (String name : names(member)) {
           if (!name.equals(DataFile.LOCK.fileName) && !name.equals(DataFile.IDENTITY.fileName)) {
-            delete(member.resolve(name));
+            DurableFiles.delete(member.resolve(name));
           }
         }
         DurableFiles.forceDirectory(member);
@@ -235,14 +235,6 @@ public final class DataDirectory implements AutoCloseable {
       }
     } catch (IOException e) {
       throw StartRefused.because("cannot delete %s: %s", member, StartRefused.problemOf(e));
-    }
-  }
-
-  private static void delete(Path entry) throws IOException {
-    if (Files.isDirectory(entry)) {
-      DurableFiles.deleteTree(entry);
-    } else {
-      Files.deleteIfExists(entry);
     }
   }
 

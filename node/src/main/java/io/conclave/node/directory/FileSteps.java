@@ -4,14 +4,12 @@ import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
 import io.conclave.persistence.disk.DurableFiles;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.List;
-import java.util.stream.Stream;
 
 /**
  * The steps by which a data directory is rearranged. Each is durable before the next begins, and
@@ -24,14 +22,7 @@ record FileSteps(Runnable afterStep) {
 
   /** Returns the entries of a directory, sorted by name; none if it is not a directory. */
   static List<Path> list(Path directory) throws IOException {
-    if (!Files.isDirectory(directory)) {
-      return List.of();
-    }
-    try (Stream<Path> entries = Files.list(directory)) {
-      return entries.sorted().toList();
-    } catch (UncheckedIOException e) {
-      throw e.getCause();
-    }
+    return Files.isDirectory(directory) ? DurableFiles.list(directory) : List.of();
   }
 
   /** Returns {@code path}, with a number appended if it exists. */

@@ -126,13 +126,18 @@ public final class DurableFiles {
   /** Deletes {@code directory} recursively. Does nothing if it does not exist. */
   public static void deleteTree(Path directory) throws IOException {
     for (Path entry : list(directory)) {
-      if (Files.isDirectory(entry)) {
-        deleteTree(entry);
-      } else {
-        Files.deleteIfExists(entry);
-      }
+      delete(entry);
     }
     Files.deleteIfExists(directory);
+  }
+
+  /** Deletes a file or a whole directory, if it exists. */
+  public static void delete(Path entry) throws IOException {
+    if (Files.isDirectory(entry)) {
+      deleteTree(entry);
+    } else {
+      Files.deleteIfExists(entry);
+    }
   }
 
   public static List<Path> list(Path directory) throws IOException {

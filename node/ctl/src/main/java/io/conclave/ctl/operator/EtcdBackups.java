@@ -17,6 +17,7 @@ import io.conclave.keyspace.tree.StoredNode;
 import io.conclave.node.bootstrap.DatabaseOrigin;
 import io.conclave.persistence.backup.Backup;
 import io.conclave.persistence.backup.ClusterOrigin;
+import io.conclave.persistence.disk.DataFile;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
@@ -112,7 +113,7 @@ final class EtcdBackups {
   }
 
   private static boolean runs(Path member) throws IOException {
-    Path file = member.resolve("lock");
+    Path file = DataFile.LOCK.in(member);
     if (Files.notExists(file)) {
       return false; // a copied directory has no lock file
     }
