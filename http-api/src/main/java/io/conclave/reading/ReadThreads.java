@@ -91,11 +91,6 @@ public final class ReadThreads {
         : list;
   }
 
-  /** Runs a long read on {@link Pool#SCAN} if this thread is virtual, and otherwise at once. */
-  private <T> T readOffCarriers(Supplier<T> read) {
-    return Thread.currentThread().isVirtual() ? await(read, Pool.SCAN) : read.get();
-  }
-
   private <T> Iterator<T> offCarriers(Iterator<T> elements) {
     if (!(elements instanceof BlockingIterator<T> steps)) {
       return elements;
@@ -108,7 +103,9 @@ public final class ReadThreads {
 
       @Override
       public T next() {
-        return steps.nextMayBlock() ? readOffCarriers(steps::next) : steps.next();
+        return steps.nextMayBlock() && Thread.currentThread().isVirtual()
+            ? await(steps::next, Pool.SCAN)
+            : steps.next();
       }
     };
   }

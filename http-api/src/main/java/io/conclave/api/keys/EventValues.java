@@ -27,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * Loads the values of v1 and v2 results that may be on disk, so that a response can be measured and
@@ -77,11 +78,6 @@ public final class EventValues {
     return new Lookup.Refused(V2Error.of(V2Error.Code.RAFT_INTERNAL, why, event.index()));
   }
 
-  /** Whether {@link #deliver} has anything to load for this outcome. */
-  static boolean hasStored(Outcome outcome) {
-    return storedBytes(outcome) > 0;
-  }
-
   /**
    * Passes on the outcome of a write with its values. The outcome stands, so a value that is
    * unreadable or finds no memory is omitted.
@@ -101,20 +97,18 @@ public final class EventValues {
     }
     V2Error error = ((Outcome.Refused) outcome).error();
     List<Bytes> cached = error.causeParts().stream().map(Value::cachedOrNull).toList();
+    Outcome known = withCause(error, cached.stream().map(part -> part == null ? OMITTED : part));
     return !cached.contains(null)
-        ? CompletableFuture.completedFuture(to.apply(withCause(error, cached)))
+        ? CompletableFuture.completedFuture(to.apply(known))
         : counted(
             storedBytes(outcome),
-            () ->
-                withCause(error, error.causeParts().stream().map(EventValues::readOrOmit).toList()),
-            () ->
-                withCause(
-                    error, cached.stream().map(part -> part == null ? OMITTED : part).toList()),
+            () -> withCause(error, error.causeParts().stream().map(EventValues::readOrOmit)),
+            () -> known,
             to);
   }
 
-  private static Outcome withCause(V2Error error, List<Bytes> parts) {
-    return new Outcome.Refused(new V2Error(error.code(), List.copyOf(parts), error.index()));
+  private static Outcome withCause(V2Error error, Stream<Value> parts) {
+    return new Outcome.Refused(new V2Error(error.code(), parts.toList(), error.index()));
   }
 
   /** Reads on a thread that may block, and uses the result there while its bytes are reserved. */
@@ -178,9 +172,9 @@ public final class EventValues {
       Function<StreamedBody, A> response,
       Function<String, A> refusal) {
     PiecewiseBody.Content text =
-        (body, pieceBytes, values) -> {
+        (body, pieceBytes) -> {
           JsonBytes json = new JsonBytes(pieceBytes, body::put);
-          writer.write(json, nodes -> loaded(nodes, values));
+          writer.write(json, nodes -> loaded(nodes, body));
           body.put(json.drain());
         };
     long bytes = listedBytes(listing.node()) + LongResponses.SEND_BYTES_MIN;
@@ -202,7 +196,8 @@ public final class EventValues {
     return event.node().dir() && storedBytes(event.node()) > LISTING_BYTES_MAX;
   }
 
-  private static long storedBytes(Outcome outcome) {
+  /** Returns the bytes that {@link #deliver} has to load for this outcome. */
+  static long storedBytes(Outcome outcome) {
     return switch (outcome) {
       case Outcome.Changed(KeyEvent event) -> storedBytes(event);
       case Outcome.Refused(V2Error error) ->

@@ -323,7 +323,7 @@ public final class KeyGateway {
   private void complete(
       CompletableFuture<MemberReply<Outcome>> result, MemberReply<Outcome> reply) {
     if (reply instanceof MemberReply.Done(Outcome outcome, LogPosition position)
-        && EventValues.hasStored(outcome)) {
+        && EventValues.storedBytes(outcome) > 0) {
       values
           .deliver(outcome, loaded -> result.complete(new MemberReply.Done<>(loaded, position)))
           .exceptionally(result::completeExceptionally);

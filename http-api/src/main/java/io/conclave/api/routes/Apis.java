@@ -226,7 +226,6 @@ public final class Apis {
             slow.timed(calls),
             messageLimits,
             bodies.budget(),
-            responseBudget,
             longResponses,
             callCounters,
             () -> gateways.published().view().get().hasLeader());

@@ -20,11 +20,6 @@ final class WatchBody implements StreamedBody {
   }
 
   @Override
-  public long length() {
-    return -1;
-  }
-
-  @Override
   public void begin(Runnable wakeUp) {
     watch.attach(wakeUp);
   }

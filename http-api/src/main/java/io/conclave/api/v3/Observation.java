@@ -51,9 +51,6 @@ final class Observation implements StreamedCall {
   }
 
   @Override
-  public void clientEnds() {}
-
-  @Override
   public Optional<Message> next() {
     if (name.isEmpty() || refusal.isPresent()) {
       return Optional.empty();

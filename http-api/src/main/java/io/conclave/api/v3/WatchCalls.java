@@ -318,9 +318,6 @@ public final class WatchCalls {
     }
 
     @Override
-    public void clientEnds() {}
-
-    @Override
     public Optional<Message> next() {
       return nextResponse().map(this::message);
     }

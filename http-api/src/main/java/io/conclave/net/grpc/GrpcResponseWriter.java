@@ -21,7 +21,6 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Consumer;
 
 /**
  * Writes the response side of one gRPC call: any number of messages, then a status. A call that
@@ -143,10 +142,7 @@ final class GrpcResponseWriter {
   boolean send(Message message, Optional<Reservation> reserved, boolean isLast) {
     if (server.longResponses().needsPieces(message, reserved)) {
       Optional<PiecewiseBody> body =
-          server
-              .longResponses()
-              .open(
-                  reserved, (to, bytes, values) -> encode(message.loading(values), bytes, to::put));
+          server.longResponses().open(reserved, (to, bytes) -> encode(message, bytes, to));
       body.ifPresent(pieces -> sendInPieces(pieces, isLast));
       return body.isPresent();
     }
@@ -198,7 +194,7 @@ final class GrpcResponseWriter {
     return true;
   }
 
-  private static void encode(Message message, int pieceBytes, Consumer<Bytes> pieces)
+  private static void encode(Message message, int pieceBytes, PiecewiseBody body)
       throws LongReply.Refused {
     long length = message.encodedBytes();
     if (length > Integer.MAX_VALUE) {
@@ -208,13 +204,13 @@ final class GrpcResponseWriter {
     // The prefix waits for the first piece, so that a value that fails early yields a status.
     AtomicBoolean prefixed = new AtomicBoolean();
     Protobuf.encode(
-        message,
+        message.loading(body),
         pieceBytes,
         piece -> {
           if (!prefixed.getAndSet(true)) {
-            pieces.accept(Bytes.adopt(prefix((int) length)));
+            body.put(Bytes.adopt(prefix((int) length)));
           }
-          pieces.accept(piece);
+          body.put(piece);
         });
   }
 

@@ -30,7 +30,6 @@ public final class GrpcServer implements OtherProtocol {
   private final Calls calls;
   private final Limits limits;
   private final TransferBudget requestBudget;
-  private final ResponseBudget responseBudget;
   private final LongResponses longResponses;
   private final CallCounters counters;
 
@@ -54,21 +53,18 @@ public final class GrpcServer implements OtherProtocol {
 
   /**
    * @param requestBudget the budget for request messages while they are received
-   * @param responseBudget the budget for responses until they are sent
    * @param hasLeader whether this member knows a leader
    */
   public GrpcServer(
       Calls calls,
       Limits limits,
       TransferBudget requestBudget,
-      ResponseBudget responseBudget,
       LongResponses longResponses,
       CallCounters counters,
       BooleanSupplier hasLeader) {
     this.calls = calls;
     this.limits = limits;
     this.requestBudget = requestBudget;
-    this.responseBudget = responseBudget;
     this.longResponses = longResponses;
     this.counters = counters;
     this.hasLeader = hasLeader;
@@ -137,7 +133,7 @@ public final class GrpcServer implements OtherProtocol {
   }
 
   ResponseBudget responseBudget() {
-    return responseBudget;
+    return longResponses.budget();
   }
 
   LongResponses longResponses() {

@@ -125,11 +125,11 @@ public final class LongResponses {
       LongConsumer sentBytes) {
     return open(
         reserved,
-        (body, pieceBytes, values) -> {
+        (body, pieceBytes) -> {
           body.announce(MessageJsonWriter.length(message) + before.length() + after.length());
           sentBytes.accept(message.encodedBytes());
           JsonBytes json = new JsonBytes(pieceBytes, body::put).raw(before);
-          MessageJsonWriter.write(json, message.loading(values));
+          MessageJsonWriter.write(json, message.loading(body));
           body.put(json.raw(after).drain());
         });
   }

@@ -1,23 +1,40 @@
 package io.conclave.net.grpc;
 
 import io.conclave.base.Bytes;
-import io.conclave.net.http.ReadAhead;
+import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.wire.StreamedBody;
 import io.conclave.net.wire.TransferBudget.Reservation;
+import io.conclave.reading.ReadThreads.Pool;
 import io.conclave.reading.ValueLoader;
+import io.conclave.reading.ValueReads;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiFunction;
+import java.util.function.ToLongFunction;
 
 /**
  * One response message that is encoded while the client reads it. A virtual thread encodes it and
  * waits whenever the connection has not taken the previous piece. So the memory does not depend on
  * the size of the message, and the event loop only copies finished pieces.
+ *
+ * <p>Stored values are loaded in batches, as the encoder reaches them. The current batch is counted
+ * in the budget, so a stalled client holds one batch at most and can be evicted. The encoder's
+ * calls block, and throw {@link CancellationException} once the response is closed or evicted.
  */
-public final class PiecewiseBody implements StreamedBody {
+public final class PiecewiseBody implements StreamedBody, ValueLoader {
   /** The piece in the encoder and its copy, one in the handover, and one in the connection. */
   static final int PIECES_IN_MEMORY = 4;
 
@@ -27,12 +44,18 @@ public final class PiecewiseBody implements StreamedBody {
   /** The connection and the budget end a response that stalls. */
   private static final Duration NO_TIMEOUT = Duration.ofNanos(Long.MAX_VALUE);
 
+  /** A batch ends when it reaches this size. It amortizes the switch to a reading thread. */
+  private static final long BATCH_BYTES = 128 << 10;
+
+  private static final long BUDGET_WAIT_SECONDS = 30;
+
   private volatile Runnable wakeUp = () -> {};
   private final Handover<Bytes> pieces = new Handover<>(() -> wakeUp.run(), NO_TIMEOUT);
   private final Reservation reservation;
   private final Runnable untrack;
   private final Thread encoder;
-  private final ReadAhead values;
+  private final LongResponses responses;
+  private volatile Reservation batchOrNull;
   private boolean begun;
 
   /** The bytes that the connection has yet to take. It is positive only for measured content. */
@@ -41,20 +64,20 @@ public final class PiecewiseBody implements StreamedBody {
   /** Writes a whole response to a body, in pieces of about {@code pieceBytes}. */
   @FunctionalInterface
   public interface Content {
-    void write(PiecewiseBody body, int pieceBytes, ValueLoader values) throws LongReply.Refused;
+    void write(PiecewiseBody body, int pieceBytes) throws LongReply.Refused;
   }
 
   PiecewiseBody(LongResponses responses, Reservation reservation, int pieceBytes, Content content) {
-    this.values = new ReadAhead(responses.budget(), this::evict, responses.threads());
+    this.responses = responses;
     this.reservation = reservation;
-    this.encoder = Thread.ofVirtual().unstarted(() -> encode(responses, content, pieceBytes));
+    this.encoder = Thread.ofVirtual().unstarted(() -> encode(content, pieceBytes));
     this.untrack = responses.track(this::evict);
   }
 
-  private void encode(LongResponses responses, Content content, int pieceBytes) {
+  private void encode(Content content, int pieceBytes) {
     try {
       Protobuf.yieldToOthers();
-      content.write(this, pieceBytes, values);
+      content.write(this, pieceBytes);
       pieces.finish(Status.OK);
     } catch (CancellationException alreadyClosed) {
       pieces.remove();
@@ -63,7 +86,7 @@ public final class PiecewiseBody implements StreamedBody {
     } catch (RuntimeException failure) {
       pieces.abort(responses.statusOf(failure));
     } finally {
-      values.release();
+      releaseBatch();
     }
   }
 
@@ -80,6 +103,76 @@ public final class PiecewiseBody implements StreamedBody {
       throw new CancellationException();
     }
     Protobuf.yieldToOthers();
+  }
+
+  @Override
+  public <T> Iterator<T> loaded(
+      Iterator<T> elements,
+      ToLongFunction<T> storedBytes,
+      BiFunction<T, ValueReads, T> withValuesOrNull) {
+    return new Iterator<>() {
+      private final Queue<T> ready = new ArrayDeque<>();
+
+      @Override
+      public boolean hasNext() {
+        return !ready.isEmpty() || elements.hasNext();
+      }
+
+      @Override
+      public T next() {
+        if (ready.isEmpty()) {
+          T first = elements.next();
+          if (storedBytes.applyAsLong(first) == 0) {
+            return first;
+          }
+          loadBatch(first);
+        }
+        return ready.remove();
+      }
+
+      /** An element without stored values ends the batch, because it may load batches itself. */
+      private void loadBatch(T first) {
+        List<T> batch = new ArrayList<>(List.of(first));
+        long bytes = storedBytes.applyAsLong(first);
+        for (long last = bytes; last > 0 && bytes < BATCH_BYTES && elements.hasNext(); ) {
+          batch.add(elements.next());
+          last = storedBytes.applyAsLong(batch.getLast());
+          bytes += last;
+        }
+        reserveBatch(bytes);
+        ready.addAll(
+            responses.threads().await(() -> batch.stream().map(this::read).toList(), Pool.VALUES));
+        batchOrNull.awaitReader(PiecewiseBody.this::evict);
+      }
+
+      private T read(T element) {
+        return storedBytes.applyAsLong(element) == 0
+            ? element
+            : withValuesOrNull.apply(element, ValueReads.UNCACHED);
+      }
+    };
+  }
+
+  private void reserveBatch(long bytes) {
+    releaseBatch();
+    ResponseBudget budget = responses.budget();
+    long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(BUDGET_WAIT_SECONDS);
+    while ((batchOrNull = budget.reserveBatch(bytes).orElse(null)) == null) {
+      CompletableFuture<?> available = budget.whenBatchAvailable(bytes);
+      try {
+        available.get(endNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
+      } catch (InterruptedException | ExecutionException | TimeoutException ended) {
+        available.cancel(false);
+        evict();
+        throw new CancellationException();
+      }
+    }
+  }
+
+  private void releaseBatch() {
+    if (batchOrNull != null) {
+      batchOrNull.release();
+    }
   }
 
   /** Ends the response because other requests need its memory. Safe for any thread. */
@@ -99,11 +192,6 @@ public final class PiecewiseBody implements StreamedBody {
   }
 
   @Override
-  public long length() {
-    return -1;
-  }
-
-  @Override
   public void begin(Runnable toSendMore) {
     wakeUp = toSendMore;
     encoder.start();
@@ -120,7 +208,7 @@ public final class PiecewiseBody implements StreamedBody {
       reservation.awaitReader(FIRST_PROGRESS_BYTES, this::evict);
     }
     reservation.recordProgress(piece.length());
-    values.recordProgress(piece.length());
+    Optional.ofNullable(batchOrNull).ifPresent(batch -> batch.recordProgress(piece.length()));
     untaken.addAndGet(-piece.length());
     return Optional.of(ByteBuffer.wrap(piece.unsafeArray()));
   }

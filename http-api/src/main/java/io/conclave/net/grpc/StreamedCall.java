@@ -14,7 +14,7 @@ public interface StreamedCall {
   void receive(Message request);
 
   /** Signals that the client has finished sending. It still reads responses. */
-  void clientEnds();
+  default void clientEnds() {}
 
   /**
    * Completes when the call has accepted or refused its request. The JSON gateway waits for this
@@ -103,9 +103,6 @@ public interface StreamedCall {
     return new StreamedCall() {
       @Override
       public void receive(Message request) {}
-
-      @Override
-      public void clientEnds() {}
 
       @Override
       public Optional<Message> next() {

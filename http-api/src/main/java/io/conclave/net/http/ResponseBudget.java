@@ -77,14 +77,14 @@ public final class ResponseBudget {
    * Reserves memory for a batch of values of a response that has been admitted. A batch that is too
    * large for the budget is still sent, to few clients at once.
    */
-  Optional<Reservation> reserveBatch(long bytes) {
+  public Optional<Reservation> reserveBatch(long bytes) {
     return budget
         .reserve(Math.min(bytes, budget.bytesMax() / 2))
         .or(() -> spare.reserve(Math.min(bytes, spare.bytesMax())));
   }
 
   /** Like {@link #whenAvailable}, after {@link #reserveBatch} has failed. */
-  CompletableFuture<?> whenBatchAvailable(long bytes) {
+  public CompletableFuture<?> whenBatchAvailable(long bytes) {
     var inBudget = budget.whenAvailable(Math.min(bytes, budget.bytesMax() / 2));
     var inSpare = spare.whenAvailable(Math.min(bytes, spare.bytesMax()));
     CompletableFuture<?> either = CompletableFuture.anyOf(inBudget, inSpare);

@@ -8,7 +8,9 @@ import java.util.Optional;
  */
 public interface StreamedBody {
   /** Returns the length in bytes, or a negative number if it is not known in advance. */
-  long length();
+  default long length() {
+    return -1;
+  }
 
   /**
    * Called once, before any data is requested.

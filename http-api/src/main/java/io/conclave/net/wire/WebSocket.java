@@ -100,11 +100,6 @@ public final class WebSocket implements StreamedBody {
   }
 
   @Override
-  public long length() {
-    return -1;
-  }
-
-  @Override
   public void begin(Runnable toSendMore) {
     wakeUp = toSendMore;
     endpoint.begin(toSendMore);

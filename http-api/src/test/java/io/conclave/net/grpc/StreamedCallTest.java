@@ -67,7 +67,6 @@ final class StreamedCallTest {
             new Counting(),
             new GrpcServer.Limits(1 << 20, ReadLimits.VALUES_MAX),
             new TransferBudget(1 << 20, minute, System::nanoTime),
-            answers,
             new LongResponses(answers, () -> KeySpace.initial(1), 1 << 20, new ReadThreads(2)),
             new CallCounters(new GrpcMetrics(new PrometheusRegistry()), false),
             hasLeader::get);

@@ -3,9 +3,13 @@ package io.conclave.net.http;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.net.grpc.LongResponses;
+import io.conclave.net.grpc.PiecewiseBody;
 import io.conclave.reading.ReadThreads;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -27,11 +31,20 @@ final class ReadAheadTest {
   }
 
   private int load(int bytes) {
-    ReadAhead ahead = new ReadAhead(budget, () -> {}, new ReadThreads(2));
+    var responses =
+        new LongResponses(budget, () -> KeySpace.initial(1), 1 << 20, new ReadThreads(2));
+    var loaded = new CompletableFuture<Integer>();
+    PiecewiseBody.Content content =
+        (to, pieceBytes) ->
+            loaded.complete(
+                to.loaded(List.of(bytes).iterator(), each -> each, (each, unused) -> each).next());
+    PiecewiseBody body =
+        responses.open(Optional.of(budget.reserveAnyway(1)), content).orElseThrow();
+    body.begin(() -> loaded.complete(-1));
     try {
-      return ahead.loaded(List.of(bytes).iterator(), each -> each, (each, unused) -> each).next();
+      return loaded.join();
     } finally {
-      ahead.release();
+      body.close();
     }
   }
 }

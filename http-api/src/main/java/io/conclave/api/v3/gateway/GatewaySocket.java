@@ -160,11 +160,6 @@ final class GatewaySocket implements WebSocket.Endpoint {
   }
 
   @Override
-  public long length() {
-    return -1;
-  }
-
-  @Override
   public void begin(Runnable toSendMore) {
     wakeUp = toSendMore;
   }

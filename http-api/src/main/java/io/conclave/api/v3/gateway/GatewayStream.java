@@ -105,11 +105,6 @@ final class GatewayStream implements StreamedBody {
   }
 
   @Override
-  public long length() {
-    return -1;
-  }
-
-  @Override
   public void begin(Runnable toSendMore) {
     wakeUp = toSendMore;
   }
