@@ -80,7 +80,8 @@ public final class PiecewiseBody implements StreamedBody, ValueLoader {
       content.write(this, pieceBytes);
       pieces.finish(Status.OK);
     } catch (CancellationException alreadyClosed) {
-      pieces.remove();
+      // An eviction before begin() had no connection to wake.
+      pieces.failure().ifPresentOrElse(pieces::abort, pieces::remove);
     } catch (LongReply.Refused refused) {
       pieces.abort(refused.status());
     } catch (RuntimeException failure) {

@@ -1,6 +1,7 @@
 package io.conclave.net.grpc;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.CommandCodec;
@@ -18,6 +19,8 @@ import io.conclave.reading.ReadThreads;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 /** Long responses that keep overwritten values alive are evicted before these fill the heap. */
@@ -67,6 +70,18 @@ final class OldTreeEvictionTest {
     assertEquals(State.GOING_ON, older.state());
     overwrite(30);
     assertEquals(List.of(State.BROKEN, State.GOING_ON), List.of(older.state(), newer.state()));
+  }
+
+  @Test
+  void aResponseThatIsEvictedBeforeItBeginsWakesItsConnection() throws InterruptedException {
+    overwrite(92);
+    PiecewiseBody body = open();
+    overwrite(60);
+    assertEquals(State.BROKEN, body.state());
+    var woken = new CountDownLatch(1);
+    body.begin(woken::countDown);
+    assertTrue(woken.await(30, TimeUnit.SECONDS));
+    body.close();
   }
 
   @Test
