@@ -1,0 +1,95 @@
+package io.conclave.ctl.archive.store;
+
+import io.conclave.persistence.disk.DurableFiles;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.channels.Channels;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.Collection;
+import java.util.function.Consumer;
+
+/** Stores files in a directory, which is empty until the first upload creates it. */
+public final class DirectoryStore implements ObjectStore {
+  private static final String INCOMPLETE = ".upload";
+
+  private final Path directory;
+
+  public DirectoryStore(Path directory) {
+    this.directory = directory;
+  }
+
+  @Override
+  public String location() {
+    return directory.toString();
+  }
+
+  @Override
+  public void list(String prefix, Consumer<Item> visitor) throws IOException {
+    if (Files.notExists(directory)) {
+      return;
+    }
+    try (var files = Files.newDirectoryStream(directory)) {
+      for (Path file : files) {
+        String name = file.getFileName().toString();
+        if (name.startsWith(prefix) && !name.endsWith(INCOMPLETE)) {
+          visit(name, visitor);
+        }
+      }
+    } catch (DirectoryIteratorException failure) {
+      throw failure.getCause();
+    }
+  }
+
+  private void visit(String name, Consumer<Item> visitor) throws IOException {
+    try {
+      var file = Files.readAttributes(directory.resolve(name), BasicFileAttributes.class);
+      if (file.isRegularFile()) {
+        visitor.accept(new Item(name, file.size(), file.lastModifiedTime().toInstant()));
+      }
+    } catch (NoSuchFileException deleted) {
+      // The file was pruned during the listing.
+    }
+  }
+
+  @Override
+  public void put(String name, Path content) throws IOException {
+    DurableFiles.createDirectories(directory);
+    // The name is fixed, so that the next attempt replaces what a killed process left.
+    Path incomplete = directory.resolve(name + INCOMPLETE);
+    copy(content, incomplete);
+    DurableFiles.force(incomplete);
+    DurableFiles.replace(incomplete, directory.resolve(name));
+  }
+
+  @Override
+  public void get(String name, Path destination) throws IOException {
+    copy(directory.resolve(name), destination);
+  }
+
+  private static void copy(Path source, Path destination) throws IOException {
+    try (OutputStream out = Channels.newOutputStream(DurableFiles.rewrite(destination))) {
+      Files.copy(source, out);
+    } catch (IOException failure) {
+      Files.deleteIfExists(destination);
+      throw failure;
+    }
+  }
+
+  @Override
+  public void delete(Collection<String> names) throws IOException {
+    boolean changed = false;
+    for (String name : names) {
+      changed |= Files.deleteIfExists(directory.resolve(name));
+    }
+    if (changed) {
+      DurableFiles.forceDirectory(directory);
+    }
+  }
+
+  @Override
+  public void close() {}
+}
