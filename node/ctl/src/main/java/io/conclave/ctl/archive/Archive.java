@@ -1,17 +1,22 @@
 package io.conclave.ctl.archive;
 
 import io.conclave.base.Bytes;
+import io.conclave.ctl.archive.store.ObjectStore;
 import io.conclave.persistence.disk.DurableFiles;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
 
-/** The timelines that a directory had when it was opened. Reading takes no lock. */
-public final class Archive {
+/** The timelines that a directory or a store had when it was opened. Reading takes no lock. */
+public final class Archive implements Closeable {
   private static final String VERIFIED = "verified";
 
   /**
@@ -21,29 +26,72 @@ public final class Archive {
    */
   public record Position(Timeline timeline, long revision, Optional<String> caveat) {}
 
+  private final ArchiveFiles files;
   private final List<Timeline> timelines;
 
-  private Archive(List<Timeline> timelines) {
+  private Archive(ArchiveFiles files, List<Timeline> timelines) {
+    this.files = files;
     this.timelines = List.copyOf(timelines);
   }
 
+  /** Reads unencrypted files in place. Such an archive need not be closed. */
   public static Archive open(Path directory) throws IOException {
+    return open(new LocalFiles(directory));
+  }
+
+  /** Reads a store. Closing the archive deletes the fetched files, and closes the store. */
+  public static Archive open(ObjectStore store) throws IOException {
+    var files = new FetchedFiles(store, Path.of(System.getProperty("java.io.tmpdir")));
+    try {
+      return open(files);
+    } catch (IOException failed) {
+      files.close();
+      throw failed;
+    }
+  }
+
+  public static Archive open(ArchiveFiles files) throws IOException {
     List<Timeline> timelines = new ArrayList<>();
-    for (Listing listing : Listing.of(directory)) {
+    for (Listing listing : Listing.of(files)) {
       if (!listing.all(FileName.Kind.DB).isEmpty()) {
         timelines.add(new Timeline(listing));
       }
     }
     if (timelines.isEmpty()) {
-      throw empty(directory);
+      throw empty(files);
     }
-    return new Archive(timelines);
+    return new Archive(files, byAge(timelines));
   }
 
-  static IOException empty(Path directory) {
+  /**
+   * Sorts timelines by their ends. Whatever the clocks said, a timeline stays after its ancestors,
+   * and an end in the future does not count.
+   */
+  private static List<Timeline> byAge(List<Timeline> byNumber) {
+    Map<TimelineId, Instant> ends = new HashMap<>();
+    for (Timeline timeline : byNumber) {
+      Instant end = timeline.endsInFuture() ? Instant.MIN : timeline.end();
+      for (TimelineId ancestor : timeline.ancestors()) {
+        Instant earlier = ends.getOrDefault(ancestor, Instant.MIN);
+        end = earlier.isAfter(end) ? earlier : end;
+      }
+      ends.put(timeline.id(), end);
+    }
+    return byNumber.stream()
+        .sorted(Comparator.comparing(each -> ends.getOrDefault(each.id(), Instant.MIN)))
+        .toList();
+  }
+
+  static IOException empty(ArchiveFiles files) {
     return new IOException(
-        directory
-            + " has no snapshot of an archive: give the directory of 'conclavectl archive run'");
+        files.withLocation(files.directory().toString())
+            + " has no snapshot of an archive: give the directory of 'conclavectl archive run'"
+            + " or its copy");
+  }
+
+  @Override
+  public void close() throws IOException {
+    files.close();
   }
 
   /** Returns at least one timeline, oldest first. */

@@ -22,7 +22,7 @@ public final class ArchiveCheck {
   public static List<String> problems(Path directory, Consumer<String> lines) throws IOException {
     List<Listing> timelines = Listing.of(directory);
     if (timelines.isEmpty()) {
-      throw Archive.empty(directory);
+      throw Archive.empty(new LocalFiles(directory));
     }
     long bytes =
         timelines.stream()
@@ -31,12 +31,12 @@ public final class ArchiveCheck {
             .sum();
     var progress = new Progress("checking the files", bytes, lines);
     List<String> problems = new ArrayList<>();
-    int expected = timelines.getFirst().timeline();
+    int expected = timelines.getFirst().timeline().number();
     for (Listing files : timelines) {
-      if (files.timeline() != expected) {
+      if (files.timeline().number() != expected) {
         problems.add("all files of timeline " + expected + " are missing");
       }
-      expected = files.timeline() + 1;
+      expected = files.timeline().number() + 1;
       findMissing(files, problems);
       for (FileName name : files.names()) {
         try {

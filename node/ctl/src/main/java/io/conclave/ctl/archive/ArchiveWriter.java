@@ -15,6 +15,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,7 +34,8 @@ public final class ArchiveWriter implements Closeable {
   private @Nullable SegmentWriter pending;
   private Optional<Origin> origin = Optional.empty();
   private volatile Optional<Base> newestBase = Optional.empty();
-  private volatile int timeline;
+  private volatile TimelineId timeline = TimelineId.NONE;
+  private List<TimelineId> ancestors = List.of();
   private volatile long last;
   private long newestTime;
   private volatile Instant end = Instant.EPOCH;
@@ -79,11 +81,13 @@ public final class ArchiveWriter implements Closeable {
     discard();
     Housekeeping.prune(Listing.of(directory), Instant.MIN, base -> false);
     List<Listing> all = Listing.of(directory);
-    timeline = all.isEmpty() ? 0 : all.getLast().timeline();
+    timeline = all.isEmpty() ? TimelineId.NONE : all.getLast().timeline();
     origin = Optional.empty();
+    ancestors = List.of();
     if (!all.isEmpty() && !all.getLast().all(FileName.Kind.DB).isEmpty()) {
       var newest = new Timeline(all.getLast());
       origin = Optional.of(newest.origin());
+      ancestors = newest.ancestors();
       last = newest.last();
       newestBase = Optional.of(newest.bases().getLast());
       end = newest.end();
@@ -93,10 +97,14 @@ public final class ArchiveWriter implements Closeable {
 
   /** Whether the archive has no files yet. */
   public boolean isEmpty() {
-    return timeline == 0;
+    return timeline.equals(TimelineId.NONE);
   }
 
   public int timelineNumber() {
+    return timeline.number();
+  }
+
+  public TimelineId timelineId() {
     return timeline;
   }
 
@@ -158,7 +166,17 @@ public final class ArchiveWriter implements Closeable {
   /** Begins a timeline with a snapshot, which is moved into the archive. */
   public void begin(Origin source, Path snapshot, Instant time) throws IOException {
     discard();
-    publish(timeline + 1, source, new Base(snapshot, SnapshotRecords.revision(snapshot), time));
+    List<TimelineId> earlier =
+        isEmpty()
+            ? List.of()
+            : Stream.concat(Stream.of(timeline), ancestors.stream())
+                .limit(Timeline.ANCESTORS_MAX)
+                .toList();
+    publish(
+        timeline.next(),
+        earlier,
+        source,
+        new Base(snapshot, SnapshotRecords.revision(snapshot), time));
     reload();
   }
 
@@ -169,11 +187,12 @@ public final class ArchiveWriter implements Closeable {
 
   /** Like {@link #addBase(Path, Instant)}, but does not read the whole file for its revision. */
   public void addBase(Base base) throws IOException {
-    publish(timeline, origin.orElseThrow(), base);
+    publish(timeline, ancestors, origin.orElseThrow(), base);
   }
 
-  private void publish(int number, Origin source, Base base) throws IOException {
-    FileName name = FileName.at(FileName.Kind.INFO, number, base.revision(), base.time());
+  private void publish(TimelineId id, List<TimelineId> earlier, Origin source, Base base)
+      throws IOException {
+    FileName name = FileName.at(FileName.Kind.INFO, id, base.revision(), base.time());
     Path part = directory.resolve(name.as(FileName.Kind.PART).text());
     Files.move(base.file(), part);
     DurableFiles.force(part);
@@ -181,7 +200,7 @@ public final class ArchiveWriter implements Closeable {
     try (FileChannel channel = DurableFiles.open(info)) {
       DurableFiles.writeFully(
           channel.truncate(0),
-          new BaseInfo(source, BaseInfo.sha256Of(part)).encode(name).asBuffer());
+          new BaseInfo(source, BaseInfo.sha256Of(part), earlier).encode(name).asBuffer());
       channel.force(true);
     }
     DurableFiles.replace(info, directory.resolve(name.text()));

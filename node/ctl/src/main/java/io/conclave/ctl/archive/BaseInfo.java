@@ -7,12 +7,15 @@ import io.conclave.etcd.v3.SnapshotHash;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
+import java.util.List;
 
 /**
  * The metadata of a snapshot in the archive: the origin of its timeline, and its SHA-256. It is
  * stored in the snapshot's {@code .info} file, which contains only a {@link Footer}.
+ *
+ * @param ancestors the last few timelines that its archiver wrote before this one, newest first
  */
-record BaseInfo(Origin origin, Bytes sha256) {
+record BaseInfo(Origin origin, Bytes sha256, List<TimelineId> ancestors) {
   /** Returns the SHA-256 at the end of a snapshot, without verifying it. */
   static Bytes sha256Of(Path snapshot) throws IOException {
     try (FileChannel channel = FileChannel.open(snapshot)) {
@@ -24,13 +27,16 @@ record BaseInfo(Origin origin, Bytes sha256) {
   Bytes encode(FileName name) {
     return Footer.encode(
         name,
-        fields ->
-            fields
-                .writeBoolean(origin.isConclave())
-                .writeLong(origin.clusterId())
-                .writeText(origin.cause().name())
-                .writeText(origin.reason())
-                .writeBytes(sha256));
+        fields -> {
+          fields
+              .writeBoolean(origin.isConclave())
+              .writeLong(origin.clusterId())
+              .writeText(origin.cause().name())
+              .writeText(origin.reason())
+              .writeBytes(sha256)
+              .writeVarint(ancestors.size());
+          ancestors.forEach(id -> fields.writeVarint(id.number()).writeText(id.unique()));
+        });
   }
 
   static BaseInfo read(Path file) throws IOException {
@@ -46,7 +52,13 @@ record BaseInfo(Origin origin, Bytes sha256) {
               fields.readLong(),
               Origin.Cause.valueOf(fields.readText()),
               fields.readText());
-      return new BaseInfo(origin, fields.readBytes());
+      Bytes sha256 = fields.readBytes();
+      // The files of release 1.1.0 end here.
+      List<TimelineId> ancestors =
+          fields.remaining() == 0
+              ? List.of()
+              : fields.readList(2, in -> new TimelineId((int) in.readNatural(), in.readText()));
+      return new BaseInfo(origin, sha256, ancestors);
     } catch (MalformedData | IllegalArgumentException malformed) {
       throw DamagedArchive.altered(file, malformed.getMessage());
     }

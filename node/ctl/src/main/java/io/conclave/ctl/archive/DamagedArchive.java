@@ -26,11 +26,17 @@ public final class DamagedArchive extends IOException {
     return this;
   }
 
+  /** Names the stored file in place of its fetched copy. */
+  DamagedArchive in(ArchiveFiles source) {
+    return new DamagedArchive(source.withLocation(String.valueOf(getMessage())))
+        .after(revisionBefore);
+  }
+
   static DamagedArchive altered(Path file, @Nullable String finding) {
     return new DamagedArchive(file + " is altered or damaged: " + finding);
   }
 
-  static DamagedArchive missingChanges(Path directory, int timeline, long first, long last) {
+  static DamagedArchive missingChanges(Path directory, TimelineId timeline, long first, long last) {
     return new DamagedArchive(
         "%s is missing: no file has the revisions %d to %d"
             .formatted(

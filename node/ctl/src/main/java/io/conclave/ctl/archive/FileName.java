@@ -6,6 +6,7 @@ import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.Comparator;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -17,9 +18,9 @@ import java.util.regex.Pattern;
  * @param last the last revision of a segment, or the only one of another file
  * @param time is not part of a segment's name
  */
-record FileName(Kind kind, int timeline, long revision, long last, Instant time) {
+record FileName(Kind kind, TimelineId timeline, long revision, long last, Instant time) {
   private static final Pattern SYNTAX =
-      Pattern.compile("(\\d{4,9})-(\\d{12,19})-([\\dTZ.]{12,20})\\.([a-z]+)");
+      Pattern.compile("(\\d{4,9})(?:_([0-9a-f]{16}))?-(\\d{12,19})-([\\dTZ.]{12,20})\\.([a-z]+)");
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss.SSS'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
 
@@ -50,11 +51,11 @@ record FileName(Kind kind, int timeline, long revision, long last, Instant time)
     }
   }
 
-  static FileName segment(int timeline, long first, long last) {
+  static FileName segment(TimelineId timeline, long first, long last) {
     return new FileName(Kind.CHANGES, timeline, first, last, Instant.EPOCH);
   }
 
-  static FileName at(Kind kind, int timeline, long revision, Instant time) {
+  static FileName at(Kind kind, TimelineId timeline, long revision, Instant time) {
     return new FileName(
         kind, timeline, revision, revision, Instant.ofEpochMilli(time.toEpochMilli()));
   }
@@ -66,13 +67,15 @@ record FileName(Kind kind, int timeline, long revision, long last, Instant time)
       return Optional.empty();
     }
     try {
-      Kind kind = Kind.valueOf(parts.group(4).toUpperCase(Locale.ROOT));
-      int timeline = Integer.parseInt(parts.group(1));
-      long revision = Long.parseLong(parts.group(2));
+      Kind kind = Kind.valueOf(parts.group(5).toUpperCase(Locale.ROOT));
+      var timeline =
+          new TimelineId(
+              Integer.parseInt(parts.group(1)), Objects.requireNonNullElse(parts.group(2), ""));
+      long revision = Long.parseLong(parts.group(3));
       return Optional.of(
           kind.isSegment()
-              ? segment(timeline, revision, Long.parseLong(parts.group(3))).as(kind)
-              : at(kind, timeline, revision, TIME.parse(parts.group(3), Instant::from)));
+              ? segment(timeline, revision, Long.parseLong(parts.group(4))).as(kind)
+              : at(kind, timeline, revision, TIME.parse(parts.group(4), Instant::from)));
     } catch (IllegalArgumentException | DateTimeException foreign) {
       return Optional.empty();
     }
@@ -86,8 +89,8 @@ record FileName(Kind kind, int timeline, long revision, long last, Instant time)
     String end = kind.isSegment() ? String.format(Locale.ROOT, "%012d", last) : TIME.format(time);
     return String.format(
         Locale.ROOT,
-        "%04d-%012d-%s.%s",
-        timeline,
+        "%s%012d-%s.%s",
+        timeline.prefix(),
         revision,
         end,
         kind.name().toLowerCase(Locale.ROOT));

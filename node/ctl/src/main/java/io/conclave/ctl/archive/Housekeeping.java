@@ -35,10 +35,11 @@ final class Housekeeping {
       old = old.subList(0, old.size() - 1);
     }
     for (Listing files : timelines) {
-      boolean isObsolete = !old.isEmpty() && files.timeline() < old.getLast().timeline();
+      boolean isObsolete =
+          !old.isEmpty() && files.timeline().number() < old.getLast().timeline().number();
       boolean hasWork = isObsolete || !files.all(FileName.Kind.PART).isEmpty();
       for (FileName base : old) {
-        if (base.timeline() == files.timeline() && !base.equals(old.getLast())) {
+        if (base.timeline().equals(files.timeline()) && !base.equals(old.getLast())) {
           DurableFiles.replace(files.path(base), files.path(base.as(FileName.Kind.PART)));
           hasWork = true;
         }

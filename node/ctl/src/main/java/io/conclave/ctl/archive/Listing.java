@@ -2,32 +2,30 @@ package io.conclave.ctl.archive;
 
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
-import java.nio.file.DirectoryIteratorException;
-import java.nio.file.DirectoryStream;
-import java.nio.file.FileSystemException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 
 /** The files that one timeline had at one moment, in {@link FileName#ORDER}. */
-record Listing(Path directory, int timeline, List<FileName> names) {
-  private static final int ATTEMPTS_MAX = 5;
+record Listing(ArchiveFiles source, TimelineId timeline, List<FileName> names) {
+  Listing(Path directory, TimelineId timeline, List<FileName> names) {
+    this(new LocalFiles(directory), timeline, names);
+  }
 
-  /** Lists all timelines, oldest first. */
+  /** Lists all timelines by their numbers, which is oldest first for those of one archiver. */
   static List<Listing> of(Path directory) throws IOException {
-    // One pass beside the writer can show a new file and miss an older one.
-    Set<String> entries = entries(directory);
-    Set<String> before = Set.of();
-    for (int attempt = 1; attempt < ATTEMPTS_MAX && !entries.equals(before); attempt++) {
-      before = entries;
-      entries = entries(directory);
-    }
-    Map<Integer, Listing> timelines = new TreeMap<>();
+    return of(new LocalFiles(directory));
+  }
+
+  static List<Listing> of(ArchiveFiles source) throws IOException {
+    return of(source, source.list());
+  }
+
+  static List<Listing> of(ArchiveFiles source, Collection<String> entries) {
+    Map<TimelineId, Listing> timelines = new TreeMap<>();
     entries.stream()
         .flatMap(entry -> FileName.parse(entry).stream())
         .sorted(FileName.ORDER)
@@ -35,29 +33,10 @@ record Listing(Path directory, int timeline, List<FileName> names) {
             name ->
                 timelines
                     .computeIfAbsent(
-                        name.timeline(),
-                        number -> new Listing(directory, number, new ArrayList<>()))
+                        name.timeline(), id -> new Listing(source, id, new ArrayList<>()))
                     .names
                     .add(name));
     return List.copyOf(timelines.values());
-  }
-
-  private static Set<String> entries(Path directory) throws IOException {
-    Set<String> entries = new HashSet<>();
-    try (DirectoryStream<Path> files = Files.newDirectoryStream(directory)) {
-      files.forEach(file -> entries.add(file.getFileName().toString()));
-    } catch (AccessDeniedException denied) {
-      throw denied(denied);
-    } catch (FileSystemException failed) {
-      throw Files.isDirectory(directory)
-          ? failed
-          : new IOException(
-              directory + " is not a directory: give the directory of 'conclavectl archive run'",
-              failed);
-    } catch (DirectoryIteratorException failed) {
-      throw new IOException("cannot list " + directory + ": " + failed.getCause(), failed);
-    }
-    return entries;
   }
 
   static IOException denied(AccessDeniedException denied) {
@@ -70,14 +49,22 @@ record Listing(Path directory, int timeline, List<FileName> names) {
 
   /** Lists this timeline again. */
   Listing refreshed() throws IOException {
-    return of(directory).stream()
-        .filter(other -> other.timeline == timeline)
+    return of(source).stream()
+        .filter(other -> other.timeline.equals(timeline))
         .findAny()
-        .orElse(new Listing(directory, timeline, List.of()));
+        .orElse(new Listing(source, timeline, List.of()));
+  }
+
+  Path directory() {
+    return source.directory();
+  }
+
+  Path fetch(FileName name) throws IOException {
+    return source.fetch(name.text());
   }
 
   Path path(FileName name) {
-    return directory.resolve(name.text());
+    return directory().resolve(name.text());
   }
 
   List<FileName> all(FileName.Kind kind) {
@@ -104,12 +91,12 @@ record Listing(Path directory, int timeline, List<FileName> names) {
     for (FileName segment : segments()) {
       if (segment.revision() > next && next <= last) {
         missing.add(
-            DamagedArchive.missingChanges(directory, timeline, next, segment.revision() - 1));
+            DamagedArchive.missingChanges(directory(), timeline, next, segment.revision() - 1));
       }
       next = Math.max(next, segment.last() + 1);
     }
     if (next <= last) {
-      missing.add(DamagedArchive.missingChanges(directory, timeline, next, last));
+      missing.add(DamagedArchive.missingChanges(directory(), timeline, next, last));
     }
     return missing;
   }

@@ -11,12 +11,15 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.IntStream;
 
 /**
  * An unbroken run of one cluster's revisions: a base, every change after it, and further bases. It
  * ends where it ended when the archive was opened. Not thread-safe.
  */
 public final class Timeline {
+  static final int ANCESTORS_MAX = 8;
+
   private static final Origin UNKNOWN =
       new Origin(false, 0, Origin.Cause.NEW_SOURCE, "the description of the timeline is damaged");
 
@@ -33,6 +36,7 @@ public final class Timeline {
   }
 
   private final Origin origin;
+  private final List<TimelineId> ancestors;
   private final List<Base> bases;
   private final long last;
   private Listing listing;
@@ -44,10 +48,15 @@ public final class Timeline {
   Timeline(Listing files) throws IOException {
     listing = files;
     segments = files.segments();
-    origin = readOrigin(files);
+    Optional<BaseInfo> info = readInfo(files);
+    origin = info.map(BaseInfo::origin).orElse(UNKNOWN);
+    ancestors =
+        id().unique().isEmpty()
+            ? numberedBefore(number())
+            : info.map(BaseInfo::ancestors).orElse(List.of());
     bases =
         files.all(FileName.Kind.DB).stream()
-            .map(name -> new Base(files.path(name), name.revision(), name.time()))
+            .map(name -> new Base(files.path(name), name.revision(), name.time(), files.source()))
             .toList();
     last = Math.max(bases.getLast().revision(), segments.isEmpty() ? 0 : segments.getLast().last());
     end =
@@ -66,21 +75,42 @@ public final class Timeline {
     }
   }
 
-  private static Origin readOrigin(Listing files) throws IOException {
+  /** Returns the ancestors of a timeline of release 1.1.0, which did not record them. */
+  private static List<TimelineId> numberedBefore(int number) {
+    return IntStream.iterate(number - 1, each -> each > 0, each -> each - 1)
+        .limit(ANCESTORS_MAX)
+        .mapToObj(each -> new TimelineId(each, ""))
+        .toList();
+  }
+
+  private static Optional<BaseInfo> readInfo(Listing files) throws IOException {
     for (FileName info : files.all(FileName.Kind.INFO).reversed()) {
       try {
-        return BaseInfo.read(files.path(info)).origin();
+        return Optional.of(BaseInfo.read(files.fetch(info)));
       } catch (DamagedArchive | NoSuchFileException unusable) {
         // Each base has a copy of the origin.
       } catch (AccessDeniedException denied) {
         throw Listing.denied(denied);
       }
     }
-    return UNKNOWN;
+    return Optional.empty();
   }
 
   public int number() {
+    return id().number();
+  }
+
+  public TimelineId id() {
     return listing.timeline();
+  }
+
+  List<TimelineId> ancestors() {
+    return ancestors;
+  }
+
+  /** Whether the archiver of {@code other} began this timeline directly after that one. */
+  public boolean follows(Timeline other) {
+    return ancestors.indexOf(other.id()) == 0;
   }
 
   public Origin origin() {
@@ -158,11 +188,13 @@ public final class Timeline {
                 ? rest.within(0, name.revision() - 1)
                 : rest.within(name.last() + 1, last);
       } catch (DamagedArchive damaged) {
-        throw damaged.after(
-            segments.stream()
-                .mapToLong(FileName::last)
-                .filter(each -> each < next)
-                .reduce(first(), Math::max));
+        throw damaged
+            .in(listing.source())
+            .after(
+                segments.stream()
+                    .mapToLong(FileName::last)
+                    .filter(each -> each < next)
+                    .reduce(first(), Math::max));
       }
     }
     return true;
@@ -171,7 +203,7 @@ public final class Timeline {
   /** Opens the segment with a revision, even if the writer has merged it since the listing. */
   private Segment open(long revision) throws IOException {
     try {
-      return Segment.open(listing.path(segmentWith(revision)));
+      return Segment.open(listing.fetch(segmentWith(revision)));
     } catch (NoSuchFileException replaced) {
       listing = listing.refreshed();
       segments = listing.segments();
@@ -180,7 +212,7 @@ public final class Timeline {
             "revision %d has just been pruned from %s: choose a later moment, or raise --keep"
                 .formatted(revision, listing.directory()));
       }
-      return Segment.open(listing.path(segmentWith(revision)));
+      return Segment.open(listing.fetch(segmentWith(revision)));
     }
   }
 
@@ -188,13 +220,13 @@ public final class Timeline {
     int found =
         Collections.binarySearch(
             segments,
-            FileName.segment(number(), revision, revision),
+            FileName.segment(id(), revision, revision),
             Comparator.comparingLong(FileName::last));
     int index = found < 0 ? -found - 1 : found;
     long begins = index < segments.size() ? segments.get(index).revision() : last + 1;
     if (begins > revision) {
       long before = index == 0 ? first() : segments.get(index - 1).last();
-      throw DamagedArchive.missingChanges(listing.directory(), number(), before + 1, begins - 1);
+      throw DamagedArchive.missingChanges(listing.directory(), id(), before + 1, begins - 1);
     }
     return segments.get(index);
   }

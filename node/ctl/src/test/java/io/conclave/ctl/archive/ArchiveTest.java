@@ -52,7 +52,9 @@ final class ArchiveTest {
 
   @Test
   void filesOfVersion1StayReadable() throws IOException {
-
+    Path base = newest().bases().getFirst().file();
+    Files.move(base, directory.resolve("0001-000000000063-19700101T000103.000Z.db"));
+    Files.delete(Path.of(base.toString().replace(".db", ".info")));
     for (String line : Files.readAllLines(Path.of("src/test/resources/archive-v1.hex"))) {
       String[] parts = line.split(" ", 2);
       Files.write(directory.resolve(parts[0]), HexFormat.of().parseHex(parts[1]));
@@ -269,7 +271,7 @@ final class ArchiveTest {
   }
 
   private Path segment(long first, long last) {
-    return directory.resolve(FileName.segment(1, first, last).text());
+    return directory.resolve(FileName.segment(writer.timelineId(), first, last).text());
   }
 
   private Timeline newest() throws IOException {
