@@ -1,8 +1,6 @@
 package io.conclave.ctl.archive;
 
-import io.conclave.base.Bytes;
 import io.conclave.ctl.archive.store.ObjectStore;
-import io.conclave.persistence.disk.DurableFiles;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -17,7 +15,6 @@ import java.util.function.Predicate;
 
 /** The timelines that a directory or a store had when it was opened. Reading takes no lock. */
 public final class Archive implements Closeable {
-  private static final String VERIFIED = "verified";
 
   /**
    * A state of the cluster that the archive has.
@@ -150,19 +147,5 @@ public final class Archive implements Closeable {
 
   private static String endOf(Timeline timeline) {
     return "revision %d (%s)".formatted(timeline.last(), timeline.end());
-  }
-
-  /** Notes for the archiver's metrics that the archive has just passed a verification. */
-  public static void recordVerification(Path directory) {
-    try {
-      DurableFiles.write(directory.resolve(VERIFIED), Bytes.EMPTY);
-    } catch (IOException readOnly) {
-      // A read-only copy can be verified too.
-    }
-  }
-
-  /** Returns the time of the last successful verification, or the epoch if there was none. */
-  public static Instant lastVerification(Path directory) {
-    return Instant.ofEpochMilli(directory.resolve(VERIFIED).toFile().lastModified());
   }
 }

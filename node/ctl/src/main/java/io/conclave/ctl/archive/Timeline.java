@@ -113,6 +113,10 @@ public final class Timeline {
     return ancestors.indexOf(other.id()) == 0;
   }
 
+  Listing listing() {
+    return listing;
+  }
+
   public Origin origin() {
     return origin;
   }

@@ -4,6 +4,9 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.conclave.ctl.archive.Archive;
 import io.conclave.ctl.archive.ArchiveWriter;
+import io.conclave.ctl.archive.CopyState;
+import io.conclave.ctl.archive.Coverage;
+import io.conclave.ctl.archive.Verifications;
 import io.prometheus.metrics.core.metrics.GaugeWithCallback;
 import io.prometheus.metrics.expositionformats.PrometheusTextFormatWriter;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
@@ -12,6 +15,7 @@ import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Optional;
 import java.util.function.DoubleSupplier;
 
 /**
@@ -20,10 +24,17 @@ import java.util.function.DoubleSupplier;
 public final class ArchiveMetrics implements AutoCloseable {
   private final PrometheusRegistry registry = new PrometheusRegistry();
   private final HttpServer server;
+  private final Path directory;
+  private volatile Optional<Coverage> coverage = Optional.empty();
 
   public ArchiveMetrics(
-      InetSocketAddress address, Path directory, ArchiveWriter writer, Duration snapshotInterval)
+      InetSocketAddress address,
+      Path directory,
+      ArchiveWriter writer,
+      Duration snapshotInterval,
+      Duration keep)
       throws IOException {
+    this.directory = directory;
     gauge(
         "age_seconds",
         "The time since the newest durable revision was the cluster's current one.",
@@ -40,7 +51,25 @@ public final class ArchiveMetrics implements AutoCloseable {
     gauge(
         "verified_timestamp_seconds",
         "The time of the last successful 'archive verify', or 0.",
-        () -> (double) Archive.lastVerification(directory).getEpochSecond());
+        () ->
+            (double) Verifications.read(directory).passed().orElse(Instant.EPOCH).getEpochSecond());
+    gauge(
+        "verification_failed",
+        "1 if the last 'archive verify' found a problem, otherwise 0.",
+        () -> Verifications.read(directory).failed().isPresent() ? 1 : 0);
+    gauge(
+        "oldest_timestamp_seconds",
+        "The oldest restorable moment, or NaN.",
+        () -> coverage.map(past -> (double) past.start().getEpochSecond()).orElse(Double.NaN));
+    gauge("keep_seconds", "The value of --keep.", () -> (double) keep.toSeconds());
+    gauge(
+        "missing_ranges",
+        "The number of runs of revisions whose files are lost.",
+        () -> coverage.map(past -> past.missing().size()).orElse(0));
+    gauge(
+        "copy_lag_seconds",
+        "The time by which the copy is behind the archive, or NaN without a copy.",
+        this::copyLag);
     gauge(
         "disk_free_bytes",
         "The free space on the archive's disk.",
@@ -52,6 +81,24 @@ public final class ArchiveMetrics implements AutoCloseable {
     server.setExecutor(task -> Thread.ofPlatform().daemon().name("metrics").start(task));
     server.createContext("/metrics", this::respond);
     server.start();
+  }
+
+  private double copyLag() {
+    try {
+      return CopyState.read(directory)
+          .flatMap(copy -> coverage.map(past -> past.lagOf(copy).toMillis() / 1000.0))
+          .orElse(Double.NaN);
+    } catch (IOException unreadable) {
+      return Double.POSITIVE_INFINITY;
+    }
+  }
+
+  private Optional<Coverage> readCoverage() {
+    try {
+      return Optional.of(Coverage.of(Archive.open(directory)));
+    } catch (IOException nothingRestorable) {
+      return Optional.empty();
+    }
   }
 
   private static double age(Instant time) {
@@ -68,6 +115,7 @@ public final class ArchiveMetrics implements AutoCloseable {
 
   private void respond(HttpExchange exchange) throws IOException {
     try (exchange) {
+      coverage = readCoverage();
       exchange.getResponseHeaders().set("Content-Type", PrometheusTextFormatWriter.CONTENT_TYPE);
       exchange.sendResponseHeaders(200, 0);
       PrometheusTextFormatWriter.builder()

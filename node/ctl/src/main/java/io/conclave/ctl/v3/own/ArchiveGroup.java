@@ -8,7 +8,12 @@ import picocli.CommandLine.Command;
 @Command(
     name = "archive",
     description = "keep every revision of Conclave or etcd in a directory",
-    subcommands = {ArchiveRun.class, ArchiveVerify.class, ArchiveRestore.class})
+    subcommands = {
+      ArchiveRun.class,
+      ArchiveStatus.class,
+      ArchiveVerify.class,
+      ArchiveRestore.class
+    })
 public final class ArchiveGroup {
   /** The importer's own check misses the memory that a replay needs beside the keys. */
   static Failure heapTooSmall() {

@@ -83,7 +83,7 @@ final class ArchiveRun extends AdminCommand {
     Client client = client();
     try (var writer = ArchiveWriter.open(directory)) {
       rememberKeep(directory);
-      Optional<ArchiveMetrics> metrics = metrics(directory, writer, interval);
+      Optional<ArchiveMetrics> metrics = metrics(directory, writer, interval, kept);
       try {
         runUntilSignal(
             new Archiver(
@@ -106,7 +106,7 @@ final class ArchiveRun extends AdminCommand {
     }
   }
 
-  private static Duration period(String flag, String text) throws Failure {
+  static Duration period(String flag, String text) throws Failure {
     try {
       Duration period = Moment.duration(text);
       if (period.toSeconds() >= 1 && period.compareTo(PERIOD_MAX) <= 0) {
@@ -143,8 +143,8 @@ final class ArchiveRun extends AdminCommand {
     }
   }
 
-  private Optional<ArchiveMetrics> metrics(Path directory, ArchiveWriter writer, Duration interval)
-      throws Failure {
+  private Optional<ArchiveMetrics> metrics(
+      Path directory, ArchiveWriter writer, Duration interval, Duration kept) throws Failure {
     if (metricsAddress == null) {
       return Optional.empty();
     }
@@ -155,7 +155,7 @@ final class ArchiveRun extends AdminCommand {
     }
     try {
       var address = new InetSocketAddress(parts.group(1), Integer.parseInt(parts.group(2)));
-      return Optional.of(new ArchiveMetrics(address, directory, writer, interval));
+      return Optional.of(new ArchiveMetrics(address, directory, writer, interval, kept));
     } catch (IOException | IllegalArgumentException failed) {
       throw Exit.ERROR.because(
           "cannot listen at %s (%s): give --listen-metrics a free port of this machine"

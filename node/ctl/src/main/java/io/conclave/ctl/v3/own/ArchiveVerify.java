@@ -1,6 +1,6 @@
 package io.conclave.ctl.v3.own;
 
-import io.conclave.ctl.archive.Archive;
+import io.conclave.ctl.archive.Verifications;
 import io.conclave.ctl.archive.replay.Verification;
 import io.conclave.ctl.history.TerminalText;
 import io.conclave.ctl.process.Failure;
@@ -36,11 +36,16 @@ final class ArchiveVerify extends AdminCommand {
     } catch (OutOfMemoryError full) {
       throw ArchiveGroup.heapTooSmall();
     }
+    try {
+      Verifications.save(directory, problems);
+    } catch (IOException readOnly) {
+      // A read-only copy can be verified too.
+    }
     if (!problems.isEmpty()) {
       problems.forEach(console().err()::println);
       throw Exit.ERROR.because("the archive has " + TerminalText.count(problems.size(), "problem"));
     }
-    Archive.recordVerification(directory);
+
     report("All files are intact.");
   }
 

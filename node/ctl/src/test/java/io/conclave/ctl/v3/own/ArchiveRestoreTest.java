@@ -8,10 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.conclave.auth.AuthChange;
 import io.conclave.base.Bytes;
 import io.conclave.ctl.Conclavectl;
-import io.conclave.ctl.archive.Archive;
 import io.conclave.ctl.archive.ArchiveWriter;
 import io.conclave.ctl.archive.Entry;
 import io.conclave.ctl.archive.Origin;
+import io.conclave.ctl.archive.Verifications;
 import io.conclave.ctl.process.Console;
 import io.conclave.etcd.v3.EtcdExport;
 import io.conclave.etcd.v3.ImportOptions;
@@ -144,7 +144,7 @@ class ArchiveRestoreTest {
     add(put("/key", tree.revision(), 0), 0);
     writer.addBase(snapshot(), START.plusSeconds(60));
     assertContains(verify(1), "the key /key has");
-    assertEquals(Instant.EPOCH, Archive.lastVerification(archive));
+    assertEquals(Optional.empty(), Verifications.read(archive).passed());
   }
 
   @ParameterizedTest

@@ -1,0 +1,84 @@
+package io.conclave.ctl.v3.own;
+
+import io.conclave.ctl.archive.Archive;
+import io.conclave.ctl.archive.CopyState;
+import io.conclave.ctl.archive.Coverage;
+import io.conclave.ctl.archive.Verifications;
+import io.conclave.ctl.archive.store.StoreOptions;
+import io.conclave.ctl.history.TerminalText;
+import io.conclave.ctl.process.Failure;
+import io.conclave.ctl.v3.command.AdminCommand;
+import io.conclave.ctl.v3.command.Exit;
+import io.conclave.ctl.v3.command.Printer;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code archive status}. */
+@Command(
+    name = "status",
+    description = "show the restorable periods, the copy's lag and the last verification")
+final class ArchiveStatus extends AdminCommand {
+  @Parameters(paramLabel = "DIR", hideParamSyntax = true, description = "the archive, or a copy")
+  List<String> arguments = new ArrayList<>();
+
+  @Option(
+      names = "--max-age",
+      paramLabel = "TIME",
+      description = "fail if the archive or its copy ends longer ago than this")
+  @Nullable String maxAge;
+
+  @Mixin StoreOptions stores = new StoreOptions();
+
+  @Override
+  public void run() throws Failure {
+    String location =
+        only(arguments, "archive status needs the directory of the archive, or its copy");
+    boolean isJson = printer().format() == Printer.Format.JSON;
+    if (!isJson && printer().format() != Printer.Format.SIMPLE) {
+      throw printer().unsupported();
+    }
+    Optional<Duration> limit =
+        maxAge == null ? Optional.empty() : Optional.of(ArchiveRun.period("--max-age", maxAge));
+    try {
+      ArchiveReport report = read(location, limit);
+      if (isJson) {
+        printLines(report.json());
+      } else {
+        report.lines(ZoneId.systemDefault()).forEach(line -> printLines(TerminalText.line(line)));
+      }
+      console().out().flush();
+      if (!report.problems().isEmpty()) {
+        throw Exit.ERROR.because(TerminalText.line(String.join("; ", report.problems())));
+      }
+    } catch (IOException failed) {
+      throw Exit.ERROR.because(String.valueOf(failed.getMessage()));
+    }
+  }
+
+  private ArchiveReport read(String location, Optional<Duration> limit) throws IOException {
+    if (StoreOptions.isPlainDirectory(location)) {
+      Path directory = Path.of(location);
+      return new ArchiveReport(
+          Coverage.of(Archive.open(directory)),
+          CopyState.read(directory),
+          Verifications.read(directory),
+          Instant.now(),
+          limit);
+    }
+    try (Archive copy = Archive.open(stores.open(location))) {
+      var none = new Verifications(Optional.empty(), Optional.empty());
+      return new ArchiveReport(Coverage.of(copy), Optional.empty(), none, Instant.now(), limit);
+    }
+  }
+}
