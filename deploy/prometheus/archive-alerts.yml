@@ -13,6 +13,8 @@ groups:
       - alert: ConclaveArchiveGone
         expr: >-
           (max_over_time(conclave_archive_timeline[1d]) unless conclave_archive_timeline)
+          or (up == 0 and on (job, instance) max_over_time(conclave_archive_timeline[30d]))
+          or up{job="conclave-archive"} == 0
           or absent(conclave_archive_timeline)
         for: 2m
         labels:
@@ -20,7 +22,9 @@ groups:
         annotations:
           summary: "the archiver {{ $labels.instance }} does not respond"
       - alert: ConclaveArchiveGap
-        expr: conclave_archive_timeline > clamp_min(min_over_time(conclave_archive_timeline[1d]), 1)
+        expr: >-
+          conclave_archive_timeline > clamp_min(min_over_time(conclave_archive_timeline[1d]), 1)
+          or conclave_archive_timeline < max_over_time(conclave_archive_timeline[1d])
         labels:
           severity: warning
         annotations:
@@ -46,3 +50,39 @@ groups:
           severity: warning
         annotations:
           summary: "the archive at {{ $labels.instance }} has not passed its daily verification"
+      - alert: ConclaveArchiveVerificationFailed
+        expr: conclave_archive_verification_failed > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "the archive at {{ $labels.instance }} has failed its verification"
+      - alert: ConclaveArchiveFilesMissing
+        expr: conclave_archive_missing_ranges > 0
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "the archive at {{ $labels.instance }} has lost files"
+      - alert: ConclaveArchivePastShrank
+        # Ordinary pruning also moves the oldest moment, but leaves what --keep promised before.
+        expr: >-
+          conclave_archive_oldest_timestamp_seconds > min_over_time(conclave_archive_oldest_timestamp_seconds[1d])
+          and time() - conclave_archive_oldest_timestamp_seconds + 600
+          < (max_over_time(conclave_archive_keep_seconds[7d] offset 1d) or max_over_time(conclave_archive_keep_seconds[1d]))
+        labels:
+          severity: critical
+        annotations:
+          summary: "the archive at {{ $labels.instance }} no longer reaches as far back as it should"
+      - alert: ConclaveArchiveKeepShortened
+        expr: conclave_archive_keep_seconds < max_over_time(conclave_archive_keep_seconds[1d])
+        labels:
+          severity: warning
+        annotations:
+          summary: "the archive at {{ $labels.instance }} will keep only {{ $value | humanizeDuration }}"
+      - alert: ConclaveArchiveCopyBehind
+        expr: conclave_archive_copy_lag_seconds > 300
+        for: 10m
+        labels:
+          severity: critical
+        annotations:
+          summary: "the archive at {{ $labels.instance }} is {{ $value | humanizeDuration }} ahead of its copy"
