@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Predicate;
 
 /** The timelines that a directory or a store had when it was opened. Reading takes no lock. */
@@ -23,10 +24,17 @@ public final class Archive implements Closeable {
    */
   public record Position(Timeline timeline, long revision, Optional<String> caveat) {}
 
+  private static final int OTHERS_SHOWN = 10;
+
   private final ArchiveFiles files;
+  private final boolean isChosen;
+  private final long highestRevision;
   private final List<Timeline> timelines;
 
-  private Archive(ArchiveFiles files, List<Timeline> timelines) {
+  private Archive(
+      ArchiveFiles files, List<Timeline> timelines, boolean isChosen, long highestRevision) {
+    this.isChosen = isChosen;
+    this.highestRevision = highestRevision;
     this.files = files;
     this.timelines = List.copyOf(timelines);
   }
@@ -38,7 +46,7 @@ public final class Archive implements Closeable {
 
   /** Reads a store. Closing the archive deletes the fetched files, and closes the store. */
   public static Archive open(ObjectStore store) throws IOException {
-    var files = new FetchedFiles(store, Path.of(System.getProperty("java.io.tmpdir")));
+    var files = new FetchedFiles(store);
     try {
       return open(files);
     } catch (IOException failed) {
@@ -48,8 +56,14 @@ public final class Archive implements Closeable {
   }
 
   public static Archive open(ArchiveFiles files) throws IOException {
+    return open(files, Optional.empty());
+  }
+
+  /** Opens the timeline that the user has chosen, or else all. */
+  public static Archive open(ArchiveFiles files, Optional<String> choice) throws IOException {
+    List<Listing> all = Listing.of(files);
     List<Timeline> timelines = new ArrayList<>();
-    for (Listing listing : Listing.of(files)) {
+    for (Listing listing : Listing.select(all, choice)) {
       if (!listing.all(FileName.Kind.DB).isEmpty()) {
         timelines.add(new Timeline(listing));
       }
@@ -57,7 +71,13 @@ public final class Archive implements Closeable {
     if (timelines.isEmpty()) {
       throw empty(files);
     }
-    return new Archive(files, byAge(timelines));
+    long highest =
+        all.stream()
+            .flatMap(each -> each.names().stream())
+            .mapToLong(FileName::last)
+            .max()
+            .orElseThrow();
+    return new Archive(files, byAge(timelines), choice.isPresent(), highest);
   }
 
   /**
@@ -96,6 +116,43 @@ public final class Archive implements Closeable {
     return timelines;
   }
 
+  /** Returns the highest revision of all timelines, including those that were not chosen. */
+  public long highestRevision() {
+    return highestRevision;
+  }
+
+  /**
+   * Returns lines that say why a timeline is read, and which others the user can choose.
+   *
+   * @param reason why it was preferred to the others
+   */
+  public List<String> explain(Timeline chosen, String reason, Function<Instant, String> times) {
+    String only = isChosen ? "--timeline names it" : "the archive has no other";
+    List<String> lines = new ArrayList<>();
+    lines.add(
+        "Timeline %s of cluster %x is used, because %s."
+            .formatted(
+                chosen.id(), chosen.origin().clusterId(), timelines.size() == 1 ? only : reason));
+    timelines.reversed().stream()
+        .filter(other -> !other.equals(chosen))
+        .limit(OTHERS_SHOWN)
+        .forEach(
+            other ->
+                lines.add(
+                    "  --timeline %s selects the revisions %d to %d of cluster %x, from %s to %s."
+                        .formatted(
+                            other.id(),
+                            other.first(),
+                            other.last(),
+                            other.origin().clusterId(),
+                            times.apply(other.start()),
+                            times.apply(other.end()))));
+    if (timelines.size() > OTHERS_SHOWN + 1) {
+      lines.add("  'archive status' lists the older timelines.");
+    }
+    return lines;
+  }
+
   public Timeline newest() {
     return timelines.getLast();
   }
@@ -121,9 +178,9 @@ public final class Archive implements Closeable {
     }
     Timeline chosen = having.getLast();
     String caveat =
-        ("%d timelines have a revision %d; this is the one of timeline %d, which began at %s."
-                + " Give a time to select an older one")
-            .formatted(having.size(), revision, chosen.number(), chosen.start());
+        ("%d timelines have a revision %d; this is the one of timeline %s, which began at %s."
+                + " Give a time or --timeline to select another")
+            .formatted(having.size(), revision, chosen.id(), chosen.start());
     return new Position(
         chosen, revision, having.size() > 1 ? Optional.of(caveat) : Optional.empty());
   }

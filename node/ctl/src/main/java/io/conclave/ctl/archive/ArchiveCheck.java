@@ -6,10 +6,12 @@ import io.conclave.persistence.backup.Progress;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -20,40 +22,70 @@ public final class ArchiveCheck {
 
   /** Reads all files, and returns one line for each problem. */
   public static List<String> problems(Path directory, Consumer<String> lines) throws IOException {
-    List<Listing> timelines = Listing.of(directory);
+    return problems(new LocalFiles(directory), Optional.empty(), lines);
+  }
+
+  /** Reads the files of the chosen timeline, or else of all. */
+  public static List<String> problems(
+      ArchiveFiles source, Optional<String> choice, Consumer<String> lines) throws IOException {
+    List<Listing> timelines = Listing.select(Listing.of(source), choice);
     if (timelines.isEmpty()) {
-      throw Archive.empty(new LocalFiles(directory));
+      throw Archive.empty(source);
     }
     long bytes =
         timelines.stream()
-            .flatMap(files -> files.names().stream().map(files::path))
-            .mapToLong(file -> file.toFile().length())
+            .flatMap(files -> files.names().stream())
+            .mapToLong(name -> source.size(name.text()))
             .sum();
     var progress = new Progress("checking the files", bytes, lines);
     List<String> problems = new ArrayList<>();
-    int expected = timelines.getFirst().timeline().number();
+    List<TimelineId> present = timelines.stream().map(Listing::timeline).toList();
     for (Listing files : timelines) {
-      if (files.timeline().number() != expected) {
-        problems.add("all files of timeline " + expected + " are missing");
-      }
-      expected = files.timeline().number() + 1;
       findMissing(files, problems);
-      for (FileName name : files.names()) {
-        try {
-          check(files, name, progress);
-        } catch (AccessDeniedException denied) {
-          throw Listing.denied(denied);
-        } catch (IOException failed) {
-          // A file that has disappeared since the listing was merged or pruned.
-          if (Files.exists(files.path(name))) {
-            String finding = String.valueOf(failed.getMessage());
-            problems.add(
-                finding.contains(name.text()) ? finding : files.path(name) + ": " + finding);
-          }
-        }
+      checkFiles(files, progress, problems);
+      List<TimelineId> ancestors = Timeline.ancestorsOf(files);
+      // Pruning removes the oldest timelines, and never one between two others.
+      if (ancestors.stream().anyMatch(present::contains)
+          && !present.contains(ancestors.getFirst())) {
+        problems.add("all files of timeline " + ancestors.getFirst() + " are missing");
+      }
+      try {
+        MixedFiles.refuse(files);
+      } catch (DamagedArchive mixed) {
+        problems.add(String.valueOf(mixed.getMessage()));
       }
     }
     return problems;
+  }
+
+  private static void checkFiles(Listing files, Progress progress, List<String> problems)
+      throws IOException {
+    List<FileName> names =
+        files.names().stream()
+            .filter(name -> name.kind() != FileName.Kind.MARK && name.kind() != FileName.Kind.PART)
+            .toList();
+    List<String> texts = names.stream().map(FileName::text).toList();
+    for (int index = 0; index < names.size(); index++) {
+      FileName name = names.get(index);
+      files
+          .source()
+          .readAhead(
+              texts.subList(index, Math.min(texts.size(), index + FetchedFiles.READ_AHEAD_MAX)));
+      try {
+        check(files, name, progress);
+      } catch (AccessDeniedException denied) {
+        throw Listing.denied(denied);
+      } catch (NoSuchFileException gone) {
+        // A file that has disappeared since the listing was merged or pruned.
+      } catch (IOException failed) {
+        if (failed instanceof DamagedArchive || Files.exists(files.path(name))) {
+          String finding = String.valueOf(failed.getMessage());
+          problems.add(finding.contains(name.text()) ? finding : files.path(name) + ": " + finding);
+        } else if (files.source() instanceof FetchedFiles) {
+          throw failed; // An outage or a wrong key says nothing about the files.
+        }
+      }
+    }
   }
 
   private static void findMissing(Listing files, List<String> problems) {
@@ -87,12 +119,12 @@ public final class ArchiveCheck {
   }
 
   private static void check(Listing files, FileName name, Progress progress) throws IOException {
-    Path file = files.path(name);
+    Path file = files.fetch(name);
     switch (name.kind()) {
       case DB -> {
         SnapshotRecords.verify(file);
         progress.add(Files.size(file));
-        if (isReplaced(file, files.path(name.as(FileName.Kind.INFO)))) {
+        if (isReplaced(file, files, name.as(FileName.Kind.INFO))) {
           throw DamagedArchive.altered(file, "it is not the snapshot that was archived");
         }
       }
@@ -106,10 +138,10 @@ public final class ArchiveCheck {
     }
   }
 
-  private static boolean isReplaced(Path base, Path info) throws IOException {
+  private static boolean isReplaced(Path base, Listing files, FileName info) throws IOException {
     Bytes sha256 = BaseInfo.sha256Of(base);
     try {
-      return !BaseInfo.read(info).sha256().equals(sha256);
+      return !BaseInfo.read(files.fetch(info)).sha256().equals(sha256);
     } catch (IOException reportedForInfo) {
       return false;
     }

@@ -30,9 +30,9 @@ public final class FetchedFiles implements ArchiveFiles {
   private final Cache others;
   private Map<String, Long> sizes = Map.of();
 
-  /** Fetches into a new directory below {@code temporary}. Closing this closes the store too. */
-  public FetchedFiles(ObjectStore store, Path temporary) throws IOException {
-    this(store, temporary, KEPT_BYTES_MAX);
+  /** Fetches into a new temporary directory. Closing this closes the store too. */
+  public FetchedFiles(ObjectStore store) throws IOException {
+    this(store, Path.of(System.getProperty("java.io.tmpdir")), KEPT_BYTES_MAX);
   }
 
   FetchedFiles(ObjectStore store, Path temporary, long keptBytesMax) throws IOException {

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 
 /** The files that one timeline had at one moment, in {@link FileName#ORDER}. */
@@ -37,6 +38,25 @@ record Listing(ArchiveFiles source, TimelineId timeline, List<FileName> names) {
                     .names
                     .add(name));
     return List.copyOf(timelines.values());
+  }
+
+  /** Returns the timeline that the user has named by its id or its number, or else all. */
+  static List<Listing> select(List<Listing> all, Optional<String> choice) throws IOException {
+    if (choice.isEmpty() || all.isEmpty()) {
+      return all;
+    }
+    String id = choice.get().replaceFirst("^0+", "");
+    List<Listing> exact = all.stream().filter(each -> each.timeline.toString().equals(id)).toList();
+    List<Listing> named =
+        exact.isEmpty()
+            ? all.stream().filter(each -> each.timeline.toString().startsWith(id + "_")).toList()
+            : exact;
+    if (named.size() != 1) {
+      throw new IOException(
+          "--timeline %s matches %d timelines; give one of %s"
+              .formatted(choice.get(), named.size(), all.stream().map(Listing::timeline).toList()));
+    }
+    return named;
   }
 
   static IOException denied(AccessDeniedException denied) {

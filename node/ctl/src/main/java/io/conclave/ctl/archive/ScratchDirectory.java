@@ -28,7 +28,7 @@ final class ScratchDirectory implements Closeable {
       path = Files.createTempDirectory(parent, OWN_PREFIX);
     } catch (IOException failed) {
       throw new IOException(
-          "cannot create a directory for fetched files in %s: set TMPDIR to a writable directory"
+          "cannot create a directory for fetched files in %s; to use another, set JAVA_OPTS=-Djava.io.tmpdir=DIRECTORY"
               .formatted(parent),
           failed);
     }

@@ -42,18 +42,15 @@ public final class Timeline {
   private Listing listing;
   private List<FileName> segments;
   private Instant end;
+  private boolean isUnmixed;
   private long newestTime;
 
   /** The listing must have a base. */
   Timeline(Listing files) throws IOException {
     listing = files;
     segments = files.segments();
-    Optional<BaseInfo> info = readInfo(files);
-    origin = info.map(BaseInfo::origin).orElse(UNKNOWN);
-    ancestors =
-        id().unique().isEmpty()
-            ? numberedBefore(number())
-            : info.map(BaseInfo::ancestors).orElse(List.of());
+    origin = readInfo(files).map(BaseInfo::origin).orElse(UNKNOWN);
+    ancestors = ancestorsOf(files);
     bases =
         files.all(FileName.Kind.DB).stream()
             .map(name -> new Base(files.path(name), name.revision(), name.time(), files.source()))
@@ -75,9 +72,12 @@ public final class Timeline {
     }
   }
 
-  /** Returns the ancestors of a timeline of release 1.1.0, which did not record them. */
-  private static List<TimelineId> numberedBefore(int number) {
-    return IntStream.iterate(number - 1, each -> each > 0, each -> each - 1)
+  static List<TimelineId> ancestorsOf(Listing files) throws IOException {
+    if (!files.timeline().unique().isEmpty()) {
+      return readInfo(files).map(BaseInfo::ancestors).orElse(List.of());
+    }
+    // Release 1.1.0 did not record them.
+    return IntStream.iterate(files.timeline().number() - 1, each -> each > 0, each -> each - 1)
         .limit(ANCESTORS_MAX)
         .mapToObj(each -> new TimelineId(each, ""))
         .toList();
@@ -151,7 +151,16 @@ public final class Timeline {
     List<DamagedArchive> missing = listing.missing(last + 1, marked);
     if (!missing.isEmpty()) {
       throw new DamagedArchive(
-          missing.getFirst().getMessage() + "; copy the archive again, or give --to " + last);
+              missing.getFirst().getMessage() + "; copy the archive again, or give --to " + last)
+          .in(listing.source());
+    }
+  }
+
+  /** Fails if the files come from two archives. */
+  public void requireUnmixed() throws IOException {
+    if (!isUnmixed) {
+      MixedFiles.refuse(listing);
+      isUnmixed = true;
     }
   }
 
@@ -179,8 +188,11 @@ public final class Timeline {
    * @throws DamagedArchive if a file with some of the revisions is missing or altered
    */
   public boolean read(Query query, Visitor visitor) throws IOException {
+    requireUnmixed();
     Query rest = query.within(first() + 1, last);
-    while (rest.first() <= rest.last()) {
+    for (int done = 0; rest.first() <= rest.last(); done++) {
+      // A search that ends after a few segments fetches no others.
+      readAhead(rest, Math.min(done / 2, FetchedFiles.READ_AHEAD_MAX));
       long next = rest.newestFirst() ? rest.last() : rest.first();
       try (Segment segment = open(next)) {
         FileName name = segmentWith(next);
@@ -204,6 +216,25 @@ public final class Timeline {
     return true;
   }
 
+  private void readAhead(Query query, int count) {
+    if (listing.source() instanceof LocalFiles) {
+      return;
+    }
+    int step = query.newestFirst() ? -1 : 1;
+    listing
+        .source()
+        .readAhead(
+            IntStream.iterate(
+                    indexOf(query.newestFirst() ? query.last() : query.first()),
+                    index -> index >= 0 && index < segments.size(),
+                    index -> index + step)
+                .limit(count)
+                .mapToObj(segments::get)
+                .filter(name -> query.overlaps(name.revision(), name.last()))
+                .map(FileName::text)
+                .toList());
+  }
+
   /** Opens the segment with a revision, even if the writer has merged it since the listing. */
   private Segment open(long revision) throws IOException {
     try {
@@ -220,13 +251,18 @@ public final class Timeline {
     }
   }
 
-  private FileName segmentWith(long revision) throws DamagedArchive {
+  /** Returns the index of the first segment that ends at or after a revision. */
+  private int indexOf(long revision) {
     int found =
         Collections.binarySearch(
             segments,
             FileName.segment(id(), revision, revision),
             Comparator.comparingLong(FileName::last));
-    int index = found < 0 ? -found - 1 : found;
+    return found < 0 ? -found - 1 : found;
+  }
+
+  private FileName segmentWith(long revision) throws DamagedArchive {
+    int index = indexOf(revision);
     long begins = index < segments.size() ? segments.get(index).revision() : last + 1;
     if (begins > revision) {
       long before = index == 0 ? first() : segments.get(index - 1).last();

@@ -1,6 +1,5 @@
 package io.conclave.ctl.history;
 
-import io.conclave.base.Bytes;
 import io.conclave.ctl.archive.Archive;
 import io.conclave.ctl.archive.DamagedArchive;
 import io.conclave.ctl.archive.Query;
@@ -24,7 +23,7 @@ import java.util.function.Consumer;
  */
 final class ArchiveHistory implements History {
   private final Store store;
-  private final Path directory;
+  private final String sourceFlags;
   private final Scope scope;
   private final Consumer<String> remarks;
   private final Lineage lineage;
@@ -55,17 +54,18 @@ final class ArchiveHistory implements History {
 
   private ArchiveHistory(
       Store store,
-      Path directory,
+      Archive archive,
+      String sourceFlags,
       Scope scope,
       Instant at,
       boolean isListing,
       Consumer<String> remarks)
       throws StoreFailure {
     this.store = store;
-    this.directory = directory;
+    this.sourceFlags = sourceFlags;
     this.scope = scope;
     this.remarks = remarks;
-    this.lineage = new Lineage(directory, at, remarks);
+    this.lineage = new Lineage(archive, at, remarks);
     this.isListing = isListing;
     for (Timeline timeline : lineage.timelines) {
       append(new Archived(timeline.first(), timeline.last(), timeline));
@@ -74,11 +74,16 @@ final class ArchiveHistory implements History {
 
   /** Opens an archive for a listing, which does without the cluster if it must. */
   static ArchiveHistory toList(
-      Store store, Path directory, Scope scope, ChangeFilter filter, Consumer<String> remarks)
+      Store store,
+      Archive archive,
+      String sourceFlags,
+      Scope scope,
+      ChangeFilter filter,
+      Consumer<String> remarks)
       throws StoreFailure {
     Instant at =
         filter.until().orElse(null) instanceof Moment.Time(Instant time) ? time : Instant.MAX;
-    var history = new ArchiveHistory(store, directory, scope, at, true, remarks);
+    var history = new ArchiveHistory(store, archive, sourceFlags, scope, at, true, remarks);
     Optional<String> obstacle;
     try {
       obstacle =
@@ -104,9 +109,11 @@ final class ArchiveHistory implements History {
     return history;
   }
 
-  static ArchiveHistory toUndo(Store store, Path directory, Scope scope, Consumer<String> remarks)
+  static ArchiveHistory toUndo(
+      Store store, Archive archive, String sourceFlags, Scope scope, Consumer<String> remarks)
       throws StoreFailure {
-    var history = new ArchiveHistory(store, directory, scope, Instant.MAX, false, remarks);
+    var history =
+        new ArchiveHistory(store, archive, sourceFlags, scope, Instant.MAX, false, remarks);
     Optional<String> mismatch = history.appendCluster();
     if (mismatch.isPresent()) {
       throw foreign(mismatch.get());
@@ -272,7 +279,8 @@ final class ArchiveHistory implements History {
                 ("Warning: %s, so the plan compares the keys before it with the current ones."
                         + " A delete since then counts as made at the current revision.")
                     .formatted(found)));
-    try (SavedKeys saved = SavedKeys.read(timeline.baseAt(last).file(), scope, remarks)) {
+    Path base = StoreFailure.reading(timeline.baseAt(last)::fetch);
+    try (SavedKeys saved = SavedKeys.read(base, scope, remarks)) {
       lineage.read(
           timeline,
           new Query(saved.revision() + 1, last, scope::contains, true, true),
@@ -393,7 +401,7 @@ final class ArchiveHistory implements History {
 
   @Override
   public String withSource(String flags) {
-    return "--archive=" + TerminalText.shellWord(Bytes.utf8(directory.toString())) + " " + flags;
+    return sourceFlags + " " + flags;
   }
 
   private String end() {

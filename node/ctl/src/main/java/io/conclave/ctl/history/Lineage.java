@@ -11,8 +11,8 @@ import io.conclave.ctl.grpc.Client;
 import io.conclave.persistence.backup.Progress;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.Path;
 import java.time.Instant;
+import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -33,20 +33,35 @@ final class Lineage {
   private final Consumer<String> remarks;
 
   /** Selects the lineage that was current at a time, or else the oldest. */
-  Lineage(Path directory, Instant time, Consumer<String> remarks) throws StoreFailure {
-    this.archive = StoreFailure.reading(() -> Archive.open(directory));
+  Lineage(Archive archive, Instant time, Consumer<String> remarks) {
+    this.archive = archive;
     this.remarks = remarks;
-    List<Timeline> chosen = new ArrayList<>();
+    List<List<Timeline>> all = new ArrayList<>();
     for (Timeline next : archive.timelines()) {
-      if (next.origin().cause() != Origin.Cause.GAP && !chosen.isEmpty()) {
-        if (next.start().isAfter(time)) {
-          break;
-        }
-        chosen.clear();
-      }
-      chosen.add(next);
+      // The timelines of several archivers may alternate.
+      List<Timeline> lineage =
+          all.stream()
+              .filter(
+                  each -> next.origin().cause() == Origin.Cause.GAP && next.follows(each.getLast()))
+              .findAny()
+              .orElseGet(ArrayList::new);
+      all.remove(lineage);
+      lineage.add(next);
+      all.add(lineage);
     }
-    this.timelines = List.copyOf(chosen);
+    Optional<List<Timeline>> begun =
+        all.reversed().stream().filter(each -> !each.getFirst().start().isAfter(time)).findFirst();
+    this.timelines = List.copyOf(begun.orElse(all.getFirst()));
+    if (all.size() > 1) {
+      String newest =
+          time.equals(Instant.MAX) ? "it is the newest" : "it is the newest that --until reaches";
+      archive
+          .explain(
+              newest(),
+              begun.isPresent() ? newest : "it is the oldest",
+              each -> Moment.format(each, ZoneId.systemDefault()))
+          .forEach(remarks);
+    }
   }
 
   Timeline oldest() {

@@ -1,6 +1,7 @@
 package io.conclave.ctl.history;
 
 import io.conclave.base.Bytes;
+import io.conclave.ctl.archive.Archive;
 import io.conclave.ctl.archive.feed.Source;
 import io.conclave.ctl.grpc.CallFailure;
 import io.conclave.ctl.grpc.Client;
@@ -64,15 +65,20 @@ public final class Store implements Closeable {
 
   /** Takes the changes of a listing from an archive. */
   public void listFromArchive(
-      Path directory, Scope scope, ChangeFilter filter, Consumer<String> remarks)
+      Archive archive,
+      String sourceFlags,
+      Scope scope,
+      ChangeFilter filter,
+      Consumer<String> remarks)
       throws StoreFailure {
-    saved = ArchiveHistory.toList(this, directory, scope, filter, remarks);
+    saved = ArchiveHistory.toList(this, archive, sourceFlags, scope, filter, remarks);
   }
 
   /** Takes the changes of an undo from an archive. */
-  public void undoFromArchive(Path directory, Scope scope, Consumer<String> remarks)
+  public void undoFromArchive(
+      Archive archive, String sourceFlags, Scope scope, Consumer<String> remarks)
       throws StoreFailure {
-    saved = ArchiveHistory.toUndo(this, directory, scope, remarks);
+    saved = ArchiveHistory.toUndo(this, archive, sourceFlags, scope, remarks);
   }
 
   /** Takes the old keys from a snapshot, and returns the filter that leads back to them. */

@@ -82,7 +82,7 @@ public final class Restoration {
    */
   public Summary writeTo(OutputStream out, long revision, Path scratch) throws IOException {
     try (var store =
-        SnapshotReplay.forExport(replay.base().file(), revision, scratch, replay.progress())) {
+        SnapshotReplay.forExport(replay.base().fetch(), revision, scratch, replay.progress())) {
       Map<Long, Long> leases = store.leases();
       replay.run(store, (key, entry) -> put(store, leases, key, entry));
       unknownLeases.removeAll(leases.keySet());

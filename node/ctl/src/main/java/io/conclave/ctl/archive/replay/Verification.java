@@ -3,6 +3,7 @@ package io.conclave.ctl.archive.replay;
 import io.conclave.base.MalformedData;
 import io.conclave.ctl.archive.Archive;
 import io.conclave.ctl.archive.ArchiveCheck;
+import io.conclave.ctl.archive.ArchiveFiles;
 import io.conclave.ctl.archive.Base;
 import io.conclave.ctl.archive.Origin;
 import io.conclave.ctl.archive.Timeline;
@@ -22,13 +23,13 @@ import java.util.function.Consumer;
 
 /** Replays each snapshot of an archive up to the next one, and compares the keys. */
 public final class Verification {
-  private final Path directory;
+  private final ArchiveFiles files;
   private final Consumer<String> report;
   private final Consumer<String> progress;
   private final List<String> problems = new ArrayList<>();
 
-  private Verification(Path directory, Consumer<String> report, Consumer<String> progress) {
-    this.directory = directory;
+  private Verification(ArchiveFiles files, Consumer<String> report, Consumer<String> progress) {
+    this.files = files;
     this.report = report;
     this.progress = progress;
   }
@@ -39,11 +40,15 @@ public final class Verification {
    * @param report receives a line for each timeline, and for each replay that succeeds
    */
   public static List<String> problems(
-      Path directory, Consumer<String> report, Consumer<String> progress) throws IOException {
-    var verification = new Verification(directory, report, progress);
-    verification.problems.addAll(ArchiveCheck.problems(directory, progress));
+      ArchiveFiles files,
+      Optional<String> choice,
+      Consumer<String> report,
+      Consumer<String> progress)
+      throws IOException {
+    var verification = new Verification(files, report, progress);
+    verification.problems.addAll(ArchiveCheck.problems(files, choice, progress));
     try {
-      for (Timeline timeline : Archive.open(directory).timelines()) {
+      for (Timeline timeline : Archive.open(files, choice).timelines()) {
         verification.verify(timeline);
       }
     } catch (IOException unreadable) {
@@ -51,15 +56,15 @@ public final class Verification {
         throw unreadable;
       }
     }
-    return verification.problems;
+    return verification.problems.stream().map(files::withLocation).toList();
   }
 
   private void verify(Timeline timeline) throws IOException {
     ZoneId zone = ZoneId.systemDefault();
     report.accept(
-        "Timeline %d has the revisions %d to %d, from %s to %s."
+        "Timeline %s has the revisions %d to %d, from %s to %s."
             .formatted(
-                timeline.number(),
+                timeline.id(),
                 timeline.first(),
                 timeline.last(),
                 Moment.format(timeline.start(), zone),
@@ -80,7 +85,9 @@ public final class Verification {
             i + 1 < bases.size() ? Optional.of(bases.get(i + 1)) : Optional.empty());
       } catch (IOException | MalformedData failed) {
         if (isPruned(timeline, bases.get(i))) {
-          report.accept("  The archiver has pruned %s meanwhile.".formatted(bases.get(i).file()));
+          report.accept(
+              "  The archiver has pruned %s meanwhile."
+                  .formatted(bases.get(i).file().getFileName()));
         } else {
           problems.add(
               "The replay from %s failed: %s. Moments from there up to the next snapshot need an intact copy."
@@ -93,14 +100,14 @@ public final class Verification {
   private void verify(Timeline timeline, Base base, Optional<Base> next) throws IOException {
     long target = next.map(Base::revision).orElse(timeline.last());
     String replay = "The replay from revision %d to %d".formatted(base.revision(), target);
-    try (var replayed = SnapshotReplay.forComparison(base.file(), progress)) {
+    try (var replayed = SnapshotReplay.forComparison(base.fetch(), progress)) {
       new Replay(timeline, base, target, progress)
           .run(replayed, (key, entry) -> replayed.put(key, Optional.empty()));
       if (next.isEmpty()) {
         report.accept("  " + replay + " works. There is no later snapshot to compare it with.");
         return;
       }
-      Path file = next.get().file();
+      Path file = next.get().fetch();
       try (var saved = SnapshotReplay.forComparison(file, progress)) {
         firstDifference(replayed.keys(), saved.keys())
             .ifPresentOrElse(
@@ -113,12 +120,10 @@ public final class Verification {
     }
   }
 
-  /** Returns whether the archive now begins after this snapshot. */
+  /** Returns whether the timeline is gone, or now begins after this snapshot. */
   private boolean isPruned(Timeline timeline, Base base) throws IOException {
-    Timeline oldest = Archive.open(directory).timelines().getFirst();
-    return oldest.number() > timeline.number()
-        || (oldest.number() == timeline.number()
-            && oldest.bases().getFirst().time().isAfter(base.time()));
+    return Archive.open(files).timelines().stream()
+        .noneMatch(now -> now.id().equals(timeline.id()) && !now.start().isAfter(base.time()));
   }
 
   private static Optional<String> firstDifference(

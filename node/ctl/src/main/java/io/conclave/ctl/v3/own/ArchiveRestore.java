@@ -3,6 +3,7 @@ package io.conclave.ctl.v3.own;
 import static io.conclave.ctl.history.TerminalText.count;
 
 import io.conclave.ctl.archive.Archive;
+import io.conclave.ctl.archive.ArchiveFiles;
 import io.conclave.ctl.archive.Origin;
 import io.conclave.ctl.archive.Timeline;
 import io.conclave.ctl.archive.replay.Restoration;
@@ -24,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -35,7 +37,7 @@ final class ArchiveRestore extends AdminCommand {
   @Parameters(
       paramLabel = "DIR FILE",
       hideParamSyntax = true,
-      description = "the archive, and the file to write or replace")
+      description = "the archive or its copy, and the file to write or replace")
   List<String> arguments = new ArrayList<>();
 
   @Option(
@@ -55,6 +57,9 @@ final class ArchiveRestore extends AdminCommand {
       description = "for leases and v2 keys whose TTL the archive lacks (10m)")
   String unknownTtl = "10m";
 
+  @Mixin(name = ArchiveOptions.NAME)
+  ArchiveOptions source = new ArchiveOptions();
+
   @Override
   public void run() throws Failure {
     requireCount(arguments, 2, "archive restore needs the directory of the archive and a file");
@@ -63,22 +68,39 @@ final class ArchiveRestore extends AdminCommand {
     }
     Duration ttl = unknownTtl();
     Optional<Moment> moment = isGiven("--to") ? PastCommand.moment("--to", to) : Optional.empty();
+    try (ArchiveFiles files = source.open(arguments.getFirst())) {
+      restore(files, moment, ttl);
+    } catch (IOException failed) {
+      throw Exit.ERROR.because(String.valueOf(failed.getMessage()));
+    }
+  }
+
+  private void restore(ArchiveFiles files, Optional<Moment> moment, Duration ttl) throws Failure {
     Instant time = moment.orElse(null) instanceof Moment.Time(Instant given) ? given : Instant.MAX;
     Path directory = Path.of(arguments.getFirst());
     Path file = Path.of(arguments.getLast());
     Path parent = file.toAbsolutePath().resolveSibling(".");
     Archive archive;
+    List<String> choice;
     Archive.Position position;
     try {
-      archive = Archive.open(directory);
+      archive = Archive.open(files, source.timeline);
       position = position(archive, moment);
-      if (Files.exists(parent) && parent.toRealPath().startsWith(directory.toRealPath())) {
+      String reason =
+          moment.isEmpty() ? "it is the newest" : "it is the newest that has this moment";
+      choice =
+          archive.explain(
+              position.timeline(), reason, each -> Moment.format(each, ZoneId.systemDefault()));
+      position.timeline().requireUnmixed();
+      if (Files.exists(directory)
+          && Files.exists(parent)
+          && parent.toRealPath().startsWith(directory.toRealPath())) {
         throw Exit.BAD_ARGUMENTS.because(file + " is inside the archive: choose another directory");
       }
     } catch (IOException failed) {
       throw Exit.ERROR.because(String.valueOf(failed.getMessage()));
     }
-    long newest = archive.timelines().stream().mapToLong(Timeline::last).max().orElseThrow();
+    long newest = archive.highestRevision();
     long revision = keepRevision ? position.revision() : newest + KeySpace.RESTORED_INDEX_JUMP;
     try (var part = PartFile.open(file, "archive restore", Exit.ERROR)) {
       Restoration.Summary summary =
@@ -86,8 +108,10 @@ final class ArchiveRestore extends AdminCommand {
               .writeTo(Channels.newOutputStream(part.channel()), revision, parent);
       part.commit();
       print(file, position, summary);
+      choice.forEach(this::printLines);
     } catch (IOException failed) {
-      throw Exit.ERROR.because(file + " was not written: " + failed.getMessage());
+      throw Exit.ERROR.because(
+          files.withLocation(file + " was not written: " + failed.getMessage()));
     } catch (OutOfMemoryError full) {
       throw ArchiveGroup.heapTooSmall();
     }
@@ -126,10 +150,10 @@ final class ArchiveRestore extends AdminCommand {
 
   private void print(Path file, Archive.Position position, Restoration.Summary summary) {
     printLines(
-        "Wrote revision %d of timeline %d to %s: %s and %s."
+        "Wrote revision %d of timeline %s to %s: %s and %s."
             .formatted(
                 position.revision(),
-                position.timeline().number(),
+                position.timeline().id(),
                 file,
                 count(summary.keys(), "key"),
                 count(summary.leases(), "lease")),

@@ -1,5 +1,7 @@
 package io.conclave.ctl.v3.own;
 
+import io.conclave.ctl.archive.ArchiveFiles;
+import io.conclave.ctl.archive.LocalFiles;
 import io.conclave.ctl.archive.Verifications;
 import io.conclave.ctl.archive.replay.Verification;
 import io.conclave.ctl.history.TerminalText;
@@ -12,6 +14,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /** {@code archive verify}. */
@@ -22,31 +25,42 @@ final class ArchiveVerify extends AdminCommand {
   @Parameters(paramLabel = "DIR", hideParamSyntax = true, description = "the archive, or a copy")
   List<String> arguments = new ArrayList<>();
 
+  @Mixin(name = ArchiveOptions.NAME)
+  ArchiveOptions source = new ArchiveOptions();
+
   @Override
   public void run() throws Failure {
-    Path directory = Path.of(only(arguments, "archive verify needs the directory of the archive"));
+    String location = only(arguments, "archive verify needs the directory of the archive");
     if (printer().format() != Printer.Format.SIMPLE) {
       throw printer().unsupported();
     }
     List<String> problems;
-    try {
-      problems = Verification.problems(directory, this::report, console().err()::println);
+    try (ArchiveFiles files = source.open(location)) {
+      problems =
+          Verification.problems(files, source.timeline, this::report, console().err()::println);
+      // One intact timeline says nothing about the others.
+      boolean isConclusive = source.timeline.isEmpty() || !problems.isEmpty();
+      if (isConclusive && files instanceof LocalFiles(Path directory)) {
+        save(directory, problems);
+      }
     } catch (IOException failed) {
       throw Exit.ERROR.because(String.valueOf(failed.getMessage()));
     } catch (OutOfMemoryError full) {
       throw ArchiveGroup.heapTooSmall();
     }
+    if (!problems.isEmpty()) {
+      problems.forEach(console().err()::println);
+      throw Exit.ERROR.because("the archive has " + TerminalText.count(problems.size(), "problem"));
+    }
+    report("All files are intact.");
+  }
+
+  private static void save(Path directory, List<String> problems) {
     try {
       Verifications.save(directory, problems);
     } catch (IOException readOnly) {
       // A read-only copy can be verified too.
     }
-    if (!problems.isEmpty()) {
-      problems.forEach(console().err()::println);
-      throw Exit.ERROR.because("the archive has " + TerminalText.count(problems.size(), "problem"));
-    }
-
-    report("All files are intact.");
   }
 
   private void report(String line) {

@@ -44,7 +44,8 @@ public final class HistoryCommand extends PastCommand {
             format == Printer.Format.JSON);
     try (Store store = store()) {
       if (archive != null) {
-        store.listFromArchive(archive, scope, query.filter(), this::remark);
+        store.listFromArchive(
+            openArchive(archive), archiveFlags(archive), scope, query.filter(), this::remark);
       }
       new ChangeListing(store, query, ZoneId.systemDefault(), console().out(), console().err())
           .print();

@@ -1,6 +1,8 @@
 package io.conclave.ctl.v3.own;
 
 import io.conclave.base.Bytes;
+import io.conclave.ctl.archive.Archive;
+import io.conclave.ctl.archive.ArchiveFiles;
 import io.conclave.ctl.history.ChangeFilter;
 import io.conclave.ctl.history.Moment;
 import io.conclave.ctl.history.Scope;
@@ -13,7 +15,6 @@ import io.conclave.ctl.v3.command.V3Command;
 import io.conclave.go.GoText;
 import io.conclave.keyspace.history.Origin;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.ZonedDateTime;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,6 +26,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.IParameterPreprocessor;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -87,8 +89,13 @@ abstract class PastCommand extends V3Command {
   @Option(
       names = "--archive",
       paramLabel = "DIR",
-      description = "read the changes from this directory of archive run")
-  @Nullable Path archive;
+      description = "read the changes from this directory of archive run, or from its copy")
+  @Nullable String archive;
+
+  @Mixin(name = ArchiveOptions.NAME)
+  ArchiveOptions source = new ArchiveOptions();
+
+  private @Nullable ArchiveFiles archiveFiles;
 
   /** Reads {@code --prefix=P} as {@code --prefix P}. */
   static final class AttachedPrefix implements IParameterPreprocessor {
@@ -113,8 +120,17 @@ abstract class PastCommand extends V3Command {
       throw Exit.BAD_FEATURE.because(
           spec.name() + " does not support --hex; it always escapes bytes that are not text");
     }
+    if (archive == null && !ArchiveOptions.given(spec).isEmpty()) {
+      throw Exit.BAD_ARGUMENTS.because(ArchiveOptions.given(spec).getFirst() + " needs --archive");
+    }
     try {
-      run(scope);
+      try {
+        run(scope);
+      } finally {
+        if (archiveFiles != null) {
+          archiveFiles.close();
+        }
+      }
     } catch (StoreFailure failure) {
       throw failure.getCause() instanceof Failure call
           ? call
@@ -125,6 +141,23 @@ abstract class PastCommand extends V3Command {
                   + " another directory, set JAVA_OPTS=-Djava.io.tmpdir=DIRECTORY")
               .formatted(failure.getMessage()));
     }
+  }
+
+  /** Opens the archive until the command ends. */
+  final Archive openArchive(String location) throws Failure {
+    try {
+      archiveFiles = source.open(location);
+      return Archive.open(archiveFiles, source.timeline);
+    } catch (IOException failed) {
+      throw Exit.ERROR.because(String.valueOf(failed.getMessage()));
+    }
+  }
+
+  /** Returns the flags with which another command reads the same archive. */
+  final String archiveFlags(String location) {
+    List<String> words = new ArrayList<>(ArchiveOptions.given(spec));
+    words.addFirst("--archive=" + TerminalText.shellWord(Bytes.utf8(location)));
+    return String.join(" ", words);
   }
 
   final Store store() throws Failure {

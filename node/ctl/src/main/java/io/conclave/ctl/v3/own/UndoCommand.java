@@ -116,7 +116,7 @@ public final class UndoCommand extends PastCommand {
               + " lists them");
     }
     if (archive != null) {
-      store.undoFromArchive(archive, scope, this::remark);
+      store.undoFromArchive(openArchive(archive), archiveFlags(archive), scope, this::remark);
     }
     return filter;
   }

@@ -1,0 +1,55 @@
+package io.conclave.ctl.v3.own;
+
+import io.conclave.base.Bytes;
+import io.conclave.ctl.archive.ArchiveFiles;
+import io.conclave.ctl.archive.FetchedFiles;
+import io.conclave.ctl.archive.LocalFiles;
+import io.conclave.ctl.archive.store.StoreOptions;
+import io.conclave.ctl.history.TerminalText;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Option;
+
+/** The flags of the commands that read an archive or its copy. */
+final class ArchiveOptions {
+  /** The name of this mixin in a command. */
+  static final String NAME = "archive";
+
+  /** The label of the flags whose values are never printed. */
+  private static final String SECRET = "SECRET";
+
+  @Mixin StoreOptions store = new StoreOptions();
+
+  @Option(
+      names = "--timeline",
+      paramLabel = "ID",
+      description = "read only this timeline of the archive; archive status lists them")
+  Optional<String> timeline = Optional.empty();
+
+  /** Opens a directory or a URL. Closing the result deletes what has been fetched. */
+  ArchiveFiles open(String location) throws IOException {
+    boolean isMissing = !location.contains("://") && !Files.isDirectory(Path.of(location));
+    return isMissing || StoreOptions.isPlainDirectory(location)
+        ? new LocalFiles(Path.of(location))
+        : new FetchedFiles(store.open(location));
+  }
+
+  /** Returns those of these flags that a command was given, as words for a shell. */
+  static List<String> given(CommandSpec command) {
+    List<String> words = new ArrayList<>();
+    for (OptionSpec flag : command.mixins().getOrDefault(NAME, CommandSpec.create()).options()) {
+      for (String value : flag.originalStringValues()) {
+        String shown = flag.paramLabel().equals(SECRET) ? SECRET : value;
+        words.add(flag.longestName() + "=" + TerminalText.shellWord(Bytes.utf8(shown)));
+      }
+    }
+    return words;
+  }
+}
