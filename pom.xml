@@ -42,6 +42,7 @@
     <jetcd.version>0.8.6</jetcd.version>
     <netty.version>4.2.22.Final</netty.version>
     <bouncycastle.version>1.87</bouncycastle.version>
+    <aws.sdk.version>2.61.4</aws.sdk.version>
     <jackson.version>2.23.0</jackson.version>
     <junit.version>5.14.4</junit.version>
     <slf4j.version>2.0.20</slf4j.version>

@@ -53,6 +53,9 @@ Netty
     Parts of Webbit, SLF4J, JCTools, Protocol Buffers, jbzip2 and other projects:
     texts/netty-NOTICE.txt and texts/netty-parts.txt
 
+third-party-jackson-core
+    Jackson, as repackaged by the AWS SDK   Apache-2.0   jars/third-party-jackson-core-*
+
 guava
     The Public Suffix List, in compiled form   MPL-2.0   https://publicsuffix.org/
 

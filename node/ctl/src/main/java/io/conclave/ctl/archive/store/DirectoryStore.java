@@ -2,8 +2,6 @@ package io.conclave.ctl.archive.store;
 
 import io.conclave.persistence.disk.DurableFiles;
 import java.io.IOException;
-import java.io.OutputStream;
-import java.nio.channels.Channels;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -13,7 +11,7 @@ import java.util.Collection;
 import java.util.function.Consumer;
 
 /** Stores files in a directory, which is empty until the first upload creates it. */
-public final class DirectoryStore implements ObjectStore {
+public final class DirectoryStore extends StreamingStore {
   private static final String INCOMPLETE = ".upload";
 
   private final Path directory;
@@ -56,27 +54,18 @@ public final class DirectoryStore implements ObjectStore {
   }
 
   @Override
-  public void put(String name, Path content) throws IOException {
+  void write(String name, Content content) throws IOException {
     DurableFiles.createDirectories(directory);
     // The name is fixed, so that the next attempt replaces what a killed process left.
     Path incomplete = directory.resolve(name + INCOMPLETE);
-    copy(content, incomplete);
+    content.saveAs(incomplete);
     DurableFiles.force(incomplete);
     DurableFiles.replace(incomplete, directory.resolve(name));
   }
 
   @Override
   public void get(String name, Path destination) throws IOException {
-    copy(directory.resolve(name), destination);
-  }
-
-  private static void copy(Path source, Path destination) throws IOException {
-    try (OutputStream out = Channels.newOutputStream(DurableFiles.rewrite(destination))) {
-      Files.copy(source, out);
-    } catch (IOException failure) {
-      Files.deleteIfExists(destination);
-      throw failure;
-    }
+    Content.of(directory.resolve(name)).saveAs(destination);
   }
 
   @Override

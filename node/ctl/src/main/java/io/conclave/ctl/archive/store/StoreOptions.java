@@ -3,23 +3,69 @@ package io.conclave.ctl.archive.store;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import picocli.CommandLine.Command;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
 /** The flags with which a command reaches the copy of an archive. */
-@Command
 public final class StoreOptions {
+  private static final Pattern URL = Pattern.compile("(?i)s3:|[a-z][a-z0-9+]*://");
+
+  @Mixin final S3Options s3 = new S3Options();
+
+  @Option(
+      names = "--encrypt-to",
+      paramLabel = "FILE",
+      description = "encrypt the copy to the OpenPGP public keys in this file (repeatable)")
+  List<Path> publicKeys = new ArrayList<>();
+
+  @Option(
+      names = {"--decrypt-with", "--decrypt-key"},
+      paramLabel = "FILE",
+      description = "read an encrypted copy with the OpenPGP secret keys in this file (repeatable)")
+  List<Path> secretKeys = new ArrayList<>();
+
+  @Option(
+      names = "--passphrase-file",
+      paramLabel = "FILE",
+      description = "a file whose first line is the passphrase of the secret key")
+  @Nullable Path passphraseFile;
+
   /** Returns whether the location is a directory whose files can be read without a store. */
   public static boolean isPlainDirectory(String location) throws IOException {
-    if (location.contains("://") || !Files.isDirectory(Path.of(location))) {
+    if (URL.matcher(location).lookingAt() || !Files.isDirectory(Path.of(location))) {
       return false;
     }
-    try (var encrypted = Files.newDirectoryStream(Path.of(location), "*.gpg")) {
+    try (var encrypted =
+        Files.newDirectoryStream(Path.of(location), "*" + EncryptingStore.SUFFIX)) {
       return !encrypted.iterator().hasNext();
     }
   }
 
+  /** Returns whether the user asked for encryption. */
+  public boolean encrypts() {
+    return !publicKeys.isEmpty();
+  }
+
   /** Opens a store without contacting it. */
   public ObjectStore open(String location) throws IOException {
-    return new DirectoryStore(Path.of(location));
+    return open(location, System.getenv());
+  }
+
+  ObjectStore open(String location, Map<String, String> variables) throws IOException {
+    if (location.isBlank()) {
+      throw new IOException("the location is empty: name a directory or s3://BUCKET/PREFIX");
+    }
+    Encryptor encryptor = encrypts() ? new Encryptor(publicKeys) : null;
+    Decryptor decryptor = secretKeys.isEmpty() ? null : new Decryptor(secretKeys, passphraseFile);
+    StreamingStore files =
+        URL.matcher(location).lookingAt()
+            ? S3Store.open(location, s3, variables)
+            : new DirectoryStore(Path.of(location));
+    return new EncryptingStore(files, encryptor, decryptor);
   }
 }

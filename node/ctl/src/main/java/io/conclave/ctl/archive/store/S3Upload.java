@@ -1,0 +1,131 @@
+package io.conclave.ctl.archive.store;
+
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import software.amazon.awssdk.core.exception.SdkException;
+import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.model.CompletedPart;
+import software.amazon.awssdk.utils.Md5Utils;
+
+/**
+ * Uploads one object, and holds one part of it in memory. A small object takes a single request.
+ * The object appears only at {@link #complete}. Each request carries an MD5 sum, which the server
+ * checks, and which buckets with Object Lock require.
+ */
+final class S3Upload extends OutputStream {
+  /** S3 allows 10,000 parts, so an object can have 156 GiB. */
+  static final int PART_BYTES = 16 << 20;
+
+  private final S3Client client;
+  private final String bucket;
+  private final String key;
+  private final Buffer buffer = new Buffer();
+  private final List<CompletedPart> parts = new ArrayList<>();
+  private @Nullable String uploadId;
+
+  /** Lets requests read the bytes without copying them. */
+  private static final class Buffer extends ByteArrayOutputStream {
+    InputStream read() {
+      return new ByteArrayInputStream(buf, 0, count);
+    }
+
+    RequestBody body() {
+      return RequestBody.fromContentProvider(this::read, count, "application/octet-stream");
+    }
+  }
+
+  S3Upload(S3Client client, String bucket, String key) {
+    this.client = client;
+    this.bucket = bucket;
+    this.key = key;
+  }
+
+  @Override
+  public void write(int value) throws IOException {
+    write(new byte[] {(byte) value}, 0, 1);
+  }
+
+  @Override
+  public void write(byte[] bytes, int offset, int length) throws IOException {
+    int written = 0;
+    while (written < length) {
+      if (buffer.size() == PART_BYTES) {
+        sendPart();
+      }
+      int count = Math.min(length - written, PART_BYTES - buffer.size());
+      buffer.write(bytes, offset + written, count);
+      written += count;
+    }
+  }
+
+  private void sendPart() throws IOException {
+    if (uploadId == null) {
+      tryCleanup(this::abortEarlierUploads);
+      uploadId = client.createMultipartUpload(create -> create.bucket(bucket).key(key)).uploadId();
+    }
+    int number = parts.size() + 1;
+    String md5 = Md5Utils.md5AsBase64(buffer.read());
+    var sent =
+        client.uploadPart(
+            part ->
+                part.bucket(bucket).key(key).uploadId(uploadId).partNumber(number).contentMD5(md5),
+            buffer.body());
+    parts.add(CompletedPart.builder().partNumber(number).eTag(sent.eTag()).build());
+    buffer.reset();
+  }
+
+  void complete() throws IOException {
+    if (uploadId == null) {
+      String md5 = Md5Utils.md5AsBase64(buffer.read());
+      client.putObject(put -> put.bucket(bucket).key(key).contentMD5(md5), buffer.body());
+      return;
+    }
+    sendPart();
+    client.completeMultipartUpload(
+        complete ->
+            complete
+                .bucket(bucket)
+                .key(key)
+                .uploadId(uploadId)
+                .multipartUpload(upload -> upload.parts(parts)));
+    uploadId = null;
+  }
+
+  /** Frees the parts of this object that a killed process left. */
+  private void abortEarlierUploads() {
+    for (var upload :
+        client.listMultipartUploads(list -> list.bucket(bucket).prefix(key)).uploads()) {
+      if (key.equals(upload.key())) {
+        abort(upload.uploadId());
+      }
+    }
+  }
+
+  private void abort(String id) {
+    client.abortMultipartUpload(abort -> abort.bucket(bucket).key(key).uploadId(id));
+  }
+
+  private static void tryCleanup(Runnable cleanup) {
+    try {
+      cleanup.run();
+    } catch (SdkException refused) {
+      // The credentials need not allow this. Abandoned parts take space, but no reader sees them.
+    }
+  }
+
+  /** Aborts the upload, unless it is complete. */
+  @Override
+  public void close() {
+    String id = uploadId;
+    if (id != null) {
+      tryCleanup(() -> abort(id));
+    }
+  }
+}
