@@ -90,6 +90,8 @@ public final class ArchiveCheck {
 
   private static void findMissing(Listing files, List<String> problems) {
     Set<FileName> present = new HashSet<>(files.names());
+    // A store that refuses deletions keeps the announcement of a base that is complete.
+    files.all(FileName.Kind.DB).forEach(base -> present.remove(base.as(FileName.Kind.PART)));
     long first = Long.MAX_VALUE;
     long last = 0;
     for (FileName name : files.names()) {
@@ -108,7 +110,7 @@ public final class ArchiveCheck {
     List<FileName> segments = files.segments();
     boolean lacksBase =
         first > last || (!segments.isEmpty() && segments.getFirst().last() <= first);
-    if (lacksBase && files.all(FileName.Kind.PART).isEmpty()) {
+    if (lacksBase && files.all(FileName.Kind.PART).stream().noneMatch(present::contains)) {
       problems.add("the snapshot before " + files.path(files.names().getFirst()) + " is missing");
     }
     if (first < last) {

@@ -1,5 +1,6 @@
 package io.conclave.ctl.archive;
 
+import io.conclave.ctl.archive.store.AlteredFile;
 import io.conclave.ctl.archive.store.ObjectStore;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -101,7 +102,11 @@ public final class FetchedFiles implements ArchiveFiles {
   private Path download(String name) throws IOException {
     Path file = directory().resolve(name);
     if (!Files.exists(file)) {
-      store.get(name, file);
+      try {
+        store.get(name, file);
+      } catch (AlteredFile altered) {
+        throw new DamagedArchive(String.valueOf(altered.getMessage()));
+      }
     }
     return file;
   }

@@ -1,0 +1,237 @@
+package io.conclave.ctl.archive;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.conclave.ctl.Conclavectl;
+import io.conclave.ctl.archive.store.StoreOptions;
+import io.conclave.ctl.process.Console;
+import io.conclave.etcd.Samples;
+import io.conclave.net.grpc.Change;
+import io.conclave.net.grpc.KeyValue;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PrintStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Reads a copy that several archivers have written. Each snapshot has revision 63. */
+final class SharedCopyTest {
+  private static final TimelineId WITHOUT_ID = new TimelineId(1, "");
+
+  private final Path home;
+  private final Path copy;
+  private final Path temporary;
+  private final TimelineId lost = TimelineId.NONE.next();
+  private final TimelineId fresh = TimelineId.NONE.next();
+
+  SharedCopyTest(@TempDir Path home) throws IOException {
+    this.home = home;
+    this.copy = Files.createDirectory(home.resolve("copy"));
+    this.temporary = Files.createDirectory(home.resolve("temporary"));
+    Samples.unpackV3(home);
+  }
+
+  @Test
+  void timelinesWithOneNumberStayApartAndTheUserCanChoose() throws IOException {
+    base(lost, 7, 100);
+    segment(lost, 64, 70, "/lost-key", 110);
+    base(fresh, 7, 200);
+    segment(fresh, 64, 65, "/fresh-key", 210);
+    assertContains(run(0, "archive", "verify", copy.toString()), "intact");
+
+    assertContains(restore(0, "--to=65"), "Timeline " + fresh, "newest", "--timeline " + lost);
+    assertFalse(restored().contains("/lost-key"));
+    assertContains(restore(0, "--timeline=" + lost), "revision 70", "--timeline names it");
+    assertTrue(restored().contains("/lost-key"));
+    assertFalse(restored().contains("/fresh-key"));
+    assertContains(restore(0, "--timeline=" + fresh), "continues at revision 100000070");
+    assertContains(restore(1, "--timeline=1"), "matches 2 timelines", lost.toString());
+
+    String noMember = "--endpoints=unix://" + home.resolve("none");
+    String choice = "--timeline=" + lost;
+    assertContains(
+        run(0, "history", noMember, "--archive=" + copy, choice, "--prefix", "/"), "/lost-key");
+    assertContains(run(128, "history", noMember, choice, "/"), "needs --archive");
+    assertContains(run(128, "history", noMember, "--s3-secret-key=hidden", "/"), "=SECRET needs");
+  }
+
+  @Test
+  void ageComesFromTimesAndAncestorsButNotFromNumbers() throws IOException {
+    TimelineId afterClockWasSetBack = lost.next();
+    var withClockAhead = new TimelineId(8, "").next();
+    base(lost, 7, 100);
+    base(afterClockWasSetBack, 7, 50, lost);
+    base(fresh, 8, 200);
+    base(withClockAhead, 9, Instant.now().getEpochSecond() + 1_000_000);
+    assertEquals(
+        List.of(withClockAhead, lost, afterClockWasSetBack, fresh),
+        Archive.open(copy).timelines().stream().map(Timeline::id).toList());
+    assertEquals(List.of(), ArchiveCheck.problems(copy, line -> {}));
+
+    TimelineId absent = fresh.next();
+    base(absent.next(), 8, 300, absent, fresh);
+    assertContains(ArchiveCheck.problems(copy, line -> {}).toString(), absent + " are missing");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"8,name different sources", "7,have different changes"})
+  void twoArchivesWithoutIdsAreRefused(long cluster, String evidence) throws IOException {
+    base(WITHOUT_ID, 7, 100);
+    segment(WITHOUT_ID, 64, 67, "/lost-key", 110);
+    base(WITHOUT_ID, cluster, 200);
+    segment(WITHOUT_ID, 64, 65, "/fresh-key", 210);
+    segment(WITHOUT_ID, 66, 69, "/fresh-key", 220);
+    assertContains(restore(1, "--to=69"), "mixes two archives", evidence);
+    assertContains(run(1, "archive", "verify", copy.toString()), evidence);
+  }
+
+  @Test
+  void aTimelineWithoutIdIsContinuedAndItsSuccessorHasOne() throws IOException {
+    base(WITHOUT_ID, 7, 100);
+    try (var writer = ArchiveWriter.open(copy)) {
+      writer.commit(64, Instant.ofEpochSecond(110));
+      Path snapshot = Files.copy(home.resolve("snapshot.db"), writer.downloadFile());
+      writer.begin(
+          new Origin(false, 7, Origin.Cause.GAP, ""), snapshot, Instant.ofEpochSecond(120));
+    }
+    List<Timeline> both = Archive.open(copy).timelines();
+    assertEquals(64, both.getFirst().last());
+    assertEquals(16, both.getLast().id().unique().length());
+    assertTrue(both.getLast().follows(both.getFirst()));
+  }
+
+  @Test
+  void overlappingSegmentsAreReadOnceWithinTheLimitOfSpace() throws IOException {
+    base(WITHOUT_ID, 7, 100);
+    for (int first = 64; first < 124; first += 2) {
+      segment(WITHOUT_ID, first, first + 2, "/key", 100 + first);
+    }
+    List<Long> all = LongStream.rangeClosed(64, 124).boxed().toList();
+    try (FetchedFiles files = fetched(40_000)) {
+      Timeline timeline = Archive.open(files).newest();
+      for (boolean backward : List.of(false, true)) {
+        List<Long> read = new ArrayList<>();
+        timeline.read(
+            new Query(0, 999, key -> true, backward, true),
+            entry -> {
+              assertTrue(count(files.directory(), ".changes") < 10);
+              return read.add(entry.change().revision());
+            });
+        assertEquals(backward ? all.reversed() : all, read);
+      }
+      assertEquals(List.of(), ArchiveCheck.problems(files, Optional.empty(), line -> {}));
+    }
+  }
+
+  @Test
+  void onlyNeededFilesAreFetchedAndNoneIsLeft() throws IOException {
+    Path ofKilledProcess = Files.createDirectory(temporary.resolve("conclave-fetched-0-1"));
+    Files.createFile(ofKilledProcess.resolve("lock"));
+    Files.createFile(ofKilledProcess.resolve("plain.db"));
+    for (int revision = 64; revision < 68; revision++) {
+      base(lost, 7, revision);
+      segment(lost, revision, revision, "/key", 100);
+    }
+    Path damaged = Files.writeString(copy.resolve(FileName.segment(lost, 65, 65).text()), "x");
+    try (FetchedFiles files = fetched(1 << 20)) {
+      Path directory = files.directory();
+      Timeline timeline = Archive.open(files).newest();
+      timeline.read(Query.all(64, 64), entry -> true);
+      assertEquals(2, count(directory, ".changes"));
+      assertEquals(0, count(directory, ".db"));
+      for (Base base : timeline.bases()) {
+        assertTrue(Files.exists(base.fetch()));
+      }
+      assertEquals(2, count(directory, ".db"));
+      assertEquals(
+          "rwx------", PosixFilePermissions.toString(Files.getPosixFilePermissions(directory)));
+      var failure =
+          assertThrows(DamagedArchive.class, () -> timeline.read(Query.all(0, 99), entry -> true));
+      assertContains(failure.toString(), damaged.toString());
+    }
+    assertEquals(0, count(temporary, ""));
+  }
+
+  @Test
+  void aLeftoverAnnouncementOfABaseHidesNoLoss() throws IOException {
+    base(lost, 7, 100);
+    Files.createFile(
+        copy.resolve(FileName.at(FileName.Kind.PART, lost, 63, Instant.ofEpochSecond(100)).text()));
+    assertEquals(List.of(), ArchiveCheck.problems(copy, line -> {}));
+    segment(lost, 66, 67, "/key", 110);
+    assertContains(ArchiveCheck.problems(copy, line -> {}).toString(), "revisions 64 to 65");
+  }
+
+  private FetchedFiles fetched(long keptBytesMax) throws IOException {
+    return new FetchedFiles(new StoreOptions().open(copy.toString()), temporary, keptBytesMax);
+  }
+
+  private static long count(Path directory, String suffix) throws IOException {
+    try (Stream<Path> files = Files.list(directory)) {
+      return files.filter(file -> file.toString().endsWith(suffix)).count();
+    }
+  }
+
+  private void base(TimelineId id, long cluster, long second, TimelineId... ancestors)
+      throws IOException {
+    FileName name = FileName.at(FileName.Kind.INFO, id, 63, Instant.ofEpochSecond(second));
+    Path file =
+        Files.copy(home.resolve("snapshot.db"), copy.resolve(name.as(FileName.Kind.DB).text()));
+    var origin = new Origin(false, cluster, Origin.Cause.FIRST, "");
+    var info = new BaseInfo(origin, BaseInfo.sha256Of(file), List.of(ancestors));
+    Files.write(copy.resolve(name.text()), info.encode(name).unsafeArray());
+  }
+
+  private void segment(TimelineId id, int first, int last, String key, int second)
+      throws IOException {
+    long time = second * 1000L;
+    try (var writer = new SegmentWriter(copy.resolve("new.tmp"), Instant.ofEpochMilli(time))) {
+      for (long revision = first; revision <= last; revision++) {
+        var state =
+            new KeyValue().key(key).createRevision(64).modRevision(revision).version(revision - 63);
+        writer.add(new Entry(new Change().revision(revision).time(time).key(key).kv(state), 0));
+      }
+      writer.publish(FileName.segment(id, first, last), time, time);
+    }
+  }
+
+  private String restore(int status, String flag) {
+    return run(status, "archive", "restore", copy.toString(), home + "/out.db", flag);
+  }
+
+  private String restored() throws IOException {
+    return Files.readString(home.resolve("out.db"), ISO_8859_1);
+  }
+
+  private static String run(int status, String... words) {
+    var output = new ByteArrayOutputStream();
+    var out = new PrintStream(output, true, UTF_8);
+    var console = new Console(InputStream.nullInputStream(), out, out, Map.of());
+    assertEquals(status, Conclavectl.run(List.of(words), console), () -> output.toString(UTF_8));
+    return output.toString(UTF_8);
+  }
+
+  private static void assertContains(String output, String... parts) {
+    for (String part : parts) {
+      assertTrue(output.contains(part), output);
+    }
+  }
+}
