@@ -95,7 +95,8 @@ public final class ArchiveCheck {
     long first = Long.MAX_VALUE;
     long last = 0;
     for (FileName name : files.names()) {
-      if (present.contains(name.as(FileName.Kind.PART))) {
+      if (present.contains(name.as(FileName.Kind.PART))
+          && !present.contains(name.as(FileName.Kind.DB))) {
         continue;
       }
       last = Math.max(last, name.last());

@@ -10,11 +10,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -30,7 +27,6 @@ public final class ArchiveWriter implements Closeable {
 
   private final Path directory;
   private final FileChannel lock;
-  private final Set<Path> damagedBases = new HashSet<>();
   private @Nullable SegmentWriter pending;
   private Optional<Origin> origin = Optional.empty();
   private volatile Optional<Base> newestBase = Optional.empty();
@@ -79,7 +75,9 @@ public final class ArchiveWriter implements Closeable {
   /** Drops the entries that are not committed, and continues after the newest file. */
   public void reload() throws IOException {
     discard();
-    Housekeeping.prune(Listing.of(directory), Instant.MIN, base -> false);
+    for (Listing files : Listing.of(directory)) {
+      Housekeeping.deleteUnusable(files);
+    }
     List<Listing> all = Listing.of(directory);
     timeline = all.isEmpty() ? TimelineId.NONE : all.getLast().timeline();
     origin = Optional.empty();
@@ -228,11 +226,9 @@ public final class ArchiveWriter implements Closeable {
    */
   public void commit(long revision, Instant completeUntil) throws IOException {
     if (revision > last) {
-      segment()
-          .publish(
-              FileName.segment(timeline, last + 1, revision),
-              newestTime,
-              completeUntil.toEpochMilli());
+      FileName name = FileName.segment(timeline, last + 1, revision);
+      segment().complete(name, newestTime, completeUntil.toEpochMilli());
+      segment().publish(name);
       discard();
       last = revision;
     }
@@ -243,35 +239,12 @@ public final class ArchiveWriter implements Closeable {
   }
 
   /**
-   * Deletes the files that are no longer needed.
-   *
-   * @param keepSince the oldest moment that must stay restorable
-   * @param replacedBefore files that others have replaced since this time stay, because a program
-   *     that copies the archive may have listed them
-   * @return lines for the log
+   * Deletes the files that others have replaced before a time. The newer ones stay, because a
+   * program that copies the archive may have listed them.
    */
-  public List<String> prune(Instant keepSince, Instant replacedBefore) throws IOException {
-    List<Listing> all = Listing.of(directory);
-    for (Listing files : all) {
-      Housekeeping.deleteReplaced(files, replacedBefore);
-    }
-    List<String> lines = new ArrayList<>();
-    Housekeeping.prune(all, keepSince, base -> mayReplaceOlder(base, lines));
-    return lines;
-  }
-
-  private boolean mayReplaceOlder(Path base, List<String> lines) {
-    if (damagedBases.contains(base)) {
-      return false;
-    }
-    try {
-      SnapshotRecords.verify(base);
-      lines.add("pruned the files before " + base.getFileName());
-      return true;
-    } catch (IOException damaged) {
-      damagedBases.add(base);
-      lines.add("keeping older files, because a snapshot is unusable: " + damaged.getMessage());
-      return false;
+  public void deleteReplaced(Instant before) throws IOException {
+    for (Listing files : Listing.of(directory)) {
+      Housekeeping.deleteReplaced(files, before);
     }
   }
 

@@ -21,7 +21,8 @@ import java.util.Properties;
  * @param error the reason why the last attempt failed, or an empty text
  */
 public record CopyState(String target, long revision, Instant time, String error) {
-  private static final String FILE = "copy";
+  /** The name of the file in the archive's directory. */
+  public static final String FILE = "copy";
 
   /** Returns empty if the archive has no copy. */
   public static Optional<CopyState> read(Path directory) throws IOException {

@@ -8,9 +8,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Predicate;
 
-/** Merges small segments and deletes old files. A kill at any point leaves a valid archive. */
+/** Merges small segments and deletes replaced files. A kill at any point leaves a valid archive. */
 final class Housekeeping {
   static final String MERGE_FILE = "merge.tmp";
   private static final long MERGE_BYTES = 64 << 20;
@@ -18,52 +17,21 @@ final class Housekeeping {
 
   private Housekeeping() {}
 
-  /**
-   * Deletes what no moment since {@code cutoff} needs. The end of a timeline counts as current
-   * until the next timeline starts, so a cluster that was wiped does not displace its last state.
-   *
-   * @param mayReplaceOlder judges the base that would become the oldest
-   */
-  static void prune(List<Listing> timelines, Instant cutoff, Predicate<Path> mayReplaceOlder)
-      throws IOException {
-    List<FileName> old =
-        timelines.stream()
-            .flatMap(files -> files.all(FileName.Kind.DB).stream())
-            .takeWhile(base -> !base.time().isAfter(cutoff))
-            .toList();
-    while (old.size() > 1 && !mayReplaceOlder.test(timelines.getFirst().path(old.getLast()))) {
-      old = old.subList(0, old.size() - 1);
-    }
-    for (Listing files : timelines) {
-      boolean isObsolete =
-          !old.isEmpty() && files.timeline().number() < old.getLast().timeline().number();
-      boolean hasWork = isObsolete || !files.all(FileName.Kind.PART).isEmpty();
-      for (FileName base : old) {
-        if (base.timeline().equals(files.timeline()) && !base.equals(old.getLast())) {
-          DurableFiles.replace(files.path(base), files.path(base.as(FileName.Kind.PART)));
-          hasWork = true;
-        }
-      }
-      if (hasWork) {
-        deleteUnusable(files.refreshed());
-      }
-    }
-  }
-
-  /** Deletes the partial bases, and the files that precede the oldest whole one. */
-  private static void deleteUnusable(Listing files) throws IOException {
+  /** Deletes the partial bases, if there are any, and what precedes the oldest whole one. */
+  static void deleteUnusable(Listing files) throws IOException {
     List<FileName> bases = files.all(FileName.Kind.DB);
     List<FileName> parts = files.all(FileName.Kind.PART);
-    long first = bases.isEmpty() ? Long.MAX_VALUE : bases.getFirst().revision();
+    if (parts.isEmpty()) {
+      return;
+    }
     for (FileName name : files.names()) {
       boolean isUnusable =
-          switch (name.kind()) {
-            case CHANGES, MERGED -> name.last() <= first;
-            case MARK -> name.revision() < first;
-            case INFO -> name.revision() < first || parts.contains(name.as(FileName.Kind.PART));
-            case DB, PART -> false;
-          };
-      if (isUnusable) {
+          bases.isEmpty()
+              || Cut.precedes(name, bases.getFirst())
+              || (name.kind() == FileName.Kind.INFO
+                  && parts.contains(name.as(FileName.Kind.PART))
+                  && !bases.contains(name.as(FileName.Kind.DB)));
+      if (isUnusable && name.kind() != FileName.Kind.PART) {
         Files.deleteIfExists(files.path(name));
       }
     }
@@ -113,17 +81,11 @@ final class Housekeeping {
       return; // New changes need the space more.
     }
     try (var merged = new SegmentWriter(files.directory().resolve(MERGE_FILE), now)) {
-      for (FileName name : run) {
-        try (Segment segment = Segment.open(files.path(name))) {
-          merged.copy(segment);
-          if (name.equals(run.getLast())) {
-            FileName all =
-                FileName.segment(files.timeline(), run.getFirst().revision(), name.last());
-            merged.publish(
-                all.as(FileName.Kind.MERGED), segment.newestTime(), segment.completeUntil());
-          }
-        }
-      }
+      FileName all =
+          FileName.segment(files.timeline(), run.getFirst().revision(), run.getLast().last())
+              .as(FileName.Kind.MERGED);
+      merged.join(run.stream().map(files::path).toList(), all);
+      merged.publish(all);
     }
   }
 

@@ -63,10 +63,17 @@ final class SegmentWriter implements Closeable {
     }
   }
 
-  /** Appends the blocks of another segment, without compressing them again. */
-  void copy(Segment other) throws IOException {
-    other.forEachPart(stored -> DurableFiles.writeFully(channel, stored.asBuffer()));
-    blocks.addAll(other.blocks());
+  /** Completes the segment with the blocks of others, without compressing them again. */
+  void join(List<Path> others, FileName name) throws IOException {
+    for (Path path : others) {
+      try (Segment other = Segment.open(path)) {
+        other.forEachPart(stored -> DurableFiles.writeFully(channel, stored.asBuffer()));
+        blocks.addAll(other.blocks());
+        if (path.equals(others.getLast())) {
+          complete(name, other.newestTime(), other.completeUntil());
+        }
+      }
+    }
   }
 
   /** Reads the entries that have been added so far. */
@@ -77,11 +84,15 @@ final class SegmentWriter implements Closeable {
     }
   }
 
-  /** Makes the segment durable under its final name. */
-  void publish(FileName name, long newestTime, long completeUntil) throws IOException {
+  /** Writes the last block and the footer. */
+  void complete(FileName name, long newestTime, long completeUntil) throws IOException {
     endBlock();
     Bytes footer = new Segment(file, channel, newestTime, completeUntil, blocks).footer(name);
     DurableFiles.writeFully(channel, footer.asBuffer());
+  }
+
+  /** Makes the complete segment durable under its final name. */
+  void publish(FileName name) throws IOException {
     channel.force(true);
     DurableFiles.replace(file, file.resolveSibling(name.text()));
   }

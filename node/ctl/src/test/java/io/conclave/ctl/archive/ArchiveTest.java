@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.base.Bytes;
+import io.conclave.ctl.archive.store.DirectoryStore;
 import io.conclave.etcd.Samples;
 import io.conclave.net.grpc.Change;
 import io.conclave.net.grpc.KeyValue;
@@ -90,11 +91,11 @@ final class ArchiveTest {
     Timeline openedBefore = newest();
     commit(71);
     writer.merge(Instant.now().plus(Duration.ofHours(1)));
-    writer.prune(Instant.EPOCH, Instant.EPOCH);
+    writer.deleteReplaced(Instant.EPOCH);
     assertTrue(Files.exists(segment(64, 65)));
     assertEquals(8, read(newest(), Query.all(0, 99)).size());
     assertEquals(List.of(), problems());
-    writer.prune(Instant.EPOCH, Instant.MAX);
+    writer.deleteReplaced(Instant.MAX);
     assertFalse(Files.exists(segment(64, 65)));
     assertEquals(6, read(openedBefore, Query.all(0, 99)).size());
     assertEquals(List.of(), problems());
@@ -104,18 +105,18 @@ final class ArchiveTest {
   void pruningKeepsTheBaseOfTheOldestMoment() throws IOException {
     commit(65, 67, 69);
     writer.addBase(new Base(snapshot(), 66, second(66)));
-    writer.prune(second(65), Instant.MAX);
+    prune(second(65));
     Timeline openedBefore = newest();
     assertEquals(63, openedBefore.first());
-    writer.prune(second(1000), Instant.MAX);
+    prune(second(1000));
     assertEquals(3, read(newest(), Query.all(0, 99)).size());
     assertEquals(List.of(), problems());
     assertFails("has just been pruned", () -> read(openedBefore, Query.all(0, 99)));
 
     writer.begin(GAP, snapshot(), second(2000));
-    writer.prune(second(1999), Instant.MAX);
+    prune(second(1999));
     assertEquals(2, Archive.open(directory).timelines().size());
-    writer.prune(second(2000), Instant.MAX);
+    prune(second(2000));
     assertEquals(1, Listing.of(directory).size());
   }
 
@@ -124,7 +125,7 @@ final class ArchiveTest {
     commit(65);
     writer.addBase(new Base(snapshot(), 65, second(65)));
     Files.write(newest().bases().getLast().file(), new byte[100]);
-    assertTrue(writer.prune(second(1000), Instant.MAX).getFirst().contains("unusable"));
+    assertTrue(prune(second(1000)).getFirst().contains("unusable"));
     assertEquals(63, newest().first());
   }
 
@@ -218,6 +219,15 @@ final class ArchiveTest {
     assertEquals(1, read(newest(), Query.all(0, 99)).size());
     assertEquals(
         "rw-------", PosixFilePermissions.toString(Files.getPosixFilePermissions(segment(64, 64))));
+  }
+
+  private List<String> prune(Instant cutoff) throws IOException {
+    List<String> warnings = new ArrayList<>();
+    try (var pruning = new ManualPruning(new DirectoryStore(directory))) {
+      pruning.plan(cutoff, warnings::add);
+      pruning.apply(pruning.recordedKeep());
+    }
+    return warnings;
   }
 
   private void commit(long... ends) throws IOException {

@@ -209,7 +209,9 @@ final class SharedCopyTest {
             new KeyValue().key(key).createRevision(64).modRevision(revision).version(revision - 63);
         writer.add(new Entry(new Change().revision(revision).time(time).key(key).kv(state), 0));
       }
-      writer.publish(FileName.segment(id, first, last), time, time);
+      FileName name = FileName.segment(id, first, last);
+      writer.complete(name, time, time);
+      writer.publish(name);
     }
   }
 

@@ -4,6 +4,7 @@ import io.conclave.ctl.archive.ArchiveWriter;
 import io.conclave.ctl.archive.Base;
 import io.conclave.ctl.archive.DamagedArchive;
 import io.conclave.ctl.archive.Origin;
+import io.conclave.ctl.archive.Pruner;
 import io.conclave.ctl.archive.Timeline;
 import io.conclave.ctl.grpc.CallFailure;
 import io.conclave.ctl.grpc.Client;
@@ -43,6 +44,7 @@ public final class Archiver {
   }
 
   private final ArchiveWriter writer;
+  private final Pruner pruner;
   private final Settings settings;
   private final Renewal renewal;
   private final Consumer<String> log;
@@ -62,11 +64,13 @@ public final class Archiver {
 
   public Archiver(
       ArchiveWriter writer,
+      Pruner pruner,
       Settings settings,
       Client client,
       Renewal renewal,
       Consumer<String> log) {
     this.writer = writer;
+    this.pruner = pruner;
     this.settings = settings;
     this.client = client;
     this.renewal = renewal;
@@ -187,7 +191,8 @@ public final class Archiver {
   }
 
   private void prune(Duration copyTime) throws IOException {
-    writer.prune(Instant.now().minus(settings.keep), Instant.now().minus(copyTime)).forEach(log);
+    writer.deleteReplaced(Instant.now().minus(copyTime));
+    pruner.prune(writer);
   }
 
   private void endTimeline(TimelineEnded end) {
@@ -245,7 +250,8 @@ public final class Archiver {
     report(
         "cannot write the archive, and will try again: "
             + finding
-            + ". If the disk is full, make room or lower --keep");
+            + ". If the disk is full, make room, or run 'conclavectl archive prune' with a lower"
+            + " --keep");
     if (isRunning()) {
       Console.pause(DISK_RETRY_PAUSE);
     }

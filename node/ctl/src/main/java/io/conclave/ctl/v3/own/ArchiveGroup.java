@@ -12,7 +12,8 @@ import picocli.CommandLine.Command;
       ArchiveRun.class,
       ArchiveStatus.class,
       ArchiveVerify.class,
-      ArchiveRestore.class
+      ArchiveRestore.class,
+      ArchivePrune.class
     })
 public final class ArchiveGroup {
   /** The importer's own check misses the memory that a replay needs beside the keys. */

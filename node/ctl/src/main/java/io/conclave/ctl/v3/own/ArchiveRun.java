@@ -2,8 +2,14 @@ package io.conclave.ctl.v3.own;
 
 import io.conclave.base.Bytes;
 import io.conclave.ctl.archive.ArchiveWriter;
+import io.conclave.ctl.archive.Copier;
+import io.conclave.ctl.archive.CopyState;
+import io.conclave.ctl.archive.CopyThread;
+import io.conclave.ctl.archive.Pruner;
 import io.conclave.ctl.archive.feed.ArchiveMetrics;
 import io.conclave.ctl.archive.feed.Archiver;
+import io.conclave.ctl.archive.store.ObjectStore;
+import io.conclave.ctl.archive.store.StoreOptions;
 import io.conclave.ctl.grpc.Client;
 import io.conclave.ctl.history.Moment;
 import io.conclave.ctl.history.TerminalText;
@@ -28,6 +34,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -38,7 +45,7 @@ import picocli.CommandLine.Parameters;
 final class ArchiveRun extends AdminCommand {
   private static final Duration PERIOD_MAX = Duration.ofDays(36_500);
   private static final String KEEP_FILE = "keep";
-  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(5);
+  private static final Duration STOP_TIMEOUT = CopyThread.STOP_TIMEOUT.plusSeconds(5);
 
   @Parameters(paramLabel = "DIR", hideParamSyntax = true, description = "created if it is missing")
   List<String> arguments = new ArrayList<>();
@@ -66,6 +73,20 @@ final class ArchiveRun extends AdminCommand {
       description = "accept an etcd with v2 keys, although the archive will lack them")
   boolean allowsV2Keys;
 
+  @Option(
+      names = "--copy-to",
+      paramLabel = "TARGET",
+      description = "keep a copy in s3://BUCKET/PREFIX or in another directory")
+  @Nullable String target;
+
+  @Option(
+      names = "--copy-keep",
+      paramLabel = "TIME",
+      description = "how far back the copy must reach (as before, and at least --keep)")
+  @Nullable String copyKeep;
+
+  @Mixin StoreOptions stores = new StoreOptions();
+
   @Override
   public void run() throws Failure {
     if (arguments.size() != 1 || arguments.getFirst().isEmpty()) {
@@ -75,29 +96,28 @@ final class ArchiveRun extends AdminCommand {
       throw Exit.BAD_FEATURE.because("archive run prints only a log: omit --write-out and --hex");
     }
     Path directory = Path.of(arguments.getFirst());
-    Duration kept = period("--keep", keep == null ? lastKeep(directory) : keep);
-    Duration interval =
-        snapshotInterval == null
-            ? Collections.min(List.of(kept, Duration.ofDays(1)))
-            : period("--snapshot-interval", snapshotInterval);
+    Duration previous = lastKeep(directory).orElse(Pruner.DEFAULT_KEEP);
+    Duration kept = keep == null ? previous : period("--keep", keep);
+    Optional<Duration> givenInterval = optionalPeriod("--snapshot-interval", snapshotInterval);
+    var copying = new Copier.Settings(kept, optionalPeriod("--copy-keep", copyKeep));
     Client client = client();
-    try (var writer = ArchiveWriter.open(directory)) {
+    try (ObjectStore store = openTarget(directory);
+        var writer = ArchiveWriter.open(directory)) {
+      Pruner pruner = Pruner.of(directory, kept, previous, this::log);
       rememberKeep(directory);
+      Duration interval =
+          givenInterval.orElse(Collections.min(List.of(pruner.keep(), Duration.ofDays(1))));
       Optional<ArchiveMetrics> metrics = metrics(directory, writer, interval, kept);
       try {
         runUntilSignal(
             new Archiver(
                 writer,
+                pruner,
                 new Archiver.Settings(kept, interval, allowsV2Keys),
                 client,
                 old -> old.withTls(root().flags().tls()),
-                line ->
-                    console()
-                        .err()
-                        .println(
-                            Moment.format(Instant.now(), ZoneOffset.UTC)
-                                + " "
-                                + TerminalText.of(Bytes.utf8(line)))));
+                this::log),
+            store == null ? null : new CopyThread(directory, store, copying, this::log));
       } finally {
         metrics.ifPresent(ArchiveMetrics::close);
       }
@@ -106,11 +126,47 @@ final class ArchiveRun extends AdminCommand {
     }
   }
 
+  private void log(String line) {
+    String time = Moment.format(Instant.now(), ZoneOffset.UTC);
+    console().err().println(time + " " + TerminalText.of(Bytes.utf8(line)));
+  }
+
+  private @Nullable ObjectStore openTarget(Path directory) throws Failure {
+    if (target == null) {
+      if (copyKeep != null || stores.encrypts()) {
+        throw Exit.BAD_ARGUMENTS.because("--copy-keep and --encrypt-to need --copy-to");
+      }
+      Path state = directory.resolve(CopyState.FILE);
+      if (Files.exists(state)) {
+        log("the copy of the last run falls behind: add --copy-to, or delete " + state);
+      }
+      return null;
+    }
+    try {
+      if (!target.contains("://") && realPath(Path.of(target)).startsWith(realPath(directory))) {
+        throw Exit.BAD_ARGUMENTS.because("--copy-to must lie outside the archive's directory");
+      }
+      return stores.open(target);
+    } catch (IOException failed) {
+      throw Exit.BAD_ARGUMENTS.because("cannot use --copy-to: " + SnapshotGroup.reason(failed));
+    }
+  }
+
+  /** Resolves the links of a path that need not exist. */
+  private static Path realPath(Path path) throws IOException {
+    return path.toFile().getCanonicalFile().toPath();
+  }
+
+  private static Optional<Duration> optionalPeriod(String flag, @Nullable String text)
+      throws Failure {
+    return text == null ? Optional.empty() : Optional.of(period(flag, text));
+  }
+
   static Duration period(String flag, String text) throws Failure {
     try {
       Duration period = Moment.duration(text);
       if (period.toSeconds() >= 1 && period.compareTo(PERIOD_MAX) <= 0) {
-        return period;
+        return period.withNanos(0);
       }
     } catch (IllegalArgumentException | ArithmeticException malformed) {
       // The message below shows the syntax.
@@ -119,10 +175,11 @@ final class ArchiveRun extends AdminCommand {
   }
 
   /** The directory remembers the period, so that a run without the flag does not shorten it. */
-  private static String lastKeep(Path directory) throws Failure {
+  static Optional<Duration> lastKeep(Path directory) throws Failure {
     Path file = directory.resolve(KEEP_FILE);
     try {
-      return Files.exists(file) ? Files.readString(file).strip() : "7d";
+      return optionalPeriod(
+          file.toString(), Files.exists(file) ? Files.readString(file).strip() : null);
     } catch (IOException failed) {
       throw Exit.IO.because("cannot read " + file + ": " + SnapshotGroup.reason(failed));
     }
@@ -163,7 +220,8 @@ final class ArchiveRun extends AdminCommand {
     }
   }
 
-  private static void runUntilSignal(Archiver archiver) throws Failure, IOException {
+  private static void runUntilSignal(Archiver archiver, @Nullable CopyThread copy)
+      throws Failure, IOException {
     Thread main = Thread.currentThread();
     var hook =
         new Thread(
@@ -176,7 +234,7 @@ final class ArchiveRun extends AdminCommand {
               }
             });
     Runtime.getRuntime().addShutdownHook(hook);
-    try {
+    try (copy) {
       archiver.run();
     } finally {
       try {
