@@ -8,7 +8,6 @@ import io.conclave.keyspace.tree.FileNode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -241,27 +240,5 @@ public final class ChangeSearch {
     private long valueBytes(Optional<State> state) {
       return query.withValues && state.isPresent() ? state.get().key.content().length() : 0;
     }
-  }
-
-  /**
-   * Returns the revision that the store had at a time: the one before the first later change.
-   *
-   * @param time milliseconds since 1970
-   * @param current the current revision
-   * @return empty if the history has no time that is early enough, and earlier changes existed
-   */
-  public static OptionalLong revisionAt(ChangeHistory history, long time, long current) {
-    long later =
-        BoundedLog.firstReaching(
-            time + 1,
-            history.first(),
-            current + 1,
-            revision -> history.from(revision).map(next -> next.origin().time()).orElse(time + 1));
-    boolean isKnown =
-        later == history.first()
-            ? later == 0
-            : history.from(later - 1).orElseThrow().origin().isKnown();
-    long revision = history.from(later).map(next -> next.revision() - 1).orElse(current);
-    return isKnown ? OptionalLong.of(revision) : OptionalLong.empty();
   }
 }

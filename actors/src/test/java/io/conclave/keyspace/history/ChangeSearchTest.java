@@ -135,6 +135,21 @@ final class ChangeSearchTest {
   }
 
   @ParameterizedTest
+  @CsvSource({"3, 1, 1", "300, 150, 150", "300, 7, 9", "20000, 3000, 15000"})
+  void aTimeAfterAClockThatWasAheadHasTwoCandidates(int count, int firstAhead, int lastAhead) {
+    apply(new Command.RaiseVersion(CommandVersion.ORIGIN.number));
+    for (int i = 1; i <= count; i++) {
+      long error = i >= firstAhead && i <= lastAhead ? 7_200_000 : 0;
+      tree = tree.apply(put("/a/k", 0), new Stamp(10L * i, WALL_OFFSET + error)).after();
+    }
+    TimeMatch after = match(10L * (lastAhead + 1)).orElseThrow();
+    assertEquals(firstAhead - 1, after.lowest(count));
+    assertEquals(lastAhead + 1, after.highest(count));
+    assertTrue(after.ambiguity(Object::toString).isPresent());
+    assertTrue(match(10L * firstAhead - 1).orElseThrow().ambiguity(Object::toString).isEmpty());
+  }
+
+  @ParameterizedTest
   @CsvSource({"3, /a", "3, /a/ttl/sub", "1, /a/ttl/sub/0", "300, /a", "3, v3"})
   void deletedKeysKeepTheTtlOfTheirDirectory(int count, String deleted) {
     apply(new Command.RaiseVersion(CommandVersion.INHERITED_TTL.number));
@@ -242,7 +257,11 @@ final class ChangeSearchTest {
   }
 
   private OptionalLong at(long time) {
-    return ChangeSearch.revisionAt(tree.changes(), WALL_OFFSET + time, tree.revision());
+    return match(time).stream().mapToLong(match -> match.lowest(tree.revision())).findAny();
+  }
+
+  private Optional<TimeMatch> match(long time) {
+    return TimeSearch.run(tree.changes(), WALL_OFFSET + time, tree.revision());
   }
 
   private List<KeyChange> watched(KeyRange keys, Predicate<Bytes> visible) {

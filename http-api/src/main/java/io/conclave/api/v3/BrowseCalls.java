@@ -11,10 +11,11 @@ import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.KeyBrowser;
 import io.conclave.keyspace.command.KeyBrowser.Entry;
 import io.conclave.keyspace.command.KeyResult.KeyValue;
-import io.conclave.keyspace.history.ChangeSearch;
 import io.conclave.keyspace.history.Origin;
 import io.conclave.keyspace.history.PagedHistory;
 import io.conclave.keyspace.history.RevisionSearch;
+import io.conclave.keyspace.history.TimeMatch;
+import io.conclave.keyspace.history.TimeSearch;
 import io.conclave.keyspace.key.Deadline;
 import io.conclave.keyspace.key.HeapBytes;
 import io.conclave.keyspace.key.KeyRange;
@@ -50,6 +51,7 @@ import io.conclave.net.http.ResponseBudget;
 import io.conclave.reading.ReadThreads.Pool;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -209,11 +211,18 @@ public final class BrowseCalls {
         throw new Refused(EtcdError.UNKNOWN_ACTION.status(String.join(", ", Origin.ACTIONS)));
       }
       PagedHistory history = history();
-      long last = request.until() == 0 ? tree.revision() : revisionAt(request.until());
+      // An ambiguous time selects all revisions that it can mean.
+      long current = tree.revision();
+      long last =
+          request.until() == 0
+              ? current
+              : find(request.until()).map(match -> match.highest(current)).orElse(0L);
       var query =
           new RevisionSearch.Query(
               readable.within(KeyRange.withPrefix(request.prefix())),
-              request.since() > 0 ? revisionAt(request.since() - 1) + 1 : 0,
+              request.since() > 0
+                  ? find(request.since() - 1).map(match -> match.lowest(current)).orElse(0L) + 1
+                  : 0,
               request.from() > 0 ? Math.min(request.from(), last) : last,
               request.userBytes(),
               request.action(),
@@ -237,11 +246,10 @@ public final class BrowseCalls {
               tree.unsupportedVersionMessage(CommandVersion.VALUE_FILES.number)));
     }
 
-    /** Returns 0 for a time before the history. */
-    private long revisionAt(long time) {
-      return ChangeSearch.revisionAt(
-              tree.changes(), Math.clamp(time, 0, HistoryCalls.TIME_MAX), tree.revision())
-          .orElse(0);
+    /** Returns empty for a time before the history. */
+    private Optional<TimeMatch> find(long time) {
+      return TimeSearch.run(
+          tree.changes(), Math.clamp(time, 0, HistoryCalls.TIME_MAX), tree.revision());
     }
 
     private static BrowsedRevision summary(RevisionSearch.Summary found) {

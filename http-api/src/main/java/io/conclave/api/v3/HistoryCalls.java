@@ -11,6 +11,8 @@ import io.conclave.keyspace.command.KeyResult.KeyValue;
 import io.conclave.keyspace.history.ChangeSearch;
 import io.conclave.keyspace.history.Origin;
 import io.conclave.keyspace.history.PagedHistory;
+import io.conclave.keyspace.history.TimeMatch;
+import io.conclave.keyspace.history.TimeSearch;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.key.KeyRanges;
 import io.conclave.keyspace.state.ClientView;
@@ -31,7 +33,7 @@ import io.conclave.reading.ReadThreads.Pool;
 import io.conclave.settings.v3.V3Settings;
 import java.time.Instant;
 import java.util.List;
-import java.util.OptionalLong;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
@@ -200,13 +202,17 @@ public final class HistoryCalls {
   }
 
   private Reply revisionAt(ClientView tree, long time) {
-    OptionalLong revision = ChangeSearch.revisionAt(tree.changes(), time, tree.revision());
-    if (revision.isEmpty()) {
+    Optional<TimeMatch> match = TimeSearch.run(tree.changes(), time, tree.revision());
+    if (match.isEmpty()) {
       return EtcdError.UNKNOWN_TIME.reply(Instant.ofEpochMilli(time));
+    }
+    Optional<String> ambiguity = match.get().ambiguity(Instant::toString);
+    if (ambiguity.isPresent()) {
+      return EtcdError.REFUSED_PLAIN.reply(ambiguity.get());
     }
     return Reply.of(
         new RevisionGetResponse()
             .header(header.at(tree.revision()))
-            .revision(revision.getAsLong()));
+            .revision(match.get().lowest(tree.revision())));
   }
 }
