@@ -161,7 +161,7 @@ public final class Archive implements Closeable {
   public Position at(Instant time) throws IOException {
     for (Timeline timeline : timelines.reversed()) {
       if (!time.isBefore(timeline.start()) && !time.isAfter(timeline.end())) {
-        return timeline.at(time);
+        return TimeLookup.find(timeline, time);
       }
     }
     throw outside(time.toString(), timeline -> time.isBefore(timeline.start()));

@@ -1,12 +1,10 @@
 package io.conclave.ctl.archive;
 
-import io.conclave.net.grpc.Change;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -24,10 +22,7 @@ public final class Timeline {
       new Origin(false, 0, Origin.Cause.NEW_SOURCE, "the description of the timeline is damaged");
 
   /** The clocks of the archiver and of the cluster may differ by this much. */
-  private static final Duration CLOCK_TOLERANCE = Duration.ofMinutes(10);
-
-  /** etcd's changes are late if they may have taken longer than this to arrive. */
-  private static final Duration LATE = Duration.ofSeconds(10);
+  static final Duration CLOCK_TOLERANCE = Duration.ofMinutes(10);
 
   /** Receives changes, and returns whether it wants more. */
   @FunctionalInterface
@@ -236,7 +231,7 @@ public final class Timeline {
   }
 
   /** Opens the segment with a revision, even if the writer has merged it since the listing. */
-  private Segment open(long revision) throws IOException {
+  Segment open(long revision) throws IOException {
     try {
       return Segment.open(listing.fetch(segmentWith(revision)));
     } catch (NoSuchFileException replaced) {
@@ -261,7 +256,7 @@ public final class Timeline {
     return found < 0 ? -found - 1 : found;
   }
 
-  private FileName segmentWith(long revision) throws DamagedArchive {
+  FileName segmentWith(long revision) throws DamagedArchive {
     int index = indexOf(revision);
     long begins = index < segments.size() ? segments.get(index).revision() : last + 1;
     if (begins > revision) {
@@ -269,66 +264,5 @@ public final class Timeline {
       throw DamagedArchive.missingChanges(listing.directory(), id(), before + 1, begins - 1);
     }
     return segments.get(index);
-  }
-
-  /** Returns the revision before the first change that is later than {@code time}. */
-  Archive.Position at(Instant time) throws IOException {
-    List<Change> later = new ArrayList<>();
-    read(
-        new Query(searchStart(time), last, key -> true, false, false),
-        entry -> {
-          if (entry.change().time() > time.toEpochMilli()) {
-            later.add(entry.change());
-          }
-          return later.isEmpty();
-        });
-    return later.isEmpty()
-        ? new Archive.Position(this, last, Optional.empty())
-        : new Archive.Position(this, later.getFirst().revision() - 1, lateness(later.getFirst()));
-  }
-
-  /** Returns a high revision below which no change is later than {@code time}. */
-  private long searchStart(Instant time) throws IOException {
-    long low =
-        1
-            + bases.stream()
-                .filter(base -> base.time().plus(CLOCK_TOLERANCE).isBefore(time))
-                .mapToLong(Base::revision)
-                .max()
-                .orElse(first());
-    for (long high = last; low <= high; ) {
-      long middle = low + (high - low) / 2;
-      try (Segment segment = open(middle)) {
-        if (segment.newestTime() <= time.toEpochMilli()) {
-          low = segmentWith(middle).last() + 1;
-        } else {
-          high = segmentWith(middle).revision() - 1;
-        }
-      } catch (DamagedArchive damaged) {
-        high = middle - 1; // The search fails only if it has to read this segment.
-      }
-    }
-    return low;
-  }
-
-  private Optional<String> lateness(Change next) throws IOException {
-    if (origin.isConclave()) {
-      return Optional.empty();
-    }
-    try (Segment segment = open(next.revision())) {
-      return segment.blocks().stream()
-          .filter(block -> block.last() >= next.revision())
-          .findFirst()
-          .filter(block -> next.time() - block.notBefore() > LATE.toMillis())
-          .map(
-              block ->
-                  ("etcd does not record times, and the archive was behind from %s to %s, so"
-                          + " revision %d and later ones may be older than the given time; give a"
-                          + " revision to be exact")
-                      .formatted(
-                          Instant.ofEpochMilli(block.notBefore()),
-                          Instant.ofEpochMilli(next.time()),
-                          next.revision()));
-    }
   }
 }

@@ -1,5 +1,6 @@
 package io.conclave.ctl.history;
 
+import io.conclave.ctl.time.LocalZone;
 import io.conclave.go.GoText;
 import java.time.DateTimeException;
 import java.time.Duration;
@@ -10,7 +11,6 @@ import java.time.LocalTime;
 import java.time.OffsetDateTime;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;
-import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -64,7 +64,7 @@ public sealed interface Moment {
 
   /** Formats a time as RFC 3339 with milliseconds, which {@link #parse} accepts. */
   static String format(Instant time, ZoneId zone) {
-    return DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSSXXX").format(time.atZone(zone));
+    return LocalZone.format(time, zone);
   }
 
   private static Duration age(String text) {

@@ -1,0 +1,2 @@
+/** Reads the times that an operator types, and repeats them with their zone. */
+package io.conclave.ctl.time;
