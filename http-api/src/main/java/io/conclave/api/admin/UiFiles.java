@@ -37,6 +37,7 @@ public final class UiFiles {
           "undo.js",
           "keys.js",
           "value.js",
+          "secrets.js",
           "history.js",
           "sizes.js",
           "leases.js",

@@ -3,6 +3,7 @@ package io.conclave.testkit.process;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -187,6 +188,24 @@ final class BrowserTest {
           key.startsWith("-") ? List.of("--", key) : List.of(key),
           arguments.subList(1, arguments.size()));
     }
+  }
+
+  @Test
+  void aSecretNeedsAClickAndANamespaceHasItsUndoCommand() throws Exception {
+    putV3("/registry/secrets/shop/db", "made-up", 0);
+    putV3("/registry/namespaces/shop", "1", 0);
+    open("/registry/secrets/shop/db");
+    awaitText("value-card", "is hidden");
+    assertFalse(texts("#view").contains("made-up"));
+    browser.click(".reveal");
+    awaitText("value-card", "made-up");
+    awaitText("history", "made-up");
+    open("changes?prefix=/registry/");
+    awaitText("revisions", "/registry/namespaces/shop");
+    browser.click(".undo");
+    awaitText("undo", "--namespace=shop");
+    open("/registry/secrets/shop/db");
+    awaitText("value-card", "is hidden");
   }
 
   /** Runs the offered command in bash, and returns the arguments after the endpoint. */

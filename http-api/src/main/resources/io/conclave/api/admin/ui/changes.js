@@ -6,7 +6,7 @@ import {fromBase64, fromText, rangeOf, toText, visible} from './bytes.js';
 import {$, button, card, crumbs, dim, h, isPointedAt, keyLink, pager, table} from './dom.js';
 import {count, counted, size} from './format.js';
 import {REQUESTS_MAX, action, endOfHistory, listChanges, none, when} from './history.js';
-import {undoCommand, undoLink, undoPanel, withoutUndo} from './undo.js';
+import {namespaceCommands, undoCommand, undoLink, undoPanel, withoutUndo} from './undo.js';
 
 const TIMES = ['since', 'until'];
 
@@ -83,6 +83,7 @@ function revisionRow(place, summary, last) {
       h('span', {}, user && `by ${visible(user)} `, dim(api)),
       h('span', {class: 'number'}, dim(when(summary)), undoLink(place, revision, last))),
     place.undo === revision && undoPanel(
+      namespaceCommands(summary.actions.flatMap(({action, keys}) => keys.map(key => ({action, key})))),
       command(place, `Undo these changes of revision ${revision}:`, revision),
       last !== revision && command(place, `Undo them and all later changes of this list, up to revision ${last}:`, `${revision}..${last}`)));
 }
@@ -99,7 +100,7 @@ async function revisionView(place) {
   const [first] = changes;
   return card('changes', [`Revision ${revision} `, first && dim([first.user && `by ${visible(first.user)}`, when(first)].filter(Boolean).join(' · '))],
     button('All revisions', {view: 'changes', prefix}),
-    first ? [undoPanel(command({prefix}, 'Undo these changes:', first.revision)),
+    first ? [undoPanel(namespaceCommands(changes), command({prefix}, 'Undo these changes:', first.revision)),
       table([['Key'], ['Action'], ['Size before', 'number'], ['Size after', 'number']], rows)] : none(next),
     pager(place, 'before', next));
 }

@@ -1,6 +1,7 @@
 // Formats numbers, sizes and times. The v3 API sends 64-bit numbers as strings, and omits zeros.
 
 import {fromBase64, printable, visible} from './bytes.js';
+import {isSecret} from './secrets.js';
 
 export const count = number => Number(number ?? 0).toLocaleString('en');
 export const counted = (number, noun) => `${count(number)} ${noun}${Number(number) === 1 ? '' : 's'}`;
@@ -23,7 +24,8 @@ export function duration(seconds) {
 
 export function time(millis) {
   const date = new Date(Number(millis));
-  return date.toDateString() === new Date().toDateString() ? date.toLocaleTimeString() : date.toLocaleString();
+  const zone = {timeZoneName: 'shortOffset'};
+  return date.toDateString() === new Date().toDateString() ? date.toLocaleTimeString([], zone) : date.toLocaleString([], zone);
 }
 
 /** Returns a lease id as etcdctl prints it. */
@@ -35,6 +37,7 @@ export function leaseId(decimal) {
 /** Returns the beginning of a listed key's value, on one line. */
 export function preview(entry) {
   if (entry.format) return `(${visible(entry.format)})`;
+  if (isSecret(fromBase64(entry.key))) return '(hidden)';
   const bytes = fromBase64(entry.preview);
   const isCut = bytes.length < Number(entry.value_size ?? 0);
   const line = bytes.replace(/[\t-\r ]+/g, ' ');

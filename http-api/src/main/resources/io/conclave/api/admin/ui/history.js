@@ -4,7 +4,8 @@ import {read, remembering} from './api.js';
 import {visible} from './bytes.js';
 import {button, card, dim, h, note, pager, tag} from './dom.js';
 import {size, time} from './format.js';
-import {undoCommand, undoLink, undoPanel, withoutUndo} from './undo.js';
+import {isHidden, revealButton} from './secrets.js';
+import {namespaceCommands, undoCommand, undoLink, undoPanel, withoutUndo} from './undo.js';
 
 /** The member ends a response when it has searched long enough. A view asks this often for more. */
 export const REQUESTS_MAX = 5;
@@ -34,21 +35,22 @@ export const none = next => note(next ? 'No changes were found in this part of t
 export async function keyHistory(place) {
   const {changes, next, end} = await listChanges({key: btoa(place.key)}, place.before || place.last, 10);
   const items = await Promise.all(changes.map(change => changeItem(place, change, changes[0].revision)));
-  return card('history', 'History', null, items.length ? items : none(next), pager(withoutUndo(place), 'before', next, end));
+  return card('history', 'History', items.length > 0 && revealButton(place.key), items.length ? items : none(next), pager(withoutUndo(place), 'before', next, end));
 }
 
 async function changeItem(place, change, newest) {
   const {key, revision} = change;
   const sizes = [change.prev_kv && size(change.prev_value_size), change.kv && size(change.value_size)].filter(Boolean);
   const isSmall = Number(change.value_size ?? 0) + Number(change.prev_value_size ?? 0) <= AUTOMATIC_DIFF_BYTES_MAX;
-  const body = isSmall || place.diff === revision
+  const body = !isHidden(place.key) && (isSmall || place.diff === revision
     ? await difference(`${revision} ${key}`, {key, revision}).then(diffBlock, failure => note(failure.message))
-    : h('p', {}, dim('The values are large.'), button('Show the difference', {...place, diff: revision}));
+    : h('p', {}, dim('The values are large.'), button('Show the difference', {...place, diff: revision})));
   return h('div', {class: 'change'},
     h('p', {}, action(change), h('b', {}, `Revision ${revision}`), change.user && h('span', {}, `by ${visible(change.user)}`),
       dim([change.api, sizes.join(' → ')].filter(Boolean).join(' · ')), h('span', {}, dim(when(change)), undoLink(place, revision, newest))),
     place.undo === revision
-      && undoPanel(undoCommand(`Put this key back as it was before revision ${revision}:`, [`--to=${BigInt(revision) - 1n}`], place.key)),
+      && undoPanel(namespaceCommands([change]),
+        undoCommand(`Put this key back as it was before revision ${revision}:`, [`--to=${BigInt(revision) - 1n}`], place.key)),
     body);
 }
 

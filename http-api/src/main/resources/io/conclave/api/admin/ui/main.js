@@ -9,6 +9,7 @@ import {$, h, update} from './dom.js';
 import {keysView} from './keys.js';
 import {leasesView} from './leases.js';
 import {locksView} from './locks.js';
+import {hideSecret} from './secrets.js';
 import {sizesView} from './sizes.js';
 
 const REFRESH_MS = 2000;
@@ -108,6 +109,7 @@ function search() {
 /** The next user must not see what the previous one could read. */
 function userChanged() {
   $('password').value = '';
+  hideSecret();
   update($('view'));
   show();
 }

@@ -2,7 +2,7 @@
 
 import {address} from './address.js';
 import {session} from './api.js';
-import {fromText, hexByte, printable} from './bytes.js';
+import {fromBase64, fromText, hexByte, printable} from './bytes.js';
 import {dim, h} from './dom.js';
 
 /** Quotes a byte string. A shell that lacks $'…' reads another word there, but runs nothing of it. */
@@ -21,6 +21,19 @@ export function undoCommand(title, flags, key) {
   if (words.some(word => word.includes('\0'))) return h('p', {}, 'A command line cannot hold the byte \\x00. Choose a shorter prefix in Changes.');
   return [h('p', {}, title),
     h('div', {class: 'command'}, h('code', {}, words.map((word, at) => [at > 0 && ' ', h('span', {}, shellWord(word))])), h('button', {onclick: copy}, 'Copy'))];
+}
+
+const NAMESPACE = /^\/registry\/namespaces\/([a-z0-9][-a-z0-9]*)$/;
+/** A resource has two segments if it begins with "services" or with an API group, which has a dot. */
+const IN_NAMESPACE = /^\/registry\/(?:(?:services|[^/.]*\.[^/]*)\/[^/]+|(?!services\/)[^/.]+)\/([a-z0-9][-a-z0-9]*)\/[^/]+$/;
+const NAMESPACES_MAX = 3;
+
+/** Offers to bring back the Kubernetes namespaces to whose deletion these changes may belong. */
+export function namespaceCommands(changes) {
+  const names = changes.map(({key, action}) =>
+    (NAMESPACE.exec(fromBase64(key)) ?? (action === 'delete' ? IN_NAMESPACE.exec(fromBase64(key)) : null))?.[1]);
+  return [...new Set(names.filter(Boolean))].slice(0, NAMESPACES_MAX).map(name =>
+    undoCommand(`If the namespace ${name} was deleted, bring it back with all its objects:`, [`--namespace=${name}`], ''));
 }
 
 /** The Clipboard API is missing on plain HTTP, whereas copying a selection works everywhere. */

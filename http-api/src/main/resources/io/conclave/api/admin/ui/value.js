@@ -5,6 +5,7 @@ import {directoryOf, fromBase64, toArray, visible} from './bytes.js';
 import {$, button, card, facts, h, keyText, note, update} from './dom.js';
 import {duration, size} from './format.js';
 import {leaseLink} from './leases.js';
+import {isHidden, revealButton} from './secrets.js';
 
 /** A value is loaded once for each revision, not with each refresh of the page. */
 const viewOf = remembering((key, hex) => read('browse/value', {key: btoa(key), hex}), 2);
@@ -20,11 +21,13 @@ export async function valueCard(place) {
     return card('value-card', title, directory && button('Open', {view: 'keys', prefix: key + '/'}),
       note(directory ? 'This is a directory.' : 'This key does not exist.'));
   }
+  if (isHidden(key)) return card('value-card', title, revealButton(key), note('The value of this Secret is hidden.'));
   const wantsHex = place.as === 'hex';
   // A value that the member cannot render can still be downloaded.
   const {format, text, hex = false, incomplete, problem} = await viewOf(`${entry.mod_revision} ${wantsHex} ${key}`, key, wantsHex)
     .catch(failure => ({problem: failure.message}));
   const tools = [
+    revealButton(key),
     hex === wantsHex && [button('Text', {...place, as: ''}, !hex), button('Hex', {...place, as: 'hex'}, hex)],
     h('button', {id: 'download', onclick: () => download(key).catch(failure => update($('problem'), failure.message))}, 'Download')];
   return card('value-card', title, tools,
