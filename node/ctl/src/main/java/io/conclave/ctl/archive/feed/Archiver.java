@@ -136,7 +136,7 @@ public final class Archiver {
     }
     Origin origin = timeline.origin();
     if (origin.isConclave() != isConclave) {
-      throw TimelineEnded.replaced("it now runs " + product(isConclave));
+      Continuity.endAtMove(client, timeline, product(isConclave));
     }
     return origin;
   }

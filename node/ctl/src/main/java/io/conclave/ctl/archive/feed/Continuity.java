@@ -7,10 +7,13 @@ import io.conclave.ctl.archive.Query;
 import io.conclave.ctl.archive.Timeline;
 import io.conclave.ctl.grpc.CallFailure;
 import io.conclave.ctl.grpc.Client;
+import io.conclave.keyspace.state.KeySpace;
 import io.conclave.net.grpc.KeyValue;
 import io.conclave.net.grpc.Protobuf;
 import io.conclave.net.grpc.RangeResponse;
 import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -19,7 +22,38 @@ import java.util.Optional;
 public final class Continuity {
   private static final int KEYS_COMPARED = 16;
 
+  /** No cluster makes so many revisions in a second. */
+  private static final long IMPOSSIBLE_RATE = 200_000;
+
   private Continuity() {}
+
+  /** Whether a timeline has later revisions of the same history as the one before it. */
+  public static boolean continues(Timeline earlier, Timeline next) {
+    // Release 1.1.0 recorded each move from etcd as a replacement.
+    boolean isOldMove =
+        next.origin().reason().endsWith("replaced: it now runs Conclave")
+            && next.origin().clusterId() == earlier.origin().clusterId()
+            && next.first() >= earlier.last()
+            && !isJump(earlier, next.first(), next.start());
+    return next.follows(earlier) && (next.origin().cause() == Origin.Cause.GAP || isOldMove);
+  }
+
+  /**
+   * Ends the timeline of a cluster that runs another product. A move in place keeps its history.
+   */
+  static void endAtMove(Client client, Timeline timeline, String product)
+      throws IOException, CallFailure, TimelineEnded {
+    check(Source.probe(client), timeline.origin(), timeline.last());
+    compare(client, timeline);
+    throw new TimelineEnded(Origin.Cause.GAP, "the cluster has moved to " + product);
+  }
+
+  /** Whether a restore is the likely cause of the distance from a timeline's end to a revision. */
+  private static boolean isJump(Timeline timeline, long revision, Instant time) {
+    long seconds = Duration.between(timeline.end(), time).abs().toSeconds() + 1;
+    return revision - timeline.last()
+        > Math.min(KeySpace.RESTORED_INDEX_JUMP / 2, IMPOSSIBLE_RATE * seconds);
+  }
 
   /** Returns how the cluster's history departs from a timeline, if that can be seen. */
   public static Optional<String> departure(Client client, Timeline timeline)
@@ -60,12 +94,24 @@ public final class Continuity {
   static void compare(Client client, Timeline timeline)
       throws IOException, CallFailure, TimelineEnded {
     compareAt(timeline.last(), client, timeline);
+    Source.Probe now = Source.probe(client);
+    if (isJump(timeline, now.revision(), now.time())
+        && Source.read(client, Source.ZERO, timeline.last() + 1).isEmpty()) {
+      throw TimelineEnded.replaced(
+          "its revision jumped from %d to %d".formatted(timeline.last(), now.revision()));
+    }
   }
 
   private static void compareAt(long revision, Client client, Timeline timeline)
       throws IOException, CallFailure, TimelineEnded {
     for (Map.Entry<Bytes, Optional<KeyValue>> key : newestKeys(timeline, revision).entrySet()) {
       Optional<RangeResponse> found = Source.read(client, key.getKey(), revision);
+      if (found.isEmpty()) {
+        // After a compaction, a key that has not changed since still shows its state of then.
+        found =
+            Source.read(client, key.getKey(), 0)
+                .filter(now -> now.kvs().stream().anyMatch(kv -> kv.modRevision() <= revision));
+      }
       if (found.isPresent()
           && !found.get().kvs().stream()
               .findFirst()
