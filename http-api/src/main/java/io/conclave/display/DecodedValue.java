@@ -99,6 +99,11 @@ public final class DecodedValue {
     return format == Format.TEXT || format == Format.JSON;
   }
 
+  /** Whether Kubernetes has encrypted this value. */
+  public boolean isEncrypted() {
+    return format == Format.ENCRYPTED;
+  }
+
   /** Whether this is a Kubernetes object whose deletion has been requested. */
   public boolean isBeingDeleted() {
     return format == Format.KUBERNETES

@@ -139,6 +139,7 @@ final class HistoryAndUndoTest extends HistoryFixture {
     assertPrinted("--to " + (mistake - 1) + "\n");
     assertEquals(0, ctl("undo " + prefix + "a --yes --to " + time), this::printed);
     assertPrinted("is the state at " + time);
+    assertPrinted("The next change");
     assertEquals(Map.of("a", "1"), keys());
     assertEquals(0, undo(mistake, "--dry-run"));
     assertPrinted("itself deleted stay deleted");
@@ -531,9 +532,15 @@ final class HistoryAndUndoTest extends HistoryFixture {
     assertEquals(1, undo(before, "--yes --action delete"));
     assertPrinted("already deleting the namespace shop");
     assertEquals(Map.of(), keys());
-    assertEquals(0, ctl("undo --namespace shop --yes --to " + before), this::printed);
+    assertEquals(0, ctl("undo --namespace shop --yes --diff"), this::printed);
+    assertPrinted("back to revision " + before);
+    assertPrinted("    +1");
     assertPrinted("Stop the controller manager");
     assertEquals(Set.of("namespaces/shop", "secrets/shop/lock"), keys().keySet());
+    put("secrets/shop/new", "1");
+    assertEquals(0, ctl("undo --namespace shop --yes"), this::printed);
+    assertPrinted("Nothing to undo");
+    assertEquals(1, ctl("undo --namespace blog --yes"));
   }
 
   @Test

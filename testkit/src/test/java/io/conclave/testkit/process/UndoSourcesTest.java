@@ -61,6 +61,32 @@ class UndoSourcesTest {
     }
   }
 
+  @Test
+  void anUndoReachesAcrossAMoveFromEtcd() throws Exception {
+    try (MemberProcess member = etcd("moved")) {
+      use(member.clientUrl());
+      put("/m/1 old", "/m/2 old");
+      long before = revision();
+      archiveAll();
+      ctl("del /m/1");
+      put("/other new");
+      archiveAll();
+      compact();
+      member.terminate();
+      try (var moved =
+          MemberProcess.prepare(LaunchCommand.member(), "moved", home.resolve("moved"))) {
+        moved.start(List.of());
+        moved.awaitReady();
+        use(moved.clientUrl());
+        put("/m/2 new");
+        archiveAll();
+        compact();
+        ctl("undo -y --archive @archive --revision " + (before + 1));
+        assertEquals("/m/1 old /m/2 new", keys("/m/"));
+      }
+    }
+  }
+
   private void undoesFromArchive() throws Exception {
     put("/a/1 old", "/a/2 old", "/a/3 old", "/b/1 old");
     long before = revision();

@@ -1,6 +1,7 @@
 package io.conclave.ctl.archive;
 
 import io.conclave.ctl.archive.store.ObjectStore;
+import io.conclave.ctl.time.LocalZone;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -159,12 +160,20 @@ public final class Archive implements Closeable {
 
   /** Finds the state at a time, or fails with the nearest moments that the archive has. */
   public Position at(Instant time) throws IOException {
-    for (Timeline timeline : timelines.reversed()) {
-      if (!time.isBefore(timeline.start()) && !time.isAfter(timeline.end())) {
-        return TimeLookup.find(timeline, time);
+    List<Timeline> having =
+        timelines.stream()
+            .filter(each -> !time.isBefore(each.start()) && !time.isAfter(each.end()))
+            .toList();
+    if (having.isEmpty()) {
+      throw outside(LocalZone.format(time), timeline -> time.isBefore(timeline.start()));
+    }
+    Position position = TimeLookup.find(having.getLast(), time);
+    for (Timeline earlier : having) {
+      if (position.timeline().follows(earlier)) {
+        TimeLookup.requireOnce(position, earlier, time);
       }
     }
-    throw outside(time.toString(), timeline -> time.isBefore(timeline.start()));
+    return position;
   }
 
   /** Finds a revision in the newest timeline that has it. */
@@ -189,7 +198,7 @@ public final class Archive implements Closeable {
     for (int index = 0; index < timelines.size(); index++) {
       Timeline next = timelines.get(index);
       if (beginsLater.test(next)) {
-        String start = "revision %d (%s)".formatted(next.first(), next.start());
+        String start = "revision %d (%s)".formatted(next.first(), LocalZone.format(next.start()));
         return new IOException(
             index == 0
                 ? "%s is before the start of the archive, which is %s".formatted(moment, start)
@@ -203,6 +212,6 @@ public final class Archive implements Closeable {
   }
 
   private static String endOf(Timeline timeline) {
-    return "revision %d (%s)".formatted(timeline.last(), timeline.end());
+    return "revision %d (%s)".formatted(timeline.last(), LocalZone.format(timeline.end()));
   }
 }

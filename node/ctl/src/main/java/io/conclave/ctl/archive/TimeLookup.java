@@ -63,9 +63,7 @@ public final class TimeLookup {
   static void requireOnce(Archive.Position chosen, Timeline earlier, Instant time)
       throws IOException {
     Timeline later = chosen.timeline();
-    if (later.origin().cause() != Origin.Cause.GAP
-        || later.origin().clusterId() != earlier.origin().clusterId()
-        || earlier.last() > later.first()) {
+    if (later.origin().cause() != Origin.Cause.GAP) {
       return;
     }
     long other = find(earlier, time).revision();

@@ -3,13 +3,15 @@ package io.conclave.ctl.history;
 import io.conclave.ctl.archive.Archive;
 import io.conclave.ctl.archive.DamagedArchive;
 import io.conclave.ctl.archive.Query;
+import io.conclave.ctl.archive.TimeLookup;
 import io.conclave.ctl.archive.Timeline;
+import io.conclave.ctl.time.LocalZone;
+import io.conclave.ctl.time.Neighbours;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.net.grpc.ChangeListRequest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -173,6 +175,14 @@ final class ArchiveHistory implements History {
     return position.revision();
   }
 
+  @Override
+  public Neighbours around(long revision) throws StoreFailure {
+    Optional<Timeline> having = lineage.having(revision);
+    return having.isPresent()
+        ? StoreFailure.reading(() -> TimeLookup.neighbours(having.get(), revision))
+        : store.live().around(revision);
+  }
+
   private long revisionAfterEnd(Instant time) throws StoreFailure {
     long last = lineage.newest().last();
     if (!hasCluster || spans.getLast().last() == last) {
@@ -186,6 +196,9 @@ final class ArchiveHistory implements History {
       if (!failure.isUnknownTime()) {
         throw failure;
       }
+    }
+    if (time.isAfter(Instant.now())) {
+      return spans.getLast().last(); // The typed unit has not ended yet.
     }
     String unknown =
         "the archive ends at %s, and the cluster does not know its revision at %s"
@@ -201,11 +214,18 @@ final class ArchiveHistory implements History {
   @Override
   public Extent changes(ChangeListRequest request, Visitor visitor)
       throws StoreFailure, IOException {
+    KeyRange keys = new KeyRange(request.key(), request.rangeEnd());
     for (Span span : request.newestFirst() ? spans.reversed() : spans) {
       long first = Math.max(request.minRevision(), span.after() + 1);
       long last = Store.lastRevision(request, span.last());
-      var query = new Query(first, last, scope::contains, request.newestFirst(), request.values());
-      if (first <= last && !read(span, query, visitor)) {
+      var query =
+          new Query(
+              first,
+              last,
+              key -> keys.contains(key) && scope.contains(key),
+              request.newestFirst(),
+              request.values());
+      if (first <= last && !read(span, keys, query, visitor)) {
         break;
       }
     }
@@ -213,14 +233,15 @@ final class ArchiveHistory implements History {
   }
 
   /** Returns whether the visitor wants more. */
-  private boolean read(Span span, Query query, Visitor visitor) throws StoreFailure, IOException {
+  private boolean read(Span span, KeyRange keys, Query query, Visitor visitor)
+      throws StoreFailure, IOException {
     if (span instanceof Archived archived) {
       return lineage.read(archived.timeline(), query, visitor);
     }
     boolean[] wantsMore = {true};
     if (span instanceof Live) {
       ChangeListRequest request =
-          Store.changesOf(scope.keys())
+          Store.changesOf(keys)
               .minRevision(query.first())
               .maxRevision(query.last())
               .newestFirst(query.newestFirst())
@@ -245,10 +266,7 @@ final class ArchiveHistory implements History {
     Extent live = store.live().extent(scope.keys());
     long target = mistake.target();
     warnIfRepeated(mistake);
-    Optional<Timeline> having =
-        lineage.timelines.reversed().stream()
-            .filter(each -> each.first() <= target && target <= each.last())
-            .findFirst();
+    Optional<Timeline> having = lineage.having(target);
     Optional<Span> gap =
         spans.stream().filter(span -> span instanceof Gap && span.last() > target).findFirst();
     if (having.isEmpty()) {
@@ -257,14 +275,21 @@ final class ArchiveHistory implements History {
       }
       throw lacking(target, gap);
     }
-    Timeline timeline = having.get();
-    if (gap.isPresent() && needsChangesAfter(timeline.last(), mistake)) {
+    if (gap.isPresent() && needsChangesAfter(gap.get().after(), mistake)) {
       throw new StoreFailure(
           ("%s, in which single changes cannot be selected; end the selection at revision %d,"
                   + " or use --to without a filter")
-              .formatted(gap.get(), timeline.last()));
+              .formatted(gap.get(), gap.get().after()));
     }
+    Timeline timeline = having.get();
     long last = readUpToDamage(timeline, mistake, visitor);
+    for (Timeline next : lineage.after(timeline)) {
+      // No revision need be missing between two timelines, as after a move from etcd.
+      if (next.first() == last) {
+        timeline = next;
+        last = readUpToDamage(timeline, mistake, visitor);
+      }
+    }
     boolean isDamaged = last < timeline.last();
     if (isDamaged
         ? clusterHasChangesAfter(last)
@@ -409,6 +434,6 @@ final class ArchiveHistory implements History {
   }
 
   private static String format(Instant time) {
-    return Moment.format(time, ZoneId.systemDefault());
+    return Moment.format(time, LocalZone.forOutput());
   }
 }

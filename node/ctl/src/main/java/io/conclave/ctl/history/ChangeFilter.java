@@ -50,7 +50,7 @@ public record ChangeFilter(
     }
     return switch (since.get()) {
       case Moment.Revision(long number) -> number;
-      case Moment.Time(Instant time) -> store.revisionAt(new Moment.Time(time.minusMillis(1))) + 1;
+      case Moment.Time(Instant time) -> store.revisionBefore(time) + 1;
     };
   }
 

@@ -1,5 +1,6 @@
 package io.conclave.ctl.history;
 
+import io.conclave.ctl.time.Neighbours;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.net.grpc.Change;
 import io.conclave.net.grpc.ChangeListRequest;
@@ -8,6 +9,7 @@ import io.conclave.net.grpc.HistoryService;
 import io.conclave.net.grpc.RevisionGetRequest;
 import java.io.IOException;
 import java.time.Instant;
+import java.util.Optional;
 
 /** The history that a member of Conclave keeps until it is compacted. */
 final class ConclaveHistory implements History {
@@ -57,6 +59,20 @@ final class ConclaveHistory implements History {
         throw StoreFailure.compacted();
       }
     }
+  }
+
+  @Override
+  public Neighbours around(long revision) throws StoreFailure {
+    return new Neighbours(
+        revision,
+        revision == 0
+            ? Optional.empty()
+            : first(Store.changesOf(KeyRange.ALL).newestFirst(true).maxRevision(revision)),
+        first(Store.changesOf(KeyRange.ALL).minRevision(revision + 1)));
+  }
+
+  private Optional<Change> first(ChangeListRequest request) throws StoreFailure {
+    return list(request.limit(1)).changes().stream().findFirst();
   }
 
   private ChangeListResponse list(ChangeListRequest request) throws StoreFailure {

@@ -1,5 +1,6 @@
 package io.conclave.ctl.history;
 
+import io.conclave.ctl.time.Neighbours;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.net.grpc.Change;
 import io.conclave.net.grpc.ChangeListRequest;
@@ -32,6 +33,11 @@ interface History extends Closeable {
   Extent extent(KeyRange keys) throws StoreFailure;
 
   long revisionAt(Instant time) throws StoreFailure;
+
+  /** Returns the changes of any keys around a revision, if this history has their times. */
+  default Neighbours around(long revision) throws StoreFailure {
+    return new Neighbours(revision, Optional.empty(), Optional.empty());
+  }
 
   /**
    * Visits the recorded changes that a request selects, and none that are made meanwhile.

@@ -2,17 +2,16 @@ package io.conclave.ctl.history;
 
 import io.conclave.base.Bytes;
 import io.conclave.ctl.archive.Archive;
-import io.conclave.ctl.archive.Origin;
 import io.conclave.ctl.archive.Query;
 import io.conclave.ctl.archive.Timeline;
 import io.conclave.ctl.archive.feed.Continuity;
 import io.conclave.ctl.grpc.CallFailure;
 import io.conclave.ctl.grpc.Client;
+import io.conclave.ctl.time.LocalZone;
 import io.conclave.persistence.backup.Progress;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Instant;
-import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -41,8 +40,7 @@ final class Lineage {
       // The timelines of several archivers may alternate.
       List<Timeline> lineage =
           all.stream()
-              .filter(
-                  each -> next.origin().cause() == Origin.Cause.GAP && next.follows(each.getLast()))
+              .filter(each -> Continuity.continues(each.getLast(), next))
               .findAny()
               .orElseGet(ArrayList::new);
       all.remove(lineage);
@@ -56,12 +54,20 @@ final class Lineage {
       String newest =
           time.equals(Instant.MAX) ? "it is the newest" : "it is the newest that --until reaches";
       archive
-          .explain(
-              newest(),
-              begun.isPresent() ? newest : "it is the oldest",
-              each -> Moment.format(each, ZoneId.systemDefault()))
+          .explain(newest(), begun.isPresent() ? newest : "it is the oldest", LocalZone::format)
           .forEach(remarks);
     }
+  }
+
+  /** Returns the newest timeline that has the state at a revision. */
+  Optional<Timeline> having(long revision) {
+    return timelines.reversed().stream()
+        .filter(each -> each.first() <= revision && revision <= each.last())
+        .findFirst();
+  }
+
+  List<Timeline> after(Timeline timeline) {
+    return timelines.subList(timelines.indexOf(timeline) + 1, timelines.size());
   }
 
   Timeline oldest() {

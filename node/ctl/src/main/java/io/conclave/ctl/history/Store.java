@@ -26,6 +26,7 @@ import io.conclave.net.grpc.TxnResponse;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -40,6 +41,7 @@ public final class Store implements Closeable {
 
   private final Transport transport;
   private final Optional<Client> client;
+  private final Consumer<String> times;
   private @Nullable History live;
 
   /** An archive or a snapshot that takes the place of the cluster's own history. */
@@ -55,10 +57,16 @@ public final class Store implements Closeable {
   public Store(Transport transport) {
     this.transport = transport;
     this.client = Optional.empty();
+    this.times = text -> {};
   }
 
-  /** Creates a store that may be Conclave or etcd. */
-  public Store(Client client) {
+  /**
+   * Creates a store that may be Conclave or etcd.
+   *
+   * @param times receives a text about each time that is resolved to a revision
+   */
+  public Store(Client client, Consumer<String> times) {
+    this.times = times;
     this.transport = client::call;
     this.client = Optional.of(client);
   }
@@ -155,8 +163,19 @@ public final class Store implements Closeable {
   long revisionAt(Moment moment) throws StoreFailure {
     return switch (moment) {
       case Moment.Revision revision -> revision.number();
-      case Moment.Time time -> past().revisionAt(time.instant());
+      case Moment.Time time -> {
+        long revision = past().revisionAt(time.instant());
+        times.accept(past().around(revision).describe("at", time.instant()));
+        yield revision;
+      }
     };
+  }
+
+  /** Returns the last revision before a time. */
+  long revisionBefore(Instant time) throws StoreFailure {
+    long revision = past().revisionAt(time.minusMillis(1));
+    times.accept(past().around(revision).describe("before", time));
+    return revision;
   }
 
   long revision() throws StoreFailure {

@@ -2,12 +2,11 @@ package io.conclave.ctl.history;
 
 import io.conclave.ctl.history.Step.State;
 import io.conclave.ctl.process.Console;
+import io.conclave.ctl.time.LocalZone;
 import io.conclave.net.grpc.Change;
 import io.conclave.net.grpc.ChangeListRequest;
 import java.io.IOException;
 import java.time.Duration;
-import java.time.Instant;
-import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -41,6 +40,8 @@ public final class Undo {
     OVERWRITE_CONFLICTS,
     /** The run begins even if keys have changed since the plan was made. */
     SKIP_CHANGED,
+    /** The plan shows how each value would change. */
+    DIFF,
     /** Lists are printed in full. */
     LIST_ALL;
 
@@ -82,7 +83,7 @@ public final class Undo {
   public void run() throws StoreFailure, IOException {
     try (ValueSpool values = new ValueSpool()) {
       UndoPlan plan = plan(values);
-      UndoReport report = new UndoReport(plan, request, console.out());
+      UndoReport report = new UndoReport(store, plan, request, console.out());
       report.printPlan();
       if (!store.mayRead(request.scope)) {
         if (plan.steps.isEmpty()) {
@@ -135,13 +136,7 @@ public final class Undo {
   private void explainTarget(UndoPlan plan, UndoReport report) throws StoreFailure, IOException {
     Moment toOrNull = request.filter.after().orElse(null);
     long target = plan.mistake.target();
-    if (toOrNull instanceof Moment.Time(Instant time)) {
-      console
-          .out()
-          .printf(
-              "Revision %d is the state at %s.%n",
-              target, Moment.format(time, ZoneId.systemDefault()));
-    }
+
     if (toOrNull instanceof Moment.Revision
         && request.filter.selectsAllFromStart()
         && deletedAtTarget(plan)) {
@@ -216,7 +211,7 @@ public final class Undo {
               "The last change (%s) has revision %d%s. To undo it: %s%n",
               change.action(),
               change.revision(),
-              ChangeListing.time(change, ZoneId.systemDefault()).map(", at "::concat).orElse(""),
+              ChangeListing.time(change, LocalZone.forOutput()).map(", at "::concat).orElse(""),
               report.command("--to " + (change.revision() - 1)));
     }
   }

@@ -263,10 +263,9 @@ final class UndoPlan {
       Step own = steps.get(KubernetesKeys.ofNamespace(name));
       if (own != null && own.state == State.TERMINATING) {
         throw new StoreFailure(
-            ("Kubernetes was already deleting the namespace %s before the selected changes; use"
-                 + " --to with a revision before it got its deletionTimestamp, which history --diff"
-                 + " %s shows")
-                .formatted(TerminalText.of(name), TerminalText.shellWord(own.key)));
+            ("Kubernetes was already deleting the namespace %s before the selected changes; undo"
+                 + " --namespace %1$s without a revision or time finds the start of the deletion")
+                .formatted(TerminalText.of(name)));
       }
     }
   }

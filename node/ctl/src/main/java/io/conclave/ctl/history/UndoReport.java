@@ -3,9 +3,13 @@ package io.conclave.ctl.history;
 import static io.conclave.ctl.history.TerminalText.count;
 import static java.util.function.Predicate.not;
 
+import io.conclave.base.Bytes;
 import io.conclave.ctl.history.Step.State;
 import io.conclave.ctl.history.Step.Write;
 import io.conclave.ctl.history.Undo.Switch;
+import io.conclave.display.ValueDiff;
+import io.conclave.net.grpc.KeyValue;
+import java.io.IOException;
 import java.io.PrintStream;
 import java.util.List;
 import java.util.Locale;
@@ -17,17 +21,19 @@ import java.util.function.Function;
 final class UndoReport {
   private static final int LISTED_KEYS_MAX = 20;
 
+  private final Store store;
   private final UndoPlan plan;
   private final Undo.Request request;
   private final PrintStream out;
 
-  UndoReport(UndoPlan plan, Undo.Request request, PrintStream out) {
+  UndoReport(Store store, UndoPlan plan, Undo.Request request, PrintStream out) {
+    this.store = store;
     this.plan = plan;
     this.request = request;
     this.out = out;
   }
 
-  void printPlan() {
+  void printPlan() throws StoreFailure, IOException {
     List<Step> pending = plan.matching(Step::isPending);
     if (!pending.isEmpty()) {
       printWrites(pending);
@@ -58,7 +64,7 @@ final class UndoReport {
     }
   }
 
-  private void printWrites(List<Step> pending) {
+  private void printWrites(List<Step> pending) throws StoreFailure, IOException {
     out.printf(
         "Plan to put %s back to %s (the store is at %d):%n",
         plan.scope, plan.mistake.goal(), plan.revision);
@@ -67,7 +73,7 @@ final class UndoReport {
     out.println();
     for (Write write : Write.values()) {
       String verb = write.name().toLowerCase(Locale.ROOT);
-      list(
+      listWithValues(
           pending(write),
           step -> "%-8s %s%s%s".formatted(verb, key(step), detail(step), risks(step)));
     }
@@ -87,7 +93,7 @@ final class UndoReport {
     return plan.matching(step -> step.isPending() && step.write() == write);
   }
 
-  private void printOmissions() {
+  private void printOmissions() throws StoreFailure, IOException {
     List<Step> conflicts = plan.matching(step -> step.state == State.CONFLICT);
     if (!conflicts.isEmpty()) {
       out.printf(
@@ -95,7 +101,7 @@ final class UndoReport {
               + " --overwrite-conflicts. To revert only the last mistake, name it with"
               + " --revision.%n",
           count(conflicts.size(), "key"));
-      list(conflicts, step -> key(step) + ": " + conflict(step));
+      listWithValues(conflicts, step -> key(step) + ": " + conflict(step));
     }
     List<Step> held = plan.matching(step -> step.state.protectsClient());
     if (!held.isEmpty()) {
@@ -259,12 +265,37 @@ final class UndoReport {
     }
   }
 
+  /** With {@code --diff}, adds the difference from each current value to the planned one. */
+  private void listWithValues(List<Step> steps, Function<Step, String> line)
+      throws StoreFailure, IOException {
+    for (Step step : shown(steps)) {
+      out.println("  " + line.apply(step));
+      if (request.has(Switch.DIFF)) {
+        Bytes current =
+            store.get(step.key).stream().findFirst().map(KeyValue::value).orElse(Bytes.EMPTY);
+        Bytes planned = step.isDelete() ? Bytes.EMPTY : plan.values.read(step.valueOrNull);
+        ValueDiff.between(current, planned)
+            .forEach(each -> out.println("    " + TerminalText.line(each)));
+      }
+    }
+    countRest(steps);
+  }
+
   private <T> void list(List<T> items, Function<T, String> line) {
-    int shown =
-        request.has(Switch.LIST_ALL) ? items.size() : Math.min(items.size(), LISTED_KEYS_MAX);
-    items.subList(0, shown).forEach(item -> out.println("  " + line.apply(item)));
-    if (shown < items.size()) {
-      out.printf("  ... and %d more; --list-all shows them%n", items.size() - shown);
+    shown(items).forEach(item -> out.println("  " + line.apply(item)));
+    countRest(items);
+  }
+
+  private <T> List<T> shown(List<T> items) {
+    return request.has(Switch.LIST_ALL)
+        ? items
+        : items.subList(0, Math.min(items.size(), LISTED_KEYS_MAX));
+  }
+
+  private void countRest(List<?> items) {
+    int rest = items.size() - shown(items).size();
+    if (rest > 0) {
+      out.printf("  ... and %d more; --list-all shows them%n", rest);
     }
   }
 

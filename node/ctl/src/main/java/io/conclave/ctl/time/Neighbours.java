@@ -7,8 +7,9 @@ import java.util.Optional;
 /** The revision that a time selects, with the last change up to it and the first one after it. */
 public record Neighbours(long revision, Optional<Change> before, Optional<Change> after) {
   /** Repeats a time, so that the user notices a wrong zone or clock. */
-  public String describe(Instant time) {
-    return "Revision %d is the state at %s.".formatted(revision, LocalZone.format(time))
+  public String describe(String preposition, Instant time) {
+    return "Revision %d is the state %s %s."
+            .formatted(revision, preposition, LocalZone.format(time))
         + before.map(change -> line("The last change until then", change)).orElse("")
         + after.map(change -> line("The next change", change)).orElse("");
   }

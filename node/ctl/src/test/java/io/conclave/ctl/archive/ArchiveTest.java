@@ -7,11 +7,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.base.Bytes;
 import io.conclave.ctl.archive.store.DirectoryStore;
+import io.conclave.ctl.archive.store.ObjectStore;
 import io.conclave.etcd.Samples;
 import io.conclave.net.grpc.Change;
 import io.conclave.net.grpc.KeyValue;
 import io.conclave.net.grpc.Protobuf;
 import java.io.IOException;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,6 +26,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -208,6 +212,40 @@ final class ArchiveTest {
     assertFails("before the start", () -> archive.at(second(62)));
     assertFails("gap of the archive, because of a compaction", () -> archive.at(second(101)));
     assertFails("after the end", () -> archive.at(91));
+  }
+
+  @Test
+  void aWrongClockIsFoundWithoutFetchingAllSegments() throws IOException {
+    for (int revision = 64; revision < 264; revision++) {
+      long time = 1000L * (revision == 100 ? 7300 : revision);
+      writer.add(new Entry(new Change().revision(revision).time(time).key("k"), 0));
+      writer.commit(revision, second(revision));
+    }
+    var store = new DirectoryStore(directory);
+    var calls = new AtomicInteger();
+    InvocationHandler counting =
+        (proxy, method, arguments) -> {
+          calls.incrementAndGet();
+          return method.invoke(store, arguments);
+        };
+    try (Archive archive =
+        Archive.open(
+            (ObjectStore)
+                Proxy.newProxyInstance(
+                    getClass().getClassLoader(), new Class<?>[] {ObjectStore.class}, counting))) {
+      assertFails("230 if the first clock was ahead, or 99", () -> archive.at(second(230)));
+      assertEquals(99, archive.at(second(99)).revision());
+      assertTrue(calls.get() < 40, calls::toString);
+    }
+  }
+
+  @Test
+  void aTimeThatTheArchiversClockRepeatedIsRefused() throws IOException {
+    commit(70, 90);
+    writer.begin(GAP, snapshot(), second(80));
+    writer.commit(63, second(100));
+    assertFails("clock was set back", () -> Archive.open(directory).at(second(85)));
+    assertEquals(75, Archive.open(directory).at(second(75)).revision());
   }
 
   @Test

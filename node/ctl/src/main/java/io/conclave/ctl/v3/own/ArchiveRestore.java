@@ -5,10 +5,12 @@ import static io.conclave.ctl.history.TerminalText.count;
 import io.conclave.ctl.archive.Archive;
 import io.conclave.ctl.archive.ArchiveFiles;
 import io.conclave.ctl.archive.Origin;
+import io.conclave.ctl.archive.TimeLookup;
 import io.conclave.ctl.archive.Timeline;
 import io.conclave.ctl.archive.replay.Restoration;
 import io.conclave.ctl.history.Moment;
 import io.conclave.ctl.process.Failure;
+import io.conclave.ctl.time.LocalZone;
 import io.conclave.ctl.v3.command.AdminCommand;
 import io.conclave.ctl.v3.command.Exit;
 import io.conclave.ctl.v3.command.Printer;
@@ -20,7 +22,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -67,7 +68,10 @@ final class ArchiveRestore extends AdminCommand {
       throw printer().unsupported();
     }
     Duration ttl = unknownTtl();
-    Optional<Moment> moment = isGiven("--to") ? PastCommand.moment("--to", to) : Optional.empty();
+    Optional<Moment> moment =
+        isGiven("--to") && !to.strip().equalsIgnoreCase("now")
+            ? PastCommand.moment("--to", to)
+            : Optional.empty();
     try (ArchiveFiles files = source.open(arguments.getFirst())) {
       restore(files, moment, ttl);
     } catch (IOException failed) {
@@ -88,10 +92,12 @@ final class ArchiveRestore extends AdminCommand {
       position = position(archive, moment);
       String reason =
           moment.isEmpty() ? "it is the newest" : "it is the newest that has this moment";
-      choice =
-          archive.explain(
-              position.timeline(), reason, each -> Moment.format(each, ZoneId.systemDefault()));
+      choice = archive.explain(position.timeline(), reason, LocalZone::format);
       position.timeline().requireUnmixed();
+      if (moment.orElse(null) instanceof Moment.Time(Instant given)) {
+        printLines(
+            TimeLookup.neighbours(position.timeline(), position.revision()).describe("at", given));
+      }
       if (Files.exists(directory)
           && Files.exists(parent)
           && parent.toRealPath().startsWith(directory.toRealPath())) {
@@ -128,7 +134,7 @@ final class ArchiveRestore extends AdminCommand {
     Timeline newest = archive.newest();
     newest.requireEnd();
     String end =
-        "The archive ends at %s".formatted(Moment.format(newest.end(), ZoneId.systemDefault()));
+        "The archive ends at %s".formatted(Moment.format(newest.end(), LocalZone.forOutput()));
     if (newest.origin().cause() == Origin.Cause.NEW_SOURCE && archive.timelines().size() > 1) {
       end += ". Its source has changed: for the former one, give --to with an earlier time";
     }

@@ -5,10 +5,10 @@ import io.conclave.ctl.history.Scope;
 import io.conclave.ctl.history.Store;
 import io.conclave.ctl.history.StoreFailure;
 import io.conclave.ctl.process.Failure;
+import io.conclave.ctl.time.LocalZone;
 import io.conclave.ctl.v3.command.Exit;
 import io.conclave.ctl.v3.command.Printer;
 import java.io.IOException;
-import java.time.ZoneId;
 import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -42,12 +42,12 @@ public final class HistoryCommand extends PastCommand {
             oldestFirst,
             diff,
             format == Printer.Format.JSON);
-    try (Store store = store()) {
+    try (Store store = store(console().err()::println)) {
       if (archive != null) {
         store.listFromArchive(
             openArchive(archive), archiveFlags(archive), scope, query.filter(), this::remark);
       }
-      new ChangeListing(store, query, ZoneId.systemDefault(), console().out(), console().err())
+      new ChangeListing(store, query, LocalZone.forOutput(), console().out(), console().err())
           .print();
     }
   }

@@ -10,18 +10,20 @@ import io.conclave.ctl.history.Store;
 import io.conclave.ctl.history.StoreFailure;
 import io.conclave.ctl.history.TerminalText;
 import io.conclave.ctl.process.Failure;
+import io.conclave.ctl.time.LocalZone;
 import io.conclave.ctl.v3.command.Exit;
 import io.conclave.ctl.v3.command.V3Command;
 import io.conclave.go.GoText;
 import io.conclave.keyspace.history.Origin;
 import java.io.IOException;
-import java.time.ZonedDateTime;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.Stack;
+import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -73,7 +75,10 @@ abstract class PastCommand extends V3Command {
       description = "begin here, such as 1200, 2026-03-01T14:30:00Z, 14:30 or 10m")
   String sinceOrNull;
 
-  @Option(names = "--until", paramLabel = "REVISION|TIME", description = "end here")
+  @Option(
+      names = "--until",
+      paramLabel = "REVISION|TIME",
+      description = "end here; a time includes its whole second, minute or day")
   String untilOrNull;
 
   @Option(names = "--by", paramLabel = "USER", description = "only the changes of this user")
@@ -160,8 +165,8 @@ abstract class PastCommand extends V3Command {
     return String.join(" ", words);
   }
 
-  final Store store() throws Failure {
-    return new Store(client());
+  final Store store(Consumer<String> times) throws Failure {
+    return new Store(client(), times);
   }
 
   /** Prints progress or a warning about the source, in its place among the other lines. */
@@ -228,7 +233,10 @@ abstract class PastCommand extends V3Command {
 
   static Optional<Moment> moment(String flag, String textOrNull) throws Failure {
     try {
-      return Optional.ofNullable(textOrNull).map(text -> Moment.parse(text, ZonedDateTime.now()));
+      return Optional.ofNullable(textOrNull)
+          .map(
+              text ->
+                  Moment.parse(text, Instant.now(), LocalZone.forInput(), flag.equals("--until")));
     } catch (IllegalArgumentException invalid) {
       throw Exit.BAD_ARGUMENTS.because(flag + ": " + invalid.getMessage());
     }

@@ -3,6 +3,7 @@ package io.conclave.ctl.v3.own;
 import io.conclave.base.Bytes;
 import io.conclave.ctl.history.ChangeFilter;
 import io.conclave.ctl.history.Expiring;
+import io.conclave.ctl.history.NamespaceDeletion;
 import io.conclave.ctl.history.Scope;
 import io.conclave.ctl.history.Store;
 import io.conclave.ctl.history.StoreFailure;
@@ -45,6 +46,9 @@ public final class UndoCommand extends PastCommand {
   @Option(names = "--dry-run", description = "only show the plan")
   boolean dryRun;
 
+  @Option(names = "--diff", description = "show how the plan changes each listed value")
+  boolean diff;
+
   @Option(
       names = {"--yes", "-y"},
       description = "apply the plan without asking")
@@ -81,7 +85,7 @@ public final class UndoCommand extends PastCommand {
       throw printer().unsupported();
     }
     Expiring lifetime = expiring();
-    try (Store store = store()) {
+    try (Store store = store(console().out()::println)) {
       var request =
           new Undo.Request(
               scope,
@@ -96,7 +100,7 @@ public final class UndoCommand extends PastCommand {
   }
 
   /** Opens the source of the old keys, and returns the changes to revert. */
-  private ChangeFilter mistake(Store store, Scope scope) throws Failure, StoreFailure {
+  private ChangeFilter mistake(Store store, Scope scope) throws Failure, StoreFailure, IOException {
     if (snapshot != null) {
       for (String other :
           List.of("--archive", "--to", "--revision", "--since", "--until", "--by")) {
@@ -110,7 +114,12 @@ public final class UndoCommand extends PastCommand {
       return store.undoFromSnapshot(snapshot, scope, onlyMissing, this::remark);
     }
     ChangeFilter filter = filter(moment("--to", toOrNull));
-    if (filter.after().isEmpty() && filter.since().isEmpty()) {
+    boolean hasStart = filter.after().isPresent() || filter.since().isPresent();
+    if (!hasStart && namespaces.size() > 1) {
+      throw Exit.BAD_ARGUMENTS.because(
+          "each namespace has its own deletion; run the command once for each, or give --to");
+    }
+    if (!hasStart && namespaces.isEmpty()) {
       throw Exit.BAD_ARGUMENTS.because(
           "undo needs --revision, or --to or --since with a revision or a time; conclavectl history"
               + " lists them");
@@ -118,7 +127,9 @@ public final class UndoCommand extends PastCommand {
     if (archive != null) {
       store.undoFromArchive(openArchive(archive), archiveFlags(archive), scope, this::remark);
     }
-    return filter;
+    return hasStart
+        ? filter
+        : NamespaceDeletion.select(store, scope, filter, console().out()::println);
   }
 
   private Set<Switch> switches() {
@@ -132,6 +143,7 @@ public final class UndoCommand extends PastCommand {
       case INCLUDE_LEASED -> includesLeased;
       case OVERWRITE_CONFLICTS -> overwritesConflicts;
       case SKIP_CHANGED -> skipsChanged;
+      case DIFF -> diff;
       case LIST_ALL -> listsAll;
     };
   }
