@@ -1,8 +1,7 @@
 package io.conclave.keyspace.history;
 
-import java.time.Instant;
 import java.util.Optional;
-import java.util.function.Function;
+import java.util.function.LongFunction;
 
 /**
  * Decides which revision a time means, from changes in any order. The times of changes fall when a
@@ -52,7 +51,7 @@ public final class TimeMatch {
   }
 
   /** Returns a message with the candidates if the time can mean several revisions. */
-  public Optional<String> ambiguity(Function<Instant, String> format) {
+  public Optional<String> ambiguity(LongFunction<String> format) {
     if (lowest(Long.MAX_VALUE) == highest(Long.MAX_VALUE)) {
       return Optional.empty();
     }
@@ -63,11 +62,11 @@ public final class TimeMatch {
                 + " newer revision %d is dated %s. Give a revision instead: %d if the first clock"
                 + " was ahead, or %d if the second was behind")
             .formatted(
-                format.apply(Instant.ofEpochMilli(time)),
+                format.apply(time),
                 later.revision,
-                format.apply(Instant.ofEpochMilli(later.time)),
+                format.apply(later.time),
                 earlier.revision,
-                format.apply(Instant.ofEpochMilli(earlier.time)),
+                format.apply(earlier.time),
                 earlier.revision,
                 later.revision - 1));
   }

@@ -145,8 +145,8 @@ final class ChangeSearchTest {
     TimeMatch after = match(10L * (lastAhead + 1)).orElseThrow();
     assertEquals(firstAhead - 1, after.lowest(count));
     assertEquals(lastAhead + 1, after.highest(count));
-    assertTrue(after.ambiguity(Object::toString).isPresent());
-    assertTrue(match(10L * firstAhead - 1).orElseThrow().ambiguity(Object::toString).isEmpty());
+    assertTrue(after.ambiguity(Long::toString).isPresent());
+    assertTrue(match(10L * firstAhead - 1).orElseThrow().ambiguity(Long::toString).isEmpty());
   }
 
   @ParameterizedTest

@@ -206,7 +206,8 @@ public final class HistoryCalls {
     if (match.isEmpty()) {
       return EtcdError.UNKNOWN_TIME.reply(Instant.ofEpochMilli(time));
     }
-    Optional<String> ambiguity = match.get().ambiguity(Instant::toString);
+    Optional<String> ambiguity =
+        match.get().ambiguity(each -> Instant.ofEpochMilli(each).toString());
     if (ambiguity.isPresent()) {
       return EtcdError.REFUSED_PLAIN.reply(ambiguity.get());
     }

@@ -99,7 +99,7 @@ public final class TimeLookup {
     for (long place : places) {
       readAround(place);
     }
-    Optional<String> ambiguity = match.ambiguity(LocalZone::format);
+    Optional<String> ambiguity = match.ambiguity(TimeLookup::format);
     if (ambiguity.isPresent()) {
       throw new IOException(ambiguity.get());
     }
