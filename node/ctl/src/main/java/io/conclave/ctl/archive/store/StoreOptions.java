@@ -12,16 +12,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** The flags with which a command reaches the copy of an archive. */
-public final class StoreOptions {
+public sealed class StoreOptions {
   private static final Pattern URL = Pattern.compile("(?i)s3:|[a-z][a-z0-9+]*://");
 
   @Mixin final S3Options s3 = new S3Options();
-
-  @Option(
-      names = "--encrypt-to",
-      paramLabel = "FILE",
-      description = "encrypt the copy to the OpenPGP public keys in this file (repeatable)")
-  List<Path> publicKeys = new ArrayList<>();
 
   @Option(
       names = {"--decrypt-with", "--decrypt-key"},
@@ -35,6 +29,25 @@ public final class StoreOptions {
       description = "a file whose first line is the passphrase of the secret key")
   @Nullable Path passphraseFile;
 
+  /** Adds the flag of the command that uploads. Other commands write clear text, and refuse it. */
+  public static final class ForUpload extends StoreOptions {
+    @Option(
+        names = "--encrypt-to",
+        paramLabel = "FILE",
+        description = "encrypt the copy to the OpenPGP public keys in this file (repeatable)")
+    List<Path> publicKeys = new ArrayList<>();
+
+    /** Returns whether the user asked for encryption. */
+    public boolean encrypts() {
+      return !publicKeys.isEmpty();
+    }
+
+    @Override
+    @Nullable Encryptor encryptor() throws IOException {
+      return encrypts() ? new Encryptor(publicKeys) : null;
+    }
+  }
+
   /** Returns whether the location is a directory whose files can be read without a store. */
   public static boolean isPlainDirectory(String location) throws IOException {
     if (URL.matcher(location).lookingAt() || !Files.isDirectory(Path.of(location))) {
@@ -46,9 +59,8 @@ public final class StoreOptions {
     }
   }
 
-  /** Returns whether the user asked for encryption. */
-  public boolean encrypts() {
-    return !publicKeys.isEmpty();
+  @Nullable Encryptor encryptor() throws IOException {
+    return null;
   }
 
   /** Opens a store without contacting it. */
@@ -60,7 +72,7 @@ public final class StoreOptions {
     if (location.isBlank()) {
       throw new IOException("the location is empty: name a directory or s3://BUCKET/PREFIX");
     }
-    Encryptor encryptor = encrypts() ? new Encryptor(publicKeys) : null;
+    Encryptor encryptor = encryptor();
     Decryptor decryptor = secretKeys.isEmpty() ? null : new Decryptor(secretKeys, passphraseFile);
     StreamingStore files =
         URL.matcher(location).lookingAt()

@@ -85,7 +85,7 @@ final class ArchiveRun extends AdminCommand {
       description = "how far back the copy must reach (as before, and at least --keep)")
   @Nullable String copyKeep;
 
-  @Mixin StoreOptions stores = new StoreOptions();
+  @Mixin StoreOptions.ForUpload stores = new StoreOptions.ForUpload();
 
   @Override
   public void run() throws Failure {

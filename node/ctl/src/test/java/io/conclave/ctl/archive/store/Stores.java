@@ -21,7 +21,8 @@ final class Stores {
 
   static ObjectStore open(String location, Map<String, String> variables, String... flags)
       throws IOException {
-    return CommandLine.populateCommand(new StoreOptions(), flags).open(location, variables);
+    return CommandLine.populateCommand(new StoreOptions.ForUpload(), flags)
+        .open(location, variables);
   }
 
   static Path randomFile(Path directory, int size) throws IOException {
