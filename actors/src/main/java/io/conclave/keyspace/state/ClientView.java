@@ -4,6 +4,7 @@ import io.conclave.auth.AccessRule.Caller;
 import io.conclave.auth.AuthState;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.KeyBrowser;
+import io.conclave.keyspace.history.AttributeLog;
 import io.conclave.keyspace.history.ChangeSearch;
 import io.conclave.keyspace.history.PagedHistory;
 import io.conclave.keyspace.history.UsageSearch;
@@ -17,6 +18,11 @@ import java.util.Optional;
 public sealed interface ClientView extends ReadView permits KeySpace {
   /** Returns the users, the roles and whether auth is enabled. They are not stored as keys. */
   AuthState auth();
+
+  /**
+   * Returns the recent changes of attributes. They have password hashes, which only root may see.
+   */
+  AttributeLog attributes();
 
   /**
    * Whether {@code caller} may execute a v3 command. To check a read, wrap it in a {@link

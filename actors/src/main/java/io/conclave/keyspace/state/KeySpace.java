@@ -15,6 +15,7 @@ import io.conclave.keyspace.command.KeyResult;
 import io.conclave.keyspace.command.Lookup;
 import io.conclave.keyspace.command.NodeView;
 import io.conclave.keyspace.command.Outcome;
+import io.conclave.keyspace.history.AttributeLog;
 import io.conclave.keyspace.history.ChangeHistory;
 import io.conclave.keyspace.history.ChangeSearch;
 import io.conclave.keyspace.history.EventHistory;
@@ -94,6 +95,7 @@ public final class KeySpace implements ClientView {
   private final StoreStats stats;
   private final ClusterState cluster;
   private final AuthState auth;
+  private final AttributeLog attributes;
   private final boolean hasKeys;
 
   KeySpace(
@@ -106,6 +108,21 @@ public final class KeySpace implements ClientView {
       StoreStats stats,
       ClusterState cluster,
       AuthState auth) {
+    this(index, stamp, root, leases, history, changes, stats, cluster, auth, null);
+  }
+
+  /** Without a log of attributes, an empty one begins after the current revision. */
+  KeySpace(
+      long index,
+      Stamp stamp,
+      Directory root,
+      Leases leases,
+      EventHistory history,
+      ChangeHistory changes,
+      StoreStats stats,
+      ClusterState cluster,
+      AuthState auth,
+      AttributeLog attributesOrNull) {
     this.index = index;
     this.stamp = stamp;
     this.root = root;
@@ -116,6 +133,8 @@ public final class KeySpace implements ClientView {
     this.cluster = cluster;
     this.auth = auth;
     this.hasKeys = true;
+    this.attributes =
+        attributesOrNull == null ? AttributeLog.startingAfter(revision()) : attributesOrNull;
   }
 
   private KeySpace(KeySpace whole) {
@@ -129,6 +148,7 @@ public final class KeySpace implements ClientView {
     this.cluster = whole.cluster;
     this.auth = whole.auth;
     this.hasKeys = false;
+    this.attributes = whole.attributes;
   }
 
   /**
@@ -529,6 +549,11 @@ public final class KeySpace implements ClientView {
         + " request, but "
         + String.join(", ", cluster.membersBelow(wanted))
         + "; start, upgrade or remove these members";
+  }
+
+  @Override
+  public AttributeLog attributes() {
+    return attributes;
   }
 
   @Override

@@ -13,6 +13,7 @@ import io.conclave.keyspace.command.KeyEvent;
 import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.command.V2Error;
+import io.conclave.keyspace.history.AttributeChange;
 import io.conclave.keyspace.history.LiveEvent;
 import io.conclave.keyspace.history.Origin;
 import io.conclave.keyspace.key.KeyPath;
@@ -41,6 +42,8 @@ public final class KeySpaceBatch {
 
   /** The command version before the entry that is being applied. */
   private int versionBefore;
+
+  private long indexBefore;
 
   KeySpaceBatch(KeySpace before, ValueKeeper values) {
     this.writes = new KeyWrites(before, values);
@@ -216,6 +219,7 @@ public final class KeySpaceBatch {
     require(!sealed, "batch is sealed");
     writes.begin(stampOfEntry, cluster.commandVersion());
     versionBefore = cluster.commandVersion();
+    indexBefore = writes.index();
     if (versionBefore >= CommandVersion.VALUE_FILES.number
         && RevisionTimes.isSampledBetween(stamp.clusterTime(), stampOfEntry.clusterTime())) {
       cluster =
@@ -232,6 +236,9 @@ public final class KeySpaceBatch {
         && writes.root().keys() > 0) {
       long bytes = writes.root().dataBytes() + writes.leases().heapBytes();
       cluster = cluster.withStorage(cluster.storage().withInheritedBytes(bytes));
+    }
+    if (writes.index() != indexBefore) {
+      writes.recordClock();
     }
     return new Applied(outcome, writes.events());
   }
@@ -283,6 +290,7 @@ public final class KeySpaceBatch {
     if (cluster.hasMemberWithoutV3Marks()
         && changed.commandVersion() >= CommandVersion.INFERRED_MARKS.number) {
       auth = auth.withInferredMarks();
+      writes.interruptAttributes();
     }
     cluster = changed;
   }
@@ -300,6 +308,7 @@ public final class KeySpaceBatch {
 
   /** Etcd keeps users and roles in its store, so they move the index (spec v2-auth §8). */
   private Outcome changeAuth(AuthChange change) {
+    boolean usedV3 = auth.marks().isUsed();
     AuthState.Applied applied = auth.apply(change);
     auth = applied.after();
     for (AuthState.Step step : applied.steps()) {
@@ -310,6 +319,9 @@ public final class KeySpaceBatch {
         case CREATE_FAILED -> writes.count(Counter.CREATE_FAIL);
         case DELETE_FAILED -> writes.count(Counter.DELETE_FAIL);
       }
+    }
+    if (writes.index() != indexBefore) {
+      writes.record(new AttributeChange.Auth(change, usedV3));
     }
     return new Outcome.AuthChanged(applied.result());
   }

@@ -11,6 +11,8 @@ import io.conclave.keyspace.command.KeyEvent;
 import io.conclave.keyspace.command.KeyEvent.Action;
 import io.conclave.keyspace.command.NodeView;
 import io.conclave.keyspace.command.Outcome;
+import io.conclave.keyspace.history.AttributeChange;
+import io.conclave.keyspace.history.AttributeLog;
 import io.conclave.keyspace.history.ChangeHistory;
 import io.conclave.keyspace.history.EventHistory;
 import io.conclave.keyspace.history.LiveEvent;
@@ -55,6 +57,7 @@ final class KeyWrites {
   private Leases leases;
   private EventHistory history;
   private ChangeHistory changes;
+  private AttributeLog attributes;
   private long index;
 
   /** The stamp of the command that is being applied. */
@@ -92,6 +95,7 @@ final class KeyWrites {
     this.leases = before.leases();
     this.history = before.history();
     this.changes = before.changes();
+    this.attributes = before.attributes();
     this.keepsChanges = before.supports(CommandVersion.LEASE);
     this.index = before.index();
     this.revision = before.revision();
@@ -196,7 +200,33 @@ final class KeyWrites {
             ? changes.releasedAt(stamp.clusterTime())
             : ChangeHistory.notKept(history, tree.root());
     return new KeySpace(
-        index, stamp, tree.root(), leases, history, known, StoreStats.of(counts), cluster, auth);
+        index,
+        stamp,
+        tree.root(),
+        leases,
+        history,
+        known,
+        StoreStats.of(counts),
+        cluster,
+        auth,
+        attributes);
+  }
+
+  /** Records a change of attributes at the current revision. */
+  void record(AttributeChange.Effect effect) {
+    attributes = attributes.append(new AttributeChange(revision(), now, effect));
+  }
+
+  /** Lets the log of attributes tell the cluster time of the revision that was just made. */
+  void recordClock() {
+    if (!attributes.hasClockOf(now)) {
+      record(new AttributeChange.Clock());
+    }
+  }
+
+  /** Tells archivers that the next revision has a change which the log cannot express. */
+  void interruptAttributes() {
+    attributes = AttributeLog.startingAfter(index + 1);
   }
 
   /**
@@ -259,6 +289,7 @@ final class KeyWrites {
     }
     followHistory();
     history = history.discardedBefore(Math.min(last, index) + 1);
+    attributes = attributes.discardedBefore(Math.min(last, revision()) + 1);
     return new Outcome.Done(revision());
   }
 
@@ -459,6 +490,7 @@ final class KeyWrites {
     count(Counter.UPDATE_SUCCESS);
     index++;
     tree.put(key, after, index);
+    record(new AttributeChange.DirectorySet(key, after.deadline()));
     return recordEvent(
         new KeyEvent(Action.UPDATE, shown, shownBefore, index, update.refresh(), false), null);
   }
@@ -474,6 +506,11 @@ final class KeyWrites {
     FileNode replaced = beforeOrNull == null ? null : beforeOrNull.fileOrNull();
     if (after != null || replaced != null) {
       change(index, key.bytes(), after, replaced);
+    }
+    if (node.isDirectory()) {
+      record(new AttributeChange.DirectorySet(key, node.deadline()));
+    } else if (node.expires()) {
+      record(new AttributeChange.KeyTtl(key, node.deadline()));
     }
     return recordWriteEvent(action, key, node, beforeOrNull, refresh);
   }
@@ -496,6 +533,9 @@ final class KeyWrites {
       change(index, asDeleted(key, directory));
     }
     tree.remove(key);
+    if (before.isDirectory()) {
+      record(new AttributeChange.DirectoryRemoved(key));
+    }
     return recordRemoveEvent(action, key, before, showDir);
   }
 

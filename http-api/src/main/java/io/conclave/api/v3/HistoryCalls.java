@@ -55,6 +55,7 @@ public final class HistoryCalls {
 
   private final KeyGateway keys;
   private final Reads reads;
+  private final Permission root;
   private final ResponseBudget budget;
   private final ReplyHeader header;
   private final V3Settings settings;
@@ -69,6 +70,7 @@ public final class HistoryCalls {
       V3Settings settings) {
     this.keys = keys;
     this.reads = new Reads(keys, access);
+    this.root = (tree, caller) -> access.rootRefusal(caller, tree).isEmpty();
     this.budget = budget;
     this.header = header;
     this.settings = settings;
@@ -103,10 +105,15 @@ public final class HistoryCalls {
       return Reply.now(
           EtcdError.REFUSED_PLAIN.reply("allow_compacted and newest_first exclude each other"));
     }
+    if (request.attributes() && request.newestFirst()) {
+      return Reply.now(
+          EtcdError.REFUSED_PLAIN.reply("attributes and newest_first exclude each other"));
+    }
+    Permission forKeys = range.isOneKey() ? Permission.toRead(range) : Permission.ANY_USER;
     return reads.filtered(
         from,
         request.serializable(),
-        range.isOneKey() ? Permission.toRead(range) : Permission.ANY_USER,
+        request.attributes() ? root : forKeys,
         (tree, caller, readable) ->
             readOn(
                 threads.of(caller, readable),
@@ -145,16 +152,27 @@ public final class HistoryCalls {
     }
     ChangeSearch.Result found =
         isCompacted ? ChangeSearch.runWithRetained(history, query) : tree.searchChanges(query);
+    long last =
+        found
+            .next()
+            .map(next -> next.revision() - 1)
+            .orElse(Math.min(query.last(), tree.revision()));
+    Optional<AttributePage> attributes =
+        request.attributes()
+            ? Optional.of(AttributePage.of(tree.attributes(), query.first(), last))
+            : Optional.empty();
     return ResultMemory.reply(
         budget,
-        2 * found.bytes() + CHANGE_BYTES * found.changes().size(),
+        2 * (found.bytes() + attributes.map(AttributePage::bytes).orElse(0L))
+            + CHANGE_BYTES * found.changes().size(),
         () -> {
           List<Change> changes =
               found.changes().stream().map(change -> message(change, query.withValues())).toList();
           var response =
               new ChangeListResponse()
                   .header(header.at(tree.revision()))
-                  .changes(changes)
+                  .changes(attributes.map(page -> page.mergedWith(changes)).orElse(changes))
+                  .attributesFrom(request.attributes() ? tree.attributes().first() : 0)
                   .firstRevision(history.first())
                   .maxTxnOps(request.txnLimits() ? settings.txnOperationsMax() : 0)
                   .maxRequestBytes(request.txnLimits() ? settings.requestBytesMax() : 0)
