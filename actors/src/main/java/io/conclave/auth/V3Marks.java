@@ -23,7 +23,7 @@ public record V3Marks(boolean isUsed, boolean isGuestPrivate, SortedSet<Bytes> r
     roles = Collections.unmodifiableSortedSet(new TreeSet<>(roles));
   }
 
-  V3Marks used() {
+  public V3Marks used() {
     return new V3Marks(true, isGuestPrivate, roles);
   }
 

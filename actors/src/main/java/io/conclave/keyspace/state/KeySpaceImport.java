@@ -12,6 +12,7 @@ import io.conclave.keyspace.command.HistoryLimits;
 import io.conclave.keyspace.command.KeyChange;
 import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.command.Outcome;
+import io.conclave.keyspace.history.AttributeChange;
 import io.conclave.keyspace.history.ChangeHistory;
 import io.conclave.keyspace.history.EventHistory;
 import io.conclave.keyspace.history.Origin;
@@ -74,6 +75,7 @@ public final class KeySpaceImport {
   private EventHistory events = EventHistory.startingAfter(0, LIMITS);
   private StoreStats stats = StoreStats.ZERO;
   private long revision;
+  private long clusterTime;
 
   /**
    * @param compacted the revision of the last compaction, or 0; earlier changes leave no history
@@ -224,6 +226,12 @@ public final class KeySpaceImport {
     return auth;
   }
 
+  /** Repeats a change of users or roles. */
+  public void changeAuth(AttributeChange.Auth made) {
+    AuthState before = made.usedV3() ? auth.withMarks(auth.marks().used()) : auth;
+    auth = before.apply(made.change()).after();
+  }
+
   public void setAuth(AuthState changed) {
     auth = changed;
   }
@@ -271,7 +279,13 @@ public final class KeySpaceImport {
    * @return the number of directories that lose their TTL, because it would delete such keys
    */
   public long restoreV2(KeySpace outline, long saved) {
-    boolean isCurrent = revision == saved;
+    events = revision == saved ? outline.history() : events;
+    long droppedTtls = overlay(outline, saved);
+    advanceTo(outline.index());
+    return droppedTtls;
+  }
+
+  private long overlay(KeySpace outline, long saved) {
     long droppedTtls = 0;
     int replacedDepth = Integer.MAX_VALUE;
     TreeOverlay overlay = new TreeOverlay(tree.frozenRoot());
@@ -294,10 +308,23 @@ public final class KeySpaceImport {
       }
     }
     tree.replaceRoot(overlay.finish());
-    advanceTo(outline.index());
     stats = outline.stats();
-    events = isCurrent ? outline.history() : events;
+
     return droppedTtls;
+  }
+
+  /**
+   * Restores the outline that was saved with the current keys, so that later changes can be applied
+   * to it. This replaces {@link #restoreV2}, and drops the v2 events.
+   */
+  public V2Replay replayV2(KeySpace outline) {
+    overlay(outline, revision);
+    return new V2Replay(tree, outline.stamp());
+  }
+
+  /** Sets the cluster time of the result, which shortens all v2 TTLs by that time. */
+  public void setClusterTime(long millis) {
+    clusterTime = millis;
   }
 
   /** Whether a key at or below a node was written after the revision {@code saved}. */
@@ -373,6 +400,14 @@ public final class KeySpaceImport {
         users.marks().isUsed() ? CommandVersion.V3_MARKS.number : CommandVersion.ORIGIN.number;
     ClusterState cluster = ClusterState.NONE.withCommandVersion(version).withStorage(storage);
     return new KeySpace(
-        revision, new Stamp(0, wallTime), root, leases, history, changes, stats, cluster, users);
+        revision,
+        new Stamp(clusterTime, wallTime),
+        root,
+        leases,
+        history,
+        changes,
+        stats,
+        cluster,
+        users);
   }
 }

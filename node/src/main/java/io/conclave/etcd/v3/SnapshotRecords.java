@@ -35,6 +35,13 @@ public final class SnapshotRecords {
     }
   }
 
+  /** Returns whether authentication is on in the file. */
+  public static boolean isAuthEnabled(Path file) throws IOException {
+    try (BoltFile database = BoltFile.open(file)) {
+      return AuthRecords.read(database).isEnabled;
+    }
+  }
+
   /** Checks that the file ends with the SHA-256 of its content. */
   public static void verify(Path file) throws IOException {
     try (BoltFile database = BoltFile.open(file)) {

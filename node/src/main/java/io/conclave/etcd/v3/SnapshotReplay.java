@@ -5,18 +5,22 @@ import io.conclave.base.LaterVersion;
 import io.conclave.base.MalformedData;
 import io.conclave.base.Value;
 import io.conclave.etcd.format.BoltFile;
+import io.conclave.keyspace.history.AttributeChange;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.key.Revisions;
 import io.conclave.keyspace.key.ValueKeeper;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.KeySpaceImport;
+import io.conclave.keyspace.state.V2Replay;
 import io.conclave.net.grpc.KeyValue;
 import io.conclave.persistence.backup.ClusterOrigin;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -30,6 +34,8 @@ public final class SnapshotReplay implements Closeable {
   private final BoltFile database;
   private final KeySpaceImport store;
   private final long compacted;
+  private final List<AttributeChange.Auth> authChanges = new ArrayList<>();
+  private Optional<V2Replay> v2 = Optional.empty();
 
   /**
    * The store after the last change. It is readable until the replay is closed.
@@ -91,6 +97,36 @@ public final class SnapshotReplay implements Closeable {
     }
   }
 
+  /**
+   * Makes the v2 directories and TTLs follow the changes. Call it before the first change, and only
+   * if every change of attributes will be applied.
+   */
+  public void followV2() throws IOException {
+    try {
+      v2 = ConclaveBucket.read(database).map(saved -> store.replayV2(saved.outline()));
+    } catch (LaterVersion later) {
+      throw V3Import.ofLaterVersion(database);
+    }
+  }
+
+  /** Applies a change of users or roles, and after {@link #followV2} the other kinds too. */
+  public void apply(AttributeChange change) {
+    if (change.effect() instanceof AttributeChange.Auth auth) {
+      authChanges.add(auth);
+    }
+    v2.ifPresent(replay -> replay.apply(change));
+  }
+
+  /** See {@link V2Replay#keepParents}. */
+  public void keepParents(Bytes key) {
+    v2.ifPresent(replay -> replay.keepParents(key));
+  }
+
+  /** Lets the v2 TTLs run until a time after the last change, in milliseconds since 1970. */
+  public void runTtlsUntil(long wallTime) {
+    v2.ifPresent(replay -> store.setClusterTime(replay.clusterTimeAt(wallTime)));
+  }
+
   /** Writes a key at its mod revision, with a v2 TTL if one is given. */
   public void put(KeyValue key, Optional<Duration> ttl) throws IOException {
     Revisions revisions = EtcdDatabase.revisions(key, key.modRevision());
@@ -137,8 +173,11 @@ public final class SnapshotReplay implements Closeable {
       store.advanceTo(compacted);
       V3Import.attachLeases(store, secondsByLease, warnings);
       store.setAuth(V3Auth.state(AuthRecords.read(database), warnings));
+      authChanges.forEach(store::changeAuth);
       long droppedTtls =
-          ConclaveBucket.read(database).map(saved -> saved.restoreInto(store)).orElse(0L);
+          v2.isPresent()
+              ? 0
+              : ConclaveBucket.read(database).map(saved -> saved.restoreInto(store)).orElse(0L);
       return new Result(store.finish(0), ConclaveBucket.clusterOrigin(database), droppedTtls);
     } catch (LaterVersion later) {
       throw V3Import.ofLaterVersion(database);

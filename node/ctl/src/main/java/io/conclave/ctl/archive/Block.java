@@ -14,6 +14,9 @@ import io.conclave.base.MalformedData;
  * values   for each change: the value and the previous value, which compress well together
  * </pre>
  *
+ * <p>An entry without a key has 0 as its revision, and its revision in place of the TTL. So release
+ * 1.1.0 skips it.
+ *
  * @param notBefore a time, in milliseconds since 1970, at which none of the changes had been made
  */
 record Block(long first, long last, long notBefore, Part keys, Part values) {

@@ -8,16 +8,32 @@ import java.util.function.Predicate;
  *
  * @param newestFirst reverses the order, also that of the changes within a revision
  * @param values whether to read the values, which takes most of the time
+ * @param attributes whether to include the entries without a key, and {@code complete_from}
  */
 public record Query(
-    long first, long last, Predicate<Bytes> keys, boolean newestFirst, boolean values) {
+    long first,
+    long last,
+    Predicate<Bytes> keys,
+    boolean newestFirst,
+    boolean values,
+    boolean attributes) {
+  /** Selects only changes of keys. */
+  public Query(long first, long last, Predicate<Bytes> keys, boolean newestFirst, boolean values) {
+    this(first, last, keys, newestFirst, values, false);
+  }
+
+  public Query withAttributes() {
+    return new Query(first, last, keys, newestFirst, values, true);
+  }
+
   /** Selects all keys with their values, oldest first. */
   public static Query all(long first, long last) {
     return new Query(first, last, key -> true, false, true);
   }
 
   Query within(long lowest, long highest) {
-    return new Query(Math.max(first, lowest), Math.min(last, highest), keys, newestFirst, values);
+    return new Query(
+        Math.max(first, lowest), Math.min(last, highest), keys, newestFirst, values, attributes);
   }
 
   boolean overlaps(long lowest, long highest) {

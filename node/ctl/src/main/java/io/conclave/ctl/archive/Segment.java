@@ -107,13 +107,18 @@ record Segment(
         long revision = keys.readNatural();
         Bytes key = keys.readBytes();
         long leaseSeconds = keys.readNatural();
+        if (key.isEmpty()) {
+          revision = leaseSeconds;
+          leaseSeconds = 0;
+        }
         int start = end;
         int middle = start + Block.length(keys);
         end = middle + Block.length(keys);
         if (end > block.values().plainBytes()) {
           throw new MalformedData("a value lies outside its block");
         }
-        if (!query.overlaps(revision, revision) || !query.keys().test(key)) {
+        if (!query.overlaps(revision, revision)
+            || !(key.isEmpty() ? query.attributes() : query.keys().test(key))) {
           keys.skipBytes();
           continue;
         }
@@ -127,7 +132,7 @@ record Segment(
           now.value(values.slice(start, middle));
           previous.value(values.slice(middle, end));
         }
-        entries.add(new Entry(change, leaseSeconds));
+        entries.add(new Entry(query.attributes() ? change : change.completeFrom(0), leaseSeconds));
       }
     } catch (MalformedData | MalformedMessage | DataFormatException malformed) {
       throw DamagedArchive.altered(file, malformed.getMessage());

@@ -46,7 +46,9 @@ final class SegmentWriter implements Closeable {
     Change change = entry.change();
     last = change.revision();
     first = keys.length() == 0 ? last : first;
-    keys.writeVarint(last).writeBytes(change.key()).writeVarint(entry.leaseSeconds());
+    keys.writeVarint(entry.hasKey() ? last : 0)
+        .writeBytes(change.key())
+        .writeVarint(entry.hasKey() ? entry.leaseSeconds() : last);
     for (KeyValue state : List.of(change.kvOrEmpty(), change.prevKvOrEmpty())) {
       keys.writeVarint(state.value().length());
       values.writeBytes(state.value().unsafeArray());

@@ -139,6 +139,9 @@ public final class TimeLookup {
       timeline.read(
           forward(revision),
           entry -> {
+            if (!entry.isWrite()) {
+              return true;
+            }
             add(entry.change());
             return entry.change().revision() <= last;
           });
@@ -214,16 +217,16 @@ public final class TimeLookup {
 
   private static Optional<Change> first(Timeline timeline, Query query) throws IOException {
     List<Change> found = new ArrayList<>();
-    timeline.read(query, entry -> !found.add(entry.change()));
+    timeline.read(query, entry -> !entry.isWrite() || !found.add(entry.change()));
     return found.stream().findFirst();
   }
 
   private static Query forward(long first) {
-    return new Query(first, Long.MAX_VALUE, key -> true, false, false);
+    return new Query(first, Long.MAX_VALUE, key -> true, false, false).withAttributes();
   }
 
   private static Query backward(long first, long last) {
-    return new Query(first, last, key -> true, true, false);
+    return new Query(first, last, key -> true, true, false).withAttributes();
   }
 
   private static String format(long millis) {

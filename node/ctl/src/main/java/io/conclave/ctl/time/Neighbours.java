@@ -14,11 +14,18 @@ public record Neighbours(long revision, Optional<Change> before, Optional<Change
         + after.map(change -> line("The next change", change)).orElse("");
   }
 
+  private static String action(Change change) {
+    if (!change.attribute().isEmpty()) {
+      return change.action();
+    }
+    return change.kv().isPresent() ? "put" : "delete";
+  }
+
   private static String line(String subject, Change change) {
     return "\n  %s (%s) has revision %d%s."
         .formatted(
             subject,
-            change.kv().isPresent() ? "put" : "delete",
+            action(change),
             change.revision(),
             change.time() == 0
                 ? ""

@@ -161,7 +161,9 @@ public final class Archiver {
     var recorder = new Recorder(client, writer, origin);
     Instant before = writer.end();
     try (Feed feed =
-        origin.isConclave() ? new HistoryFeed(client, recorder) : new WatchFeed(client, recorder)) {
+        origin.isConclave()
+            ? new HistoryFeed(client, recorder, snapshots)
+            : new WatchFeed(client, recorder)) {
       while (isRunning()) {
         feed.advance();
         if ((!hasWorked || !problem.isEmpty()) && !writer.end().equals(before)) {

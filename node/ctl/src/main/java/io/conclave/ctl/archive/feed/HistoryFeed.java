@@ -14,20 +14,22 @@ import java.io.IOException;
 import java.util.Optional;
 
 /**
- * Reads Conclave's history. Unlike a watch, it has users, times and the marks of v2 TTLs, and it
- * accounts for the revisions that change no key.
+ * Reads Conclave's history. Unlike a watch, it has users, times and the changes of attributes, and
+ * it accounts for the revisions that change no key.
  */
 final class HistoryFeed implements Feed {
   private static final int CHANGES_PER_RESPONSE = 10_000;
 
   private final Client client;
   private final Recorder recorder;
+  private final Snapshots snapshots;
   private long checkedConnections = -1;
 
   /** The number of changes that have been received of the revision after the cursor. */
   private long skip;
 
-  HistoryFeed(Client client, Recorder recorder) {
+  HistoryFeed(Client client, Recorder recorder, Snapshots snapshots) {
+    this.snapshots = snapshots;
     this.client = client;
     this.recorder = recorder;
   }
@@ -43,16 +45,20 @@ final class HistoryFeed implements Feed {
     ChangeListResponse response =
         page.orElseThrow(() -> TimelineEnded.compacted(recorder.cursor()));
     probe.ifPresent(recorder::expect);
+    long first = recorder.cursor() + 1;
     long complete = recorder.cursor();
     if (response.headerOrEmpty().revision() > complete) {
-      // The history silently omits the keys that the user may not read, whereas a range fails.
-      client.call(
-          KvService.RANGE,
-          new RangeRequest()
-              .key(Source.ZERO)
-              .rangeEnd(Source.ZERO)
-              .countOnly(true)
-              .serializable(true));
+      if (response.attributesFrom() == 0) {
+        // The history of 1.1.0 silently omits the keys that the user may not read, whereas a range
+        // fails.
+        client.call(
+            KvService.RANGE,
+            new RangeRequest()
+                .key(Source.ZERO)
+                .rangeEnd(Source.ZERO)
+                .countOnly(true)
+                .serializable(true));
+      }
       for (Change change : response.changes()) {
         recorder.add(change);
       }
@@ -60,6 +66,7 @@ final class HistoryFeed implements Feed {
       complete =
           response.more() ? response.nextRevision() - 1 : response.headerOrEmpty().revision();
     }
+    snapshots.received(first, complete, response.attributesFrom());
     recorder.completeUpTo(complete);
     if (!response.more()) {
       Console.pause(IDLE_PAUSE);
@@ -79,6 +86,7 @@ final class HistoryFeed implements Feed {
                   .skip(skip)
                   .limit(CHANGES_PER_RESPONSE)
                   .values(true)
+                  .attributes(true)
                   .allowCompacted(true)
                   .serializable(true)));
     } catch (CallFailure failure) {

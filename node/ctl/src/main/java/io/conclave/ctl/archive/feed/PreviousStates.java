@@ -38,7 +38,9 @@ final class PreviousStates {
   }
 
   static boolean isMissingIn(Change change) {
-    return change.prevKv().isEmpty() && change.kvOrEmpty().version() != 1;
+    return !change.key().isEmpty()
+        && change.prevKv().isEmpty()
+        && change.kvOrEmpty().version() != 1;
   }
 
   /** Completes and adds consecutive entries, which directly follow those that the writer has. */

@@ -1,5 +1,6 @@
 package io.conclave.ctl.archive.feed;
 
+import io.conclave.base.MalformedData;
 import io.conclave.ctl.archive.ArchiveWriter;
 import io.conclave.ctl.archive.Base;
 import io.conclave.ctl.archive.Origin;
@@ -8,6 +9,7 @@ import io.conclave.ctl.grpc.Client;
 import io.conclave.ctl.grpc.SnapshotDownload;
 import io.conclave.ctl.process.Failure;
 import io.conclave.etcd.v3.SnapshotRecords;
+import io.conclave.net.grpc.AuthStatusResponse;
 import io.conclave.net.grpc.Status.Code;
 import io.conclave.persistence.backup.Progress;
 import io.conclave.persistence.disk.DurableFiles;
@@ -19,7 +21,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
-import java.util.OptionalLong;
+import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.function.Consumer;
@@ -34,6 +36,8 @@ final class Snapshots implements AutoCloseable {
   /** A change of users brings the next snapshot forward, but at most to this interval. */
   private static final Duration USERS_INTERVAL = Duration.ofHours(1);
 
+  private static final Duration CHECK_INTERVAL = Duration.ofMillis(500);
+
   private record Download(Thread thread, FutureTask<Base> result) {}
 
   private final ArchiveWriter writer;
@@ -41,12 +45,37 @@ final class Snapshots implements AutoCloseable {
   private final Consumer<String> log;
   private final Timer retry = new Timer();
   private final Timer usersCheck = new Timer();
+  private final Timer check = new Timer();
+  private final BaseInspection inspection;
   private @Nullable Download download;
+
+  /** Grows with each early snapshot, so that a lasting cause does not fill the disk. */
+  private Duration earlyPause = CHECK_INTERVAL;
+
+  private boolean sourceHasAttributes;
+
+  /** The last revision that has arrived without its changes of attributes. */
+  private long incompleteUntil;
 
   Snapshots(ArchiveWriter writer, Duration interval, Consumer<String> log) {
     this.writer = writer;
     this.interval = interval;
     this.log = log;
+    this.inspection = new BaseInspection(writer);
+  }
+
+  /**
+   * Notes that Conclave has sent the revisions from {@code first} to {@code last}, if there are
+   * any.
+   *
+   * @param attributesFrom the revision from which the member has the changes of attributes, or 0
+   */
+  void received(long first, long last, long attributesFrom) {
+    sourceHasAttributes = attributesFrom > 0;
+    long lacking = sourceHasAttributes ? Math.min(last, attributesFrom - 1) : last;
+    if (lacking >= first) {
+      incompleteUntil = lacking;
+    }
   }
 
   /** Downloads a snapshot that has everything that the cluster had at the probe. */
@@ -94,24 +123,45 @@ final class Snapshots implements AutoCloseable {
     }
   }
 
-  private boolean isDue(Client client, Origin origin) throws CallFailure {
+  private boolean isDue(Client client, Origin origin) throws CallFailure, IOException {
     Base newest = writer.newestBase().orElseThrow();
     Duration age = Duration.between(newest.time(), Instant.now());
     if (age.compareTo(interval) >= 0) {
+      earlyPause = CHECK_INTERVAL;
       return true;
     }
-    // Conclave's revision of the users rises with every write, so it says nothing about them.
-    if (origin.isConclave()
-        || age.compareTo(USERS_INTERVAL) < 0
-        || !usersCheck.restartIfDue(USERS_CHECK_INTERVAL)) {
+    if (!check.restartIfDue(CHECK_INTERVAL)) {
       return false;
     }
+    Optional<String> reason = inspection.fault(newest, sourceHasAttributes);
+    if (sourceHasAttributes && incompleteUntil > newest.revision()) {
+      reason = Optional.of(BaseInspection.INCOMPLETE);
+    } else if (reason.isEmpty()
+        && !sourceHasAttributes
+        && usersCheck.restartIfDue(USERS_CHECK_INTERVAL)) {
+      // Conclave's revision of the users rises with every write, so it says nothing about them.
+      boolean comparesUsers = !origin.isConclave() && age.compareTo(USERS_INTERVAL) >= 0;
+      reason = Source.authStatus(client).flatMap(now -> authChange(newest, now, comparesUsers));
+    }
+    if (reason.isPresent()) {
+      log.accept("taking a snapshot early, because " + reason.get());
+      earlyPause = Collections.min(List.of(earlyPause.multipliedBy(4), USERS_INTERVAL));
+      check.restart(earlyPause);
+    }
+    return reason.isPresent();
+  }
+
+  private static Optional<String> authChange(
+      Base base, AuthStatusResponse now, boolean comparesUsers) {
     try {
-      OptionalLong current = Source.authRevision(client);
-      return current.isPresent()
-          && current.getAsLong() > SnapshotRecords.authRevision(newest.file());
-    } catch (IOException damaged) {
-      return true;
+      if (now.enabled() != SnapshotRecords.isAuthEnabled(base.file())) {
+        return Optional.of("authentication was turned " + (now.enabled() ? "on" : "off"));
+      }
+      return comparesUsers && now.authRevision() > SnapshotRecords.authRevision(base.file())
+          ? Optional.of("users or roles have changed")
+          : Optional.empty();
+    } catch (IOException | MalformedData damaged) {
+      return Optional.of(Archiver.describe(damaged));
     }
   }
 
@@ -134,6 +184,9 @@ final class Snapshots implements AutoCloseable {
   /** Abandons the download, which may belong to another timeline. A later one can be started. */
   @Override
   public void close() throws IOException {
+    inspection.close();
+    sourceHasAttributes = false;
+    incompleteUntil = 0;
     if (download != null) {
       download.thread.interrupt();
       try {

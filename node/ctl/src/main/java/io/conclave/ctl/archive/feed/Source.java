@@ -7,6 +7,7 @@ import io.conclave.ctl.grpc.Client;
 import io.conclave.ctl.process.Failure;
 import io.conclave.net.grpc.AuthService;
 import io.conclave.net.grpc.AuthStatusRequest;
+import io.conclave.net.grpc.AuthStatusResponse;
 import io.conclave.net.grpc.ChangeListRequest;
 import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.HistoryService;
@@ -20,7 +21,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 
 /** The questions that the archiver asks a cluster of etcd or Conclave. */
 public final class Source {
@@ -68,14 +68,13 @@ public final class Source {
     }
   }
 
-  /** Returns the number that rises with each change of a user or role. etcd 3.4 does not tell. */
-  static OptionalLong authRevision(Client client) throws CallFailure {
+  /** Returns the authentication switch and the revision of the users. etcd 3.4 does not tell. */
+  static Optional<AuthStatusResponse> authStatus(Client client) throws CallFailure {
     try {
-      return OptionalLong.of(
-          client.call(AuthService.AUTH_STATUS, new AuthStatusRequest()).authRevision());
+      return Optional.of(client.call(AuthService.AUTH_STATUS, new AuthStatusRequest()));
     } catch (CallFailure failure) {
       if (failure.code() == Code.UNIMPLEMENTED) {
-        return OptionalLong.empty();
+        return Optional.empty();
       }
       throw failure;
     }

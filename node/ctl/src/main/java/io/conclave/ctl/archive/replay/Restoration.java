@@ -2,10 +2,12 @@ package io.conclave.ctl.archive.replay;
 
 import static io.conclave.ctl.history.TerminalText.count;
 
+import io.conclave.auth.AuthState;
 import io.conclave.base.Bytes;
 import io.conclave.base.MalformedData;
 import io.conclave.base.UnreadableValue;
 import io.conclave.ctl.archive.Archive;
+import io.conclave.ctl.archive.AttributeCoverage;
 import io.conclave.ctl.archive.Base;
 import io.conclave.ctl.archive.Entry;
 import io.conclave.ctl.archive.Timeline;
@@ -43,9 +45,11 @@ public final class Restoration {
 
   private final Replay replay;
   private final Duration unknownTtl;
+  private final Instant time;
   private final List<String> notes = new ArrayList<>();
   private final Set<Long> unknownLeases = new HashSet<>();
   private final Set<Bytes> keysWithUnknownTtl = new TreeSet<>();
+  private boolean hasRewrittenV2Key;
 
   /**
    * A description of the file.
@@ -56,20 +60,27 @@ public final class Restoration {
   public record Summary(int keys, int leases, long revision, List<String> notes) {}
 
   /**
-   * Prepares a restore without reading a file.
+   * Prepares a restore.
    *
    * @param time excludes later snapshots. In etcd they can have the same revision, but other users
    * @param unknownTtl stands in for each TTL whose length the archive lacks
    */
   public Restoration(
-      Archive.Position position, Instant time, Duration unknownTtl, Consumer<String> progress) {
+      Archive.Position position, Instant time, Duration unknownTtl, Consumer<String> progress)
+      throws IOException {
     Timeline timeline = position.timeline();
     Base base =
         timeline.bases().reversed().stream()
             .filter(each -> each.revision() <= position.revision() && !each.time().isAfter(time))
             .findFirst()
             .orElse(timeline.bases().getFirst());
-    this.replay = new Replay(timeline, base, position.revision(), progress);
+    long target = position.revision();
+    long complete =
+        timeline.origin().isConclave()
+            ? AttributeCoverage.completeUntil(timeline, base.revision(), target)
+            : 0;
+    this.replay = new Replay(timeline, base, target, complete, progress);
+    this.time = time;
     this.unknownTtl = unknownTtl;
     position.caveat().ifPresent(caveat -> notes.add(caveat + "."));
   }
@@ -84,7 +95,8 @@ public final class Restoration {
     try (var store =
         SnapshotReplay.forExport(replay.base().fetch(), revision, scratch, replay.progress())) {
       Map<Long, Long> leases = store.leases();
-      replay.run(store, (key, entry) -> put(store, leases, key, entry));
+      long lastChange = replay.run(store, (key, entry) -> put(store, leases, key, entry));
+      store.runTtlsUntil(moment(lastChange));
       unknownLeases.removeAll(leases.keySet());
       unknownLeases.forEach(id -> leases.put(id, unknownTtl.toSeconds()));
       SnapshotReplay.Result result =
@@ -95,7 +107,7 @@ public final class Restoration {
             counting(
                 out, new Progress("writing the snapshot", export.sizeBytes(), replay.progress())));
       }
-      describeBase();
+      describeAttributes(tree.auth());
       describeTtls(result);
       return new Summary(tree.keyCount(), tree.leaseCount(), tree.revision(), List.copyOf(notes));
     } catch (UncheckedIOException unwritten) {
@@ -107,13 +119,14 @@ public final class Restoration {
 
   private void put(SnapshotReplay store, Map<Long, Long> leases, KeyValue key, Entry entry)
       throws IOException {
-    boolean hasTtl = entry.change().hasTtl() && key.lease() == 0;
+    boolean hasTtl = !replay.isExact() && entry.change().hasTtl() && key.lease() == 0;
     store.put(key, hasTtl ? Optional.of(unknownTtl) : Optional.empty());
     if (hasTtl) {
       keysWithUnknownTtl.add(key.key());
     } else {
       keysWithUnknownTtl.remove(key.key());
     }
+    hasRewrittenV2Key |= entry.change().api().equals("v2") && key.version() > 1;
     if (entry.leaseSeconds() > 0) {
       leases.put(key.lease(), entry.leaseSeconds());
     } else if (key.lease() != 0) {
@@ -121,22 +134,55 @@ public final class Restoration {
     }
   }
 
-  private void describeBase() {
-    boolean isConclave = replay.timeline().origin().isConclave();
-    notes.add(
-        "%s are only as new as the snapshot of %s (revision %d)."
-            .formatted(
-                isConclave
-                    ? "Users, roles, leases without keys, and v2 directories with their TTLs"
-                    : "Users, roles and leases without keys",
-                Moment.format(replay.base().time(), ZoneId.systemDefault()),
-                replay.base().revision()));
-    if (!isConclave) {
-      notes.add("The archive does not hold etcd's v2 store.");
-    } else if (replay.target() > replay.base().revision()) {
-      notes.add(
-          "A v2 directory that got a TTL after that snapshot is permanent, and so are its keys.");
+  /** Returns the time that the file stands for. A revision stands for the time when it was made. */
+  private long moment(long lastChange) {
+    Instant end = replay.timeline().end();
+    if (time.isBefore(end)) {
+      return time.toEpochMilli();
     }
+    return replay.target() == replay.timeline().last() ? end.toEpochMilli() : lastChange;
+  }
+
+  private void describeAttributes(AuthState auth) {
+    notes.add(
+        "Authentication will be %s. The file has %s and %s."
+            .formatted(
+                auth.isEnabled() ? "on" : "off",
+                count(auth.users().size(), "user"),
+                count(auth.v3RoleNames().size(), "role")));
+    String snapshot =
+        "only as new as the snapshot of %s (revision %d)"
+            .formatted(
+                Moment.format(replay.base().time(), ZoneId.systemDefault()),
+                replay.base().revision());
+    String users = "Users, roles and the authentication switch are ";
+    if (replay.isExact()) {
+      notes.add("Users, roles, v2 directories and v2 TTLs are those of that moment.");
+    } else if (replay.timeline().origin().isConclave()) {
+      notes.add(
+          "Warning: the archive lacks changes other than those of keys after revision %d, because a member or the archiver ran release 1.1.0 or older, or the archiver was too far behind."
+              .formatted(replay.attributesUntil()));
+      notes.add(
+          users
+              + (replay.attributesUntil() > replay.base().revision()
+                  ? "those of that revision"
+                  : snapshot)
+              + ".");
+      notes.add(
+          "The v2 directories are "
+              + snapshot
+              + ". One that got a TTL later is permanent, and one whose TTL was removed or extended"
+              + " later expires with its keys.");
+    } else {
+      notes.add(users + snapshot + ", because etcd does not report their changes.");
+      notes.add("The archive does not hold etcd's v2 store.");
+    }
+    if (hasRewrittenV2Key) {
+      notes.add("A v2 key that was set again after the snapshot has its first createdIndex.");
+    }
+    notes.add(
+        "Leases start again with their whole TTL. Those without keys are from the snapshot of revision %d."
+            .formatted(replay.base().revision()));
   }
 
   private void describeTtls(SnapshotReplay.Result result) {
