@@ -1,5 +1,6 @@
 package io.conclave.testkit.bench;
 
+import io.conclave.ctl.archive.Archive;
 import io.conclave.net.grpc.KvService;
 import io.conclave.net.grpc.RangeRequest;
 import io.conclave.persistence.disk.DurableFiles;
@@ -151,7 +152,7 @@ final class ArchiveBench implements Callable<Integer> {
     return options.prepare(LaunchCommand.installed(Path.of(launcher)), home);
   }
 
-  private static GrpcClient start(MemberProcess server) throws IOException, InterruptedException {
+  static GrpcClient start(MemberProcess server) throws IOException, InterruptedException {
     KubernetesClient.start(server, List.of(QUOTA), new KubernetesObjects(1)).close();
     return new GrpcClient(server.clientUrl(), KubernetesClient.TIMEOUT, WINDOW_BYTES);
   }
@@ -165,7 +166,9 @@ final class ArchiveBench implements Callable<Integer> {
             .start();
     Runtime.getRuntime().addShutdownHook(new Thread(archiver::destroyForcibly));
     try {
-      return new ArchiverLoad(grpc, archiver, archive).run(rate, seconds);
+      var load = new ArchiverLoad(grpc, archiver, () -> Archive.open(archive).newest().last());
+      load.awaitStart();
+      return load.run(rate, seconds);
     } finally {
       archiver.destroyForcibly().waitFor();
     }

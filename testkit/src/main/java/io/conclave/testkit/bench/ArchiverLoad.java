@@ -1,12 +1,10 @@
 package io.conclave.testkit.bench;
 
-import io.conclave.ctl.archive.Archive;
 import io.conclave.net.grpc.KvService;
 import io.conclave.net.grpc.PutRequest;
 import io.conclave.testkit.process.ProcessCluster;
 import io.conclave.testkit.wire.GrpcClient;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -22,7 +20,7 @@ import java.util.function.ToDoubleFunction;
 
 /**
  * Writes at a fixed rate beside a running archiver. The lag of a write is the time from its
- * acknowledgement until a reader finds it in the archive.
+ * acknowledgement until the destination has it.
  */
 final class ArchiverLoad {
   private static final int WRITERS = 32;
@@ -31,7 +29,7 @@ final class ArchiverLoad {
 
   private final GrpcClient grpc;
   private final Process archiver;
-  private final Path directory;
+  private final Destination destination;
 
   /** The time at which each revision that the archive still lacks was acknowledged. */
   private final NavigableMap<Long, Long> waiting = new ConcurrentSkipListMap<>();
@@ -39,19 +37,29 @@ final class ArchiverLoad {
   private final AtomicLong lastWriteNanos = new AtomicLong(Long.MIN_VALUE);
   private final DoubleSummaryStatistics lags = new DoubleSummaryStatistics();
 
-  record Result(double rate, double meanLag, double longestLag, ServerUsage archiver) {}
-
-  ArchiverLoad(GrpcClient grpc, Process archiver, Path directory) {
-    this.grpc = grpc;
-    this.archiver = archiver;
-    this.directory = directory;
+  /** An archive or its copy. */
+  @FunctionalInterface
+  interface Destination {
+    long newestRevision() throws IOException;
   }
 
-  Result run(int rate, int seconds) throws IOException, InterruptedException {
+  record Result(double rate, double meanLag, double longestLag, ServerUsage archiver) {}
+
+  ArchiverLoad(GrpcClient grpc, Process archiver, Destination destination) {
+    this.grpc = grpc;
+    this.archiver = archiver;
+    this.destination = destination;
+  }
+
+  /** Waits until a first write has reached the destination. */
+  void awaitStart() throws IOException, InterruptedException {
     long first = put(0);
     while (awaitArchived() < first) {
       Thread.sleep(POLL);
     }
+  }
+
+  Result run(int rate, int seconds) throws IOException, InterruptedException {
     int writes = rate * seconds;
     long begun = System.nanoTime();
     AtomicInteger next = new AtomicInteger();
@@ -96,12 +104,12 @@ final class ArchiverLoad {
     while (archiver.isAlive()
         && System.nanoTime() - lastWriteNanos.get() < ProcessCluster.PATIENCE.toNanos()) {
       try {
-        return Archive.open(directory).newest().last();
+        return destination.newestRevision();
       } catch (IOException notBegun) {
         Thread.sleep(POLL);
       }
     }
-    throw new IOException("the archiver of " + directory + " has ended or does not catch up");
+    throw new IOException("the archiver has ended or does not catch up");
   }
 
   static List<List<String>> cells(Result conclave, Result etcd, Result large) {

@@ -18,6 +18,7 @@ import picocli.CommandLine.Parameters;
     name = "conclave-bench",
     subcommands = {
       ArchiveBench.class,
+      CopyBench.class,
       EverydayBench.class,
       KubernetesBench.class,
       SnapshotBench.class,
