@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.conclave.base.Bytes;
 import io.conclave.ctl.archive.Archive;
 import io.conclave.ctl.archive.ArchiveCheck;
+import io.conclave.ctl.archive.CopyState;
 import io.conclave.ctl.archive.Entry;
 import io.conclave.ctl.archive.Origin;
 import io.conclave.ctl.archive.Query;
@@ -79,6 +80,36 @@ class ArchiveRunTest {
         }
         assertEquals(0, archiver.signal().status());
       }
+    }
+  }
+
+  @Test
+  void aCopyCatchesUpAndOnlyTheCommandPrunesAtOnce() throws Exception {
+    Path archive = home.resolve("archive");
+    Path copy = Files.createFile(home.resolve("copy"));
+    try (var cluster = ConclaveCluster.builder().start()) {
+      endpoint = cluster.member(0).clientEndpoint().toString();
+      assertTrue(archiver("--copy-to " + archive).awaitEnd().err().contains("outside"));
+      assertTrue(archiver("--copy-keep 1d").awaitEnd().err().contains("need --copy-to"));
+      try (var archiver = archiver("--snapshot-interval 1s --copy-to " + copy)) {
+        await(timeline -> timeline.bases().size() > 3);
+        assertTrue(archiver.signal().err().contains("cannot copy to"));
+      }
+      Files.delete(copy);
+      Timeline before = Archive.open(archive).newest();
+      ctl("put k v");
+      try (var archiver = archiver("--keep 1s --copy-to " + copy)) {
+        await(timeline -> timeline.last() > before.last());
+        assertTrue(archiver.signal().err().contains("7 days; the shorter retention of 1 second"));
+      }
+      assertTrue(Archive.open(copy).newest().last() > before.last());
+      assertEquals("", CopyState.read(archive).orElseThrow().error());
+
+      assertTrue(ctl("archive prune " + archive).contains("To delete: the files before"));
+      assertEquals(before.start(), Archive.open(archive).newest().start());
+      ctl("archive prune --yes " + archive);
+      assertTrue(Archive.open(archive).newest().start().isAfter(before.start()));
+      ctl("archive verify " + archive);
     }
   }
 

@@ -135,7 +135,7 @@ final class CopierTest {
   }
 
   @ParameterizedTest(name = "a kill after one of {0} steps")
-  @ValueSource(ints = {1, 2, 5})
+  @ValueSource(ints = {1, 4})
   void theTargetIsValidAfterEachKillAndCatchesUp(int seed) throws IOException {
     target.random = new Random(seed);
     target.killsOneIn = seed;
