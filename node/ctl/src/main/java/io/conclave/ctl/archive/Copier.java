@@ -151,7 +151,8 @@ public final class Copier {
   private void prune(Inventory known, List<Listing> timelines) throws IOException {
     List<TimelineId> own = timelines.stream().map(Listing::timeline).toList();
     try {
-      Inventory left = pruner.prune(known, own.getLast()) ? target.inventory() : known;
+      Inventory left =
+          pruner.prune(known, own.getLast(), Optional.empty()) ? target.inventory() : known;
       inventory = left;
       target.delete(
           name -> own.contains(name.timeline()) && left.of(name.timeline()).isReplaced(name));

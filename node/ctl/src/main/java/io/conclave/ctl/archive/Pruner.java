@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -72,16 +73,32 @@ public final class Pruner {
   }
 
   /** Deletes what has expired in the archiver's own directory. */
-  public void prune(ArchiveWriter writer) throws IOException {
+  public void prune(TimelineId current, boolean waitsForCopy) throws IOException {
     Inventory inventory = archive.inventory();
     ask(inventory, retention.wanted(), retention.keep());
-    prune(inventory, writer.timelineId());
+    prune(inventory, current, waitsForCopy ? copyState() : Optional.empty());
+  }
+
+  private Optional<CopyState> copyState() {
+    try {
+      return CopyState.read(archive.scratch());
+    } catch (IOException damaged) {
+      return Optional.empty(); // A running copier would have replaced the file.
+    }
   }
 
   /** Deletes what has expired, and returns whether there was anything. */
-  boolean prune(Inventory inventory, TimelineId current) throws IOException {
+  boolean prune(Inventory inventory, TimelineId current, Optional<CopyState> copy)
+      throws IOException {
     age(inventory, current);
-    List<Cut> cuts = Cut.plan(inventory, retention::hasExpired, isUsable);
+    List<Cut> cuts =
+        Cut.plan(
+            inventory,
+            moment ->
+                copy.isPresent()
+                    ? retention.hasExpired(moment, current, copy.get())
+                    : retention.hasExpired(moment),
+            isUsable);
     for (Cut cut : cuts) {
       archive.apply(cut);
       log.accept("pruned " + cut.describe() + " from " + archive.store().location());

@@ -72,8 +72,21 @@ record Retention(Duration keep, Duration wanted, Duration waited, Map<String, Du
 
   /** Whether a base, or the end of a timeline, is older than the retention. */
   boolean hasExpired(FileName moment) {
+    return isOlder(moment, keep);
+  }
+
+  /** Like {@link #hasExpired(FileName)}, but waits up to a day for a copy that is behind. */
+  boolean hasExpired(FileName moment, TimelineId current, CopyState copy) {
+    boolean isCopied =
+        moment.timeline().equals(current)
+            ? copy.revision() >= moment.revision() && !copy.time().isBefore(moment.time())
+            : copy.time().isAfter(moment.time());
+    return isOlder(moment, isCopied ? keep : keep.plus(DAY));
+  }
+
+  private boolean isOlder(FileName moment, Duration limit) {
     Duration age = ages.get(moment.text());
-    return age != null && age.compareTo(keep) >= 0;
+    return age != null && age.compareTo(limit) >= 0;
   }
 
   private static Duration min(Duration one, Duration other) {

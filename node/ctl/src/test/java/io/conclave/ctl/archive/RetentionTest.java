@@ -1,6 +1,7 @@
 package io.conclave.ctl.archive;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -8,6 +9,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Predicate;
@@ -50,6 +52,18 @@ final class RetentionTest {
     assertEquals(WEEK, waiting.asking(STEP, WEEK, day).delay());
     assertEquals(WEEK, Retention.UNKNOWN.asking(WEEK, day, Duration.ZERO).keep());
     assertEquals("7 days 1 minute", Pruner.inWords(WEEK.plusMinutes(1)));
+  }
+
+  @Test
+  void whatTheCopyLacksStaysForAnotherDay() {
+    var id = new TimelineId(1, "");
+    FileName base = FileName.at(FileName.Kind.DB, id, 5, Instant.EPOCH);
+    var behind = new CopyState("target", 4, base.time(), "");
+    var due = new Retention(WEEK, WEEK, Duration.ZERO, Map.of(base.text(), WEEK));
+    var overdue = new Retention(WEEK, WEEK, Duration.ZERO, Map.of(base.text(), WEEK.plusDays(1)));
+    assertFalse(due.hasExpired(base, id, behind));
+    assertTrue(due.hasExpired(base, id, new CopyState("target", 5, base.time(), "")));
+    assertTrue(overdue.hasExpired(base, id, behind));
   }
 
   private static void simulate(Bug bug) {

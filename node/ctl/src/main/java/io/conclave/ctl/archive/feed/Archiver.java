@@ -192,9 +192,10 @@ public final class Archiver {
     }
   }
 
+  /** A time of zero is for a full disk, which cannot wait for any copy. */
   private void prune(Duration copyTime) throws IOException {
     writer.deleteReplaced(Instant.now().minus(copyTime));
-    pruner.prune(writer);
+    pruner.prune(writer.timelineId(), copyTime.isPositive());
   }
 
   private void endTimeline(TimelineEnded end) {
