@@ -71,7 +71,7 @@ final class MemberLimitsTest {
   @Test
   void aLargeSnapshotDelaysTheNextOnlyByTheMaximumGrowth() {
     MemberRig rig = ready("log-bytes-max = 1 MiB, snapshot { count = 8, growth-max = 115000 }");
-    Journal.SaveSnapshot first = snapshotAfter(rig, 1, 600_000);
+    Journal.SaveSnapshot first = snapshotAfter(rig, 2, 300_000);
     first.replyTo().tell(new Journal.SnapshotSaved(first.snapshot().meta().position(), 1 << 30));
     assertEquals(indexOf(first) + 12, indexOf(snapshotAfter(rig, 12, 10_000)));
   }
