@@ -539,7 +539,7 @@ final class HistoryAndUndoTest extends HistoryFixture {
     assertEquals(Set.of("namespaces/shop", "secrets/shop/lock"), keys().keySet());
     put("secrets/shop/new", "1");
     assertEquals(0, ctl("undo --namespace shop --yes"), this::printed);
-    assertPrinted("Nothing to undo");
+    assertPrinted("nothing was written");
     assertEquals(1, ctl("undo --namespace blog --yes"));
   }
 
