@@ -13,6 +13,7 @@ import io.conclave.ctl.archive.Entry;
 import io.conclave.ctl.archive.Timeline;
 import io.conclave.ctl.history.Moment;
 import io.conclave.ctl.history.TerminalText;
+import io.conclave.ctl.time.LocalZone;
 import io.conclave.etcd.v3.EtcdExport;
 import io.conclave.etcd.v3.SnapshotReplay;
 import io.conclave.keyspace.state.KeySpace;
@@ -27,7 +28,6 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.Iterator;
@@ -153,7 +153,7 @@ public final class Restoration {
     String snapshot =
         "only as new as the snapshot of %s (revision %d)"
             .formatted(
-                Moment.format(replay.base().time(), ZoneId.systemDefault()),
+                Moment.format(replay.base().time(), LocalZone.forOutput()),
                 replay.base().revision());
     String users = "Users, roles and the authentication switch are ";
     if (replay.isExact()) {

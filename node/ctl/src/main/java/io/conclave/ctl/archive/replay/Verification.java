@@ -9,6 +9,7 @@ import io.conclave.ctl.archive.Origin;
 import io.conclave.ctl.archive.Timeline;
 import io.conclave.ctl.history.Moment;
 import io.conclave.ctl.history.TerminalText;
+import io.conclave.ctl.time.LocalZone;
 import io.conclave.etcd.v3.SnapshotReplay;
 import io.conclave.etcd.v3.SnapshotReplay.KeySummary;
 import io.conclave.keyspace.key.Revisions;
@@ -60,7 +61,7 @@ public final class Verification {
   }
 
   private void verify(Timeline timeline) throws IOException {
-    ZoneId zone = ZoneId.systemDefault();
+    ZoneId zone = LocalZone.forOutput();
     report.accept(
         "Timeline %s has the revisions %d to %d, from %s to %s."
             .formatted(

@@ -7,6 +7,7 @@ import io.conclave.ctl.archive.Verifications;
 import io.conclave.ctl.archive.store.StoreOptions;
 import io.conclave.ctl.history.TerminalText;
 import io.conclave.ctl.process.Failure;
+import io.conclave.ctl.time.LocalZone;
 import io.conclave.ctl.v3.command.AdminCommand;
 import io.conclave.ctl.v3.command.Exit;
 import io.conclave.ctl.v3.command.Printer;
@@ -14,7 +15,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -55,7 +55,7 @@ final class ArchiveStatus extends AdminCommand {
       if (isJson) {
         printLines(report.json());
       } else {
-        report.lines(ZoneId.systemDefault()).forEach(line -> printLines(TerminalText.line(line)));
+        report.lines(LocalZone.forOutput()).forEach(line -> printLines(TerminalText.line(line)));
       }
       console().out().flush();
       if (!report.problems().isEmpty()) {
