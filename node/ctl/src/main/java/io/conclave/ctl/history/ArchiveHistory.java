@@ -123,6 +123,12 @@ final class ArchiveHistory implements History {
     return history;
   }
 
+  private static StoreFailure ofOtherArchiver(String moment) {
+    return new StoreFailure(
+        moment
+            + " is before the newest archiver began; choose an earlier timeline with --timeline");
+  }
+
   private static StoreFailure foreign(String reason) {
     return new StoreFailure(
         reason
@@ -169,7 +175,9 @@ final class ArchiveHistory implements History {
     }
     Archive.Position position = StoreFailure.reading(() -> lineage.archive.at(time));
     if (!lineage.timelines.contains(position.timeline())) {
-      throw foreign(format(time) + " is before the cluster was restored or replaced");
+      throw lineage.beginsAnArchive()
+          ? ofOtherArchiver(format(time))
+          : foreign(format(time) + " is before the cluster was restored or replaced");
     }
     position.caveat().ifPresent(caveat -> remarks.accept("Warning: " + caveat + "."));
     return position.revision();
@@ -366,6 +374,7 @@ final class ArchiveHistory implements History {
     ChangeFilter filter = mistake.filter();
     boolean isNumbered = filter.after().or(filter::since).orElse(null) instanceof Moment.Revision;
     if (isNumbered
+        && mistake.first() > (lineage.beginsAnArchive() ? lineage.oldest().first() : 0)
         && lineage.archive.timelines().stream()
             .anyMatch(
                 other ->
@@ -401,6 +410,9 @@ final class ArchiveHistory implements History {
                       "%s; the nearest possible targets are --to %d and --to %d"
                           .formatted(gap, gap.after(), gap.last())))
           .orElseGet(StoreFailure::compacted);
+    }
+    if (lineage.predecessor().isPresent() && lineage.beginsAnArchive()) {
+      return ofOtherArchiver("revision " + target);
     }
     return lineage.predecessor().isPresent()
         ? foreign(

@@ -2,6 +2,7 @@ package io.conclave.ctl.history;
 
 import io.conclave.base.Bytes;
 import io.conclave.ctl.archive.Archive;
+import io.conclave.ctl.archive.Origin;
 import io.conclave.ctl.archive.Query;
 import io.conclave.ctl.archive.Timeline;
 import io.conclave.ctl.archive.feed.Continuity;
@@ -68,6 +69,11 @@ final class Lineage {
 
   List<Timeline> after(Timeline timeline) {
     return timelines.subList(timelines.indexOf(timeline) + 1, timelines.size());
+  }
+
+  /** Whether an archiver began this lineage in an empty directory, as after the loss of a disk. */
+  boolean beginsAnArchive() {
+    return oldest().origin().cause() == Origin.Cause.FIRST;
   }
 
   Timeline oldest() {
