@@ -26,10 +26,16 @@ final class DemoTest {
 
   private static final Map<String, Path> NEEDED =
       Map.of(
-          "move-from-etcd", Path.of("/usr/bin/etcd"),
-          "move-kubernetes", KUBE_BIN.resolve("kube-apiserver"),
-          "undo-kubernetes", KUBE_BIN.resolve("kube-controller-manager"),
-          "from-v2-to-v3", Path.of("/usr/bin/patroni"));
+          "restore-from-bucket",
+          Path.of(System.getenv().getOrDefault("S3_SERVERS_BIN", "/usr/local/bin"), "minio"),
+          "move-from-etcd",
+          Path.of("/usr/bin/etcd"),
+          "move-kubernetes",
+          KUBE_BIN.resolve("kube-apiserver"),
+          "undo-kubernetes",
+          KUBE_BIN.resolve("kube-controller-manager"),
+          "from-v2-to-v3",
+          Path.of("/usr/bin/patroni"));
 
   /** The ports that deploy/members.sh uses for five members, which are 100 apart. */
   private static final int PORTS = 402;
@@ -54,6 +60,7 @@ final class DemoTest {
         "bad-member-add",
         "discovery",
         "undo",
+        "restore-from-bucket",
         "undo-kubernetes",
         "move-from-etcd",
         "move-kubernetes",
