@@ -1,4 +1,4 @@
-# Follows docs/archive.md beside a running cluster, and restores the copy on machine 5.
+# Follows docs/archive.md beside a running cluster. archive-copy.sh continues with its archive.
 
 # become_unit: does what systemd does with the packaged unit and the page's settings.
 become_unit() {
@@ -41,17 +41,15 @@ await has_archived "$newest"
 # Verify it.
 follow archive/verify-it-1
 
-# Copy it off the machine. Then the archiver's disk is lost, and the copy takes its place.
-mkdir vault
-await follow archive/copy-it-off-the-machine-1 's|[a-z]*:archive|vault/archive|'
-stop archiver KILL
-rm -r backup
-mv vault backup
+# Monitor it.
+follow archive/monitor-it-1 >status.log
+grep 'passed at' status.log
 
-# Restore a moment, as a cluster of another size.
-follow archive/restore-a-moment-1 "s/--to '[^']*'/--to '$moment'/"
-restore 5 restored.db 's|--initial-cluster [^ ]*|--initial-cluster e=https://127.0.0.5:2380|'
-await curl https://127.0.0.5:2379/health
-expect_keys $written_at_moment 5
-[ "$(status 5 Revision)" -ge $((newest + 1100000000)) ] || fail "the revision lacks the jump of one page"
-stop 5 KILL
+# Prune it. Nothing is old enough, so the moment stays.
+follow archive/prune-it-1 's/$/ --yes/'
+stop archiver KILL
+
+# Restore a moment.
+follow archive/restore-a-moment-1 "s/--to '[^']*'/--to '$moment'/" >restore.log 2>&1
+restored_locally=$(grep -o 'Wrote revision [0-9]*' restore.log)
+rm restored.db

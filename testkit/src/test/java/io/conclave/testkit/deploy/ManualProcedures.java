@@ -20,7 +20,8 @@ import java.util.regex.Pattern;
  * from the page: {@code backup/back-up-2} is the second one below "Back up" in {@code backup.md}.
  */
 final class ManualProcedures {
-  private static final List<String> PAGES = List.of("archive", "backup", "cluster", "migrate");
+  private static final List<String> PAGES =
+      List.of("archive", "archive-copy", "backup", "cluster", "migrate");
   private static final Path SCRIPTS =
       ShellScript.root().resolve("testkit/src/test/resources/manual");
 
@@ -109,12 +110,16 @@ final class ManualProcedures {
         .toList();
   }
 
-  /** Gives the members TLS and loopback addresses, and makes all paths relative. */
+  /**
+   * Gives the members TLS and loopback addresses, makes all paths relative, and turns buckets into
+   * directories.
+   */
   private String onThisMachine(String command) {
     return withFreePorts(
         command
             .replaceAll("http(://[\\d.]+:(2379|2380))\\b", "https$1")
             .replace("10.0.0.", "127.0.0.")
+            .replace("s3://", "buckets/")
             .replaceAll("(?<=[ =])/", ""));
   }
 

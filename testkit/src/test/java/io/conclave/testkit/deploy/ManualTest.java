@@ -103,8 +103,9 @@ final class ManualTest {
 
   @Test
   void aProductionClusterIsArchivedRestoredAndResized() throws Exception {
-    assumeInstalled("etcdctl", "rsync");
-    new ManualProcedures(home).follow("start_cluster", List.of("archive", "backup", "cluster"));
+    assumeInstalled("etcdctl", "gpg", "gpg-agent");
+    new ManualProcedures(home)
+        .follow("start_cluster", List.of("archive", "archive-copy", "backup", "cluster"));
   }
 
   @Test
