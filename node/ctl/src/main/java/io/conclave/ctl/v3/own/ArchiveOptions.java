@@ -35,9 +35,12 @@ final class ArchiveOptions {
 
   /** Opens a directory or a URL. Closing the result deletes what has been fetched. */
   ArchiveFiles open(String location) throws IOException {
-    boolean isMissing = !location.contains("://") && !Files.isDirectory(Path.of(location));
-    return isMissing || StoreOptions.isPlainDirectory(location)
-        ? new LocalFiles(Path.of(location))
+    // LocalFiles explains why a directory cannot be listed.
+    Path path = Path.of(location);
+    boolean isUnusable =
+        !location.contains("://") && !(Files.isDirectory(path) && Files.isReadable(path));
+    return isUnusable || StoreOptions.isPlainDirectory(location)
+        ? new LocalFiles(path)
         : new FetchedFiles(store.open(location));
   }
 
