@@ -164,7 +164,7 @@ public final class Archive implements Closeable {
         timelines.stream()
             .filter(each -> !time.isBefore(each.start()) && !time.isAfter(each.end()))
             .toList();
-    if (having.isEmpty()) {
+    if (having.isEmpty() || time.isAfter(credibleEnd(having.getLast()))) {
       throw outside(LocalZone.format(time), timeline -> time.isBefore(timeline.start()));
     }
     Position position = TimeLookup.find(having.getLast(), time);
@@ -174,6 +174,15 @@ public final class Archive implements Closeable {
       }
     }
     return position;
+  }
+
+  /** A timeline that a wrong clock has extended into the future ended before its successor. */
+  Instant credibleEnd(Timeline timeline) {
+    return timelines.stream()
+        .filter(next -> next.follows(timeline) && timeline.endsInFuture())
+        .map(Timeline::start)
+        .filter(start -> start.isAfter(timeline.start()))
+        .reduce(timeline.end(), (end, start) -> start.isBefore(end) ? start : end);
   }
 
   /** Finds a revision in the newest timeline that has it. */

@@ -26,7 +26,7 @@ public record Coverage(List<Period> periods, List<Gap> gaps, List<String> missin
     List<Period> periods = new ArrayList<>();
     List<String> missing = new ArrayList<>();
     for (Timeline timeline : archive.timelines()) {
-      periods.addAll(periodsOf(timeline));
+      periods.addAll(periodsOf(timeline, archive.credibleEnd(timeline)));
       Listing files = timeline.listing();
       long marked =
           files.all(FileName.Kind.MARK).stream()
@@ -41,7 +41,7 @@ public record Coverage(List<Period> periods, List<Gap> gaps, List<String> missin
   }
 
   /** A lost segment ends a period, and the next base begins another. */
-  private static List<Period> periodsOf(Timeline timeline) throws IOException {
+  private static List<Period> periodsOf(Timeline timeline, Instant end) throws IOException {
     List<FileName> segments = timeline.listing().segments();
     List<Period> periods = new ArrayList<>();
     for (Base base : timeline.bases()) {
@@ -54,7 +54,7 @@ public record Coverage(List<Period> periods, List<Gap> gaps, List<String> missin
           last = Math.max(last, segment.last());
         }
       }
-      Instant until = last == timeline.last() ? timeline.end() : timeOf(timeline, last);
+      Instant until = last == timeline.last() ? end : timeOf(timeline, last);
       periods.add(new Period(timeline, base.revision(), last, base.time(), until));
     }
     return periods;

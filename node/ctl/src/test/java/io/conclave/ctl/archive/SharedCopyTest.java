@@ -91,6 +91,18 @@ final class SharedCopyTest {
     assertContains(ArchiveCheck.problems(copy, line -> {}).toString(), absent + " are missing");
   }
 
+  @Test
+  void aTimelineThatEndsInTheFutureDoesNotFillLaterGaps() throws IOException {
+    base(lost, 7, 100);
+    base(lost, 7, Instant.now().getEpochSecond() + 1_000_000);
+    base(lost.next(), 7, 200, lost);
+    base(fresh, 7, 300);
+    assertContains(restore(0, "--to=" + Instant.ofEpochSecond(150)), "Timeline " + lost);
+    assertContains(restore(1, "--to=" + Instant.ofEpochSecond(250)), "in a gap");
+    assertContains(restore(1, "--to=" + Instant.ofEpochSecond(350)), "after the end");
+    assertEquals(1, Coverage.of(Archive.open(copy)).gaps().size());
+  }
+
   @ParameterizedTest
   @CsvSource({"8,name different sources", "7,have different changes"})
   void twoArchivesWithoutIdsAreRefused(long cluster, String evidence) throws IOException {
