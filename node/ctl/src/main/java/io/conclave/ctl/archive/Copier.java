@@ -80,6 +80,9 @@ public final class Copier {
     if (timelines.isEmpty()) {
       return true;
     }
+    for (Listing files : timelines) {
+      requireSameArchive(files, known.of(files.timeline()));
+    }
     boolean isComplete;
     try {
       for (Listing files : timelines) {
@@ -96,6 +99,21 @@ public final class Copier {
       prune(known, timelines);
     }
     return isComplete;
+  }
+
+  /** A timeline without an id is recognized by a shared base, or by an earlier copy to there. */
+  private void requireSameArchive(Listing files, Holdings held) throws IOException {
+    if (files.timeline().unique().isEmpty()
+        && !held.bases.isEmpty()
+        && files.all(FileName.Kind.DB).stream().noneMatch(held.bases::contains)
+        && CopyState.read(directory)
+            .filter(last -> last.revision() > 0 && last.target().equals(target.store().location()))
+            .isEmpty()) {
+      throw new IOException(
+          ("its timeline %s of release 1.1.0 shares no snapshot with the local one, so the copy"
+                  + " could mix two archives; give --copy-to another directory or prefix")
+              .formatted(files.timeline()));
+    }
   }
 
   /** Timelines are sent in order, so one that precedes another in the target has been there. */

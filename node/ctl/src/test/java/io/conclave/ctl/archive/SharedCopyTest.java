@@ -20,6 +20,7 @@ import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -101,6 +102,27 @@ final class SharedCopyTest {
     assertContains(restore(1, "--to=" + Instant.ofEpochSecond(250)), "in a gap");
     assertContains(restore(1, "--to=" + Instant.ofEpochSecond(350)), "after the end");
     assertEquals(1, Coverage.of(Archive.open(copy)).gaps().size());
+  }
+
+  @Test
+  void aTimelineWithoutIdIsNotCopiedIntoAnotherArchive() throws IOException {
+    base(WITHOUT_ID, 7, 100);
+    Path target = Files.move(copy, home.resolve("target"));
+    Files.createDirectory(copy);
+    base(WITHOUT_ID, 7, 200);
+    var settings = new Copier.Settings(Duration.ofDays(7), Optional.empty());
+    try (var store = new StoreOptions().open(target.toString())) {
+      var copier = new Copier(copy, store, settings, Runnable::run, () -> 0, line -> {});
+      assertContains(assertThrows(IOException.class, copier::round).toString(), "could mix");
+      assertEquals(1, count(target, ".db"));
+
+      // After a long outage, the archiver's own target shares no snapshot either.
+      new CopyState(store.location(), 63, Instant.ofEpochSecond(100), "").write(copy);
+      assertTrue(copier.round());
+      assertEquals(2, count(target, ".db"));
+      Files.delete(copy.resolve(CopyState.FILE));
+      assertTrue(copier.round());
+    }
   }
 
   @ParameterizedTest
