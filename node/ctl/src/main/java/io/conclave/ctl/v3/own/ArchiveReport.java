@@ -95,7 +95,10 @@ record ArchiveReport(
   }
 
   private static String text(Duration duration) {
-    return duration.withNanos(0).toString().substring("PT".length()).toLowerCase(Locale.ROOT);
+    return Duration.ofSeconds(duration.toSeconds())
+        .toString()
+        .substring("PT".length())
+        .toLowerCase(Locale.ROOT);
   }
 
   String json() throws IOException {
