@@ -68,7 +68,8 @@ final class EncryptingStore implements ObjectStore {
     if (encryptor != null) {
       suffixes.add(SUFFIX);
       files.write(name + SUFFIX, encryptor.encrypt(name, content));
-    } else if (suffixesInUse().contains(SUFFIX)) {
+    } else if (suffixesInUse().contains(SUFFIX) && Files.size(content) > 0) {
+      // Empty files reveal nothing, and a pruning writes them without a key.
       throw new IOException(
           location()
               + " is encrypted, so nothing is copied there in clear text: add --encrypt-to, or"
