@@ -1,11 +1,13 @@
 package io.conclave.ctl.archive.store;
 
 import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.io.SequenceInputStream;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.core.exception.SdkException;
@@ -20,8 +22,9 @@ import software.amazon.awssdk.utils.Md5Utils;
  * checks, and which buckets with Object Lock require.
  */
 final class S3Upload extends OutputStream {
-  /** S3 allows 10,000 parts, so an object can have 156 GiB. */
-  static final int PART_BYTES = 16 << 20;
+  /** One round of a busy archiver fits a single request, unless the heap is small. */
+  static final int PART_BYTES =
+      Math.clamp(Runtime.getRuntime().maxMemory() / 8, 16 << 20, 64 << 20);
 
   private final S3Client client;
   private final String bucket;
@@ -30,10 +33,28 @@ final class S3Upload extends OutputStream {
   private final List<CompletedPart> parts = new ArrayList<>();
   private @Nullable String uploadId;
 
-  /** Lets requests read the bytes without copying them. */
-  private static final class Buffer extends ByteArrayOutputStream {
+  /** Keeps the bytes in pieces, because an array that doubles needs three times their size. */
+  private static final class Buffer {
+    private final List<byte[]> pieces = new ArrayList<>();
+    private int count;
+
+    void write(byte[] bytes, int offset, int length) {
+      pieces.add(Arrays.copyOfRange(bytes, offset, offset + length));
+      count += length;
+    }
+
+    int size() {
+      return count;
+    }
+
+    void reset() {
+      pieces.clear();
+      count = 0;
+    }
+
     InputStream read() {
-      return new ByteArrayInputStream(buf, 0, count);
+      return new SequenceInputStream(
+          Collections.enumeration(pieces.stream().map(ByteArrayInputStream::new).toList()));
     }
 
     RequestBody body() {
