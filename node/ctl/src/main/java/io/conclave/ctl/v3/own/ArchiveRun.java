@@ -166,7 +166,7 @@ final class ArchiveRun extends AdminCommand {
     try {
       Duration period = Moment.duration(text);
       if (period.toSeconds() >= 1 && period.compareTo(PERIOD_MAX) <= 0) {
-        return period.withNanos(0);
+        return Duration.ofSeconds(period.toSeconds());
       }
     } catch (IllegalArgumentException | ArithmeticException malformed) {
       // The message below shows the syntax.
