@@ -1,5 +1,6 @@
 package io.conclave.ctl.archive;
 
+import io.conclave.ctl.archive.store.ArchiveNames;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -9,7 +10,6 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * The name of a file in an archive. The names alone tell which revisions the archive has.
@@ -19,8 +19,6 @@ import java.util.regex.Pattern;
  * @param time is not part of a segment's name
  */
 record FileName(Kind kind, TimelineId timeline, long revision, long last, Instant time) {
-  private static final Pattern SYNTAX =
-      Pattern.compile("(\\d{4,9})(?:_([0-9a-f]{16}))?-(\\d{12,19})-([\\dTZ.]{12,20})\\.([a-z]+)");
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss.SSS'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
 
@@ -62,7 +60,7 @@ record FileName(Kind kind, TimelineId timeline, long revision, long last, Instan
 
   /** Returns empty for the files of other programs. */
   static Optional<FileName> parse(String text) {
-    Matcher parts = SYNTAX.matcher(text);
+    Matcher parts = ArchiveNames.TIMELINE_FILE.matcher(text);
     if (!parts.matches()) {
       return Optional.empty();
     }

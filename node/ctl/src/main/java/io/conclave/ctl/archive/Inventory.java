@@ -1,5 +1,6 @@
 package io.conclave.ctl.archive;
 
+import io.conclave.ctl.archive.store.ArchiveNames;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -10,15 +11,12 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * A summary of the names in an archive or its copy. It needs no contents, because the archiver
  * cannot read an encrypted copy, and it does not keep the names of the many small files.
  */
 final class Inventory {
-  private static final Pattern KEEP = Pattern.compile("keep-([1-9]\\d{0,10})s");
-
   private final Map<TimelineId, Holdings> timelines = new TreeMap<>();
 
   /** The recorded retentions. There are two while one replaces the other. */
@@ -30,7 +28,7 @@ final class Inventory {
   }
 
   void add(String text) {
-    Matcher keep = KEEP.matcher(text);
+    Matcher keep = ArchiveNames.RETENTION.matcher(text);
     if (keep.matches()) {
       keeps.add(Duration.ofSeconds(Long.parseLong(keep.group(1))));
     }

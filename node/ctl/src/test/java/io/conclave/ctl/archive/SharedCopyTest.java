@@ -214,6 +214,39 @@ final class SharedCopyTest {
     assertContains(ArchiveCheck.problems(copy, line -> {}).toString(), "revisions 64 to 65");
   }
 
+  @Test
+  void anUnrelatedEncryptedFileDoesNotStopAPlainCopy() throws IOException {
+    base(lost, 7, 100);
+    Path target = Files.createDirectory(home.resolve("target"));
+    Files.writeString(target.resolve("notes.txt.gpg"), "unrelated");
+    copyTo(target);
+    assertEquals(1, count(target, ".db"));
+    assertTrue(StoreOptions.isPlainDirectory(target.toString()));
+  }
+
+  @Test
+  void anEncryptedCopyIsPrunedWithoutAKey() throws IOException {
+    base(lost, 7, 100);
+    base(lost, 7, 200);
+    Path newest = Archive.open(copy).newest().bases().getLast().file();
+    try (Stream<Path> files = Files.list(copy)) {
+      for (Path file : files.toList()) {
+        Files.writeString(Files.move(file, Path.of(file + ".gpg")), "unreadable without a key");
+      }
+    }
+    assertContains(run(0, "archive", "prune", "--yes", copy.toString()), "The files are deleted");
+    assertEquals(2, count(copy, ".gpg"));
+    assertTrue(Files.exists(Path.of(newest + ".gpg")));
+    assertFalse(StoreOptions.isPlainDirectory(copy.toString()));
+  }
+
+  private void copyTo(Path target) throws IOException {
+    var settings = new Copier.Settings(Pruner.DEFAULT_KEEP, Optional.empty());
+    try (var store = new StoreOptions().open(target.toString())) {
+      assertTrue(new Copier(copy, store, settings, Runnable::run, () -> 0, line -> {}).round());
+    }
+  }
+
   private FetchedFiles fetched(long keptBytesMax) throws IOException {
     return new FetchedFiles(new StoreOptions().open(copy.toString()), temporary, keptBytesMax);
   }

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * holds both kinds of files for a while after encryption was turned on.
  */
 final class EncryptingStore implements ObjectStore {
-  static final String SUFFIX = ".gpg";
+  private static final String SUFFIX = ".gpg";
 
   private final StreamingStore files;
   private final @Nullable Encryptor encryptor;
@@ -28,12 +28,19 @@ final class EncryptingStore implements ObjectStore {
   private final Set<String> suffixes = ConcurrentHashMap.newKeySet();
 
   private volatile boolean listed;
+  private volatile boolean hasEncryptedArchive;
 
   EncryptingStore(
       StreamingStore files, @Nullable Encryptor encryptor, @Nullable Decryptor decryptor) {
     this.files = files;
     this.encryptor = encryptor;
     this.decryptor = decryptor;
+  }
+
+  /** Whether a stored name is that of an encrypted file of an archive. */
+  static boolean isEncryptedArchiveFile(String name) {
+    return name.endsWith(SUFFIX)
+        && ArchiveNames.matches(name.substring(0, name.length() - SUFFIX.length()));
   }
 
   @Override
@@ -48,6 +55,9 @@ final class EncryptingStore implements ObjectStore {
         item -> {
           String suffix = item.name().endsWith(SUFFIX) ? SUFFIX : "";
           suffixes.add(suffix);
+          if (isEncryptedArchiveFile(item.name())) {
+            hasEncryptedArchive = true;
+          }
           String name = item.name().substring(0, item.name().length() - suffix.length());
           visitor.accept(new Item(name, item.storedBytes(), item.storedAt()));
         });
@@ -68,7 +78,7 @@ final class EncryptingStore implements ObjectStore {
     if (encryptor != null) {
       suffixes.add(SUFFIX);
       files.write(name + SUFFIX, encryptor.encrypt(name, content));
-    } else if (suffixesInUse().contains(SUFFIX) && Files.size(content) > 0) {
+    } else if (suffixesInUse().contains(SUFFIX) && hasEncryptedArchive && Files.size(content) > 0) {
       // Empty files reveal nothing, and a pruning writes them without a key.
       throw new IOException(
           location()

@@ -54,7 +54,9 @@ public sealed class StoreOptions {
       return false;
     }
     try (var encrypted =
-        Files.newDirectoryStream(Path.of(location), "*" + EncryptingStore.SUFFIX)) {
+        Files.newDirectoryStream(
+            Path.of(location),
+            file -> EncryptingStore.isEncryptedArchiveFile(file.getFileName().toString()))) {
       return !encrypted.iterator().hasNext();
     }
   }

@@ -133,11 +133,12 @@ final class EncryptingStoreTest {
   void encryptionCanBeTurnedOnButNotForgotten() throws Exception {
     Path content = Stores.randomFile(scratch, 10);
     open().put("a", content);
-    open("--encrypt-to=rsa.pub").put("b", content);
+    String segment = "0001-000000000002-000000000003.changes";
+    open("--encrypt-to=rsa.pub").put(segment, content);
     Stores.assertFails("add --encrypt-to", () -> open().put("c", content));
     Stores.assertHolds(open("--decrypt-with=rsa.key"), "a", content);
-    assertEquals(List.of("a", "b"), Stores.names(open(), ""));
-    open().delete(List.of("a", "b"));
+    assertEquals(List.of(segment, "a"), Stores.names(open(), ""));
+    open().delete(List.of(segment, "a"));
     assertEquals(List.of(), Stores.names(open(), ""));
   }
 }
