@@ -126,10 +126,14 @@ public final class Copier {
 
   private Inventory list() throws IOException {
     Inventory listed = target.inventory();
-    Duration recorded = listed.keep(Pruner.DEFAULT_KEEP);
+    Duration recorded = target.recordedKeep(listed);
     Duration wanted = settings.copyKeep.orElse(Collections.max(List.of(settings.keep, recorded)));
     try {
       pruner.ask(listed, wanted, recorded);
+      if (listed.dependsOnKeepFile()) {
+        // The new record replaces this file, which would mislead 'archive prune' once it is stale.
+        target.store().delete(List.of(Pruner.KEEP_FILE));
+      }
     } catch (AccessDeniedException denied) {
       // The longest recorded retention counts, and an upload reports a refusal to write.
     }

@@ -22,12 +22,15 @@ final class Inventory {
   /** The recorded retentions. There are two while one replaces the other. */
   final NavigableSet<Duration> keeps = new TreeSet<>();
 
+  private boolean hasKeepFile;
+
   /** Returns the name of the empty file that records a retention. */
   static String keepName(Duration keep) {
     return "keep-" + keep.toSeconds() + "s";
   }
 
   void add(String text) {
+    hasKeepFile |= text.equals(Pruner.KEEP_FILE);
     Matcher keep = ArchiveNames.RETENTION.matcher(text);
     if (keep.matches()) {
       keeps.add(Duration.ofSeconds(Long.parseLong(keep.group(1))));
@@ -41,6 +44,11 @@ final class Inventory {
       return Duration.ZERO;
     }
     return keeps.isEmpty() ? unrecorded : keeps.last();
+  }
+
+  /** Whether only {@link Pruner#KEEP_FILE} states the retention, as in a copy of release 1.1.0. */
+  boolean dependsOnKeepFile() {
+    return hasKeepFile && keeps.isEmpty() && !timelines().isEmpty();
   }
 
   Holdings of(TimelineId timeline) {

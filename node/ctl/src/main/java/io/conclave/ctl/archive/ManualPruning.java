@@ -30,8 +30,8 @@ public final class ManualPruning implements Closeable {
   }
 
   /** Returns the retention that the archive records. */
-  public Duration recordedKeep() {
-    return inventory.keep(Pruner.DEFAULT_KEEP);
+  public Duration recordedKeep() throws IOException {
+    return archive.recordedKeep(inventory);
   }
 
   /** Selects what no moment since {@code cutoff} needs, and returns a line for each timeline. */

@@ -2,6 +2,7 @@ package io.conclave.ctl.archive;
 
 import io.conclave.base.Bytes;
 import io.conclave.ctl.archive.store.DirectoryStore;
+import io.conclave.ctl.time.TypedTime;
 import io.conclave.persistence.disk.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -21,6 +22,11 @@ import java.util.function.Predicate;
 public final class Pruner {
   /** The retention of an archive that records none. */
   public static final Duration DEFAULT_KEEP = Duration.ofDays(7);
+
+  /** The file with the last {@code --keep}, which is the only record of release 1.1.0. */
+  public static final String KEEP_FILE = "keep";
+
+  private static final Duration PERIOD_MAX = Duration.ofDays(36_500);
 
   private final StoredArchive archive;
   private final Path stateFile;
@@ -137,6 +143,17 @@ public final class Pruner {
               .formatted(inWords(retention.wanted()), inWords(retention.delay()));
     }
     log.accept(text);
+  }
+
+  /** Parses a time such as 30d into whole seconds; empty if it is malformed or out of range. */
+  public static Optional<Duration> period(String text) {
+    try {
+      return Optional.of(TypedTime.duration(text))
+          .filter(time -> time.toSeconds() >= 1 && time.compareTo(PERIOD_MAX) <= 0)
+          .map(time -> Duration.ofSeconds(time.toSeconds()));
+    } catch (IllegalArgumentException | ArithmeticException malformed) {
+      return Optional.empty();
+    }
   }
 
   /** Returns a text such as "1 day 12 hours". */

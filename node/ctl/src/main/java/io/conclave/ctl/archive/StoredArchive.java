@@ -25,6 +25,7 @@ import java.util.function.Predicate;
  */
 record StoredArchive(ObjectStore store, Path scratch) {
   private static final int BATCH_FILES = 1000;
+  private static final int KEEP_FILE_BYTES_MAX = 1024;
 
   /** Returns a test for the bases in a directory, which reports each damaged one once. */
   static Predicate<FileName> intactIn(Path directory, Consumer<String> log) {
@@ -68,6 +69,29 @@ record StoredArchive(ObjectStore store, Path scratch) {
       store.delete(List.of(part));
     } catch (AccessDeniedException denied) {
       // Readers ignore this file beside a whole base.
+    }
+  }
+
+  /** Returns the recorded retention, or zero if there is nothing to keep. */
+  Duration recordedKeep(Inventory inventory) throws IOException {
+    if (!inventory.dependsOnKeepFile()) {
+      return inventory.keep(Pruner.DEFAULT_KEEP);
+    }
+    Path fetched = scratch.resolve("fetched-keep.tmp");
+    try {
+      store.get(Pruner.KEEP_FILE, fetched);
+      if (Files.size(fetched) > KEEP_FILE_BYTES_MAX) {
+        throw new IOException("the file is too large");
+      }
+      return Pruner.period(Files.readString(fetched).strip())
+          .orElseThrow(() -> new IOException("it is not a time such as 30d"));
+    } catch (IOException failed) {
+      throw new IOException(
+          "cannot read the retention in %s/%s (%s): correct the file, or delete it and give --keep"
+              .formatted(store.location(), Pruner.KEEP_FILE, failed.getMessage()),
+          failed);
+    } finally {
+      Files.deleteIfExists(fetched);
     }
   }
 

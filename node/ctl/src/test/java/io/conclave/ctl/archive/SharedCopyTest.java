@@ -240,6 +240,27 @@ final class SharedCopyTest {
     assertFalse(StoreOptions.isPlainDirectory(copy.toString()));
   }
 
+  @Test
+  void aFormerRsyncTargetKeepsItsRetention() throws IOException {
+    for (int day = 0; day < 12; day++) {
+      base(WITHOUT_ID, 7, Duration.ofDays(day).toSeconds());
+    }
+    Path target = Files.move(copy, home.resolve("target"));
+    Files.createDirectory(copy);
+    base(fresh, 7, Duration.ofDays(12).toSeconds());
+    Path keep = Files.writeString(target.resolve("keep"), "long\n");
+    assertContains(
+        assertThrows(IOException.class, () -> copyTo(target)).toString(), keep.toString());
+
+    Files.writeString(keep, "30d\n");
+    for (int start = 0; start < 2; start++) {
+      copyTo(target);
+      assertEquals(13, count(target, ".db"));
+      assertFalse(Files.exists(keep));
+      assertContains(run(0, "archive", "prune", target.toString()), "retention of 30 days");
+    }
+  }
+
   private void copyTo(Path target) throws IOException {
     var settings = new Copier.Settings(Pruner.DEFAULT_KEEP, Optional.empty());
     try (var store = new StoreOptions().open(target.toString())) {

@@ -43,8 +43,6 @@ import picocli.CommandLine.Parameters;
     name = "run",
     description = "write snapshots and all changes to a directory, until stopped")
 final class ArchiveRun extends AdminCommand {
-  private static final Duration PERIOD_MAX = Duration.ofDays(36_500);
-  private static final String KEEP_FILE = "keep";
   private static final Duration STOP_TIMEOUT = CopyThread.STOP_TIMEOUT.plusSeconds(5);
 
   @Parameters(paramLabel = "DIR", hideParamSyntax = true, description = "created if it is missing")
@@ -163,20 +161,16 @@ final class ArchiveRun extends AdminCommand {
   }
 
   static Duration period(String flag, String text) throws Failure {
-    try {
-      Duration period = Moment.duration(text);
-      if (period.toSeconds() >= 1 && period.compareTo(PERIOD_MAX) <= 0) {
-        return Duration.ofSeconds(period.toSeconds());
-      }
-    } catch (IllegalArgumentException | ArithmeticException malformed) {
-      // The message below shows the syntax.
-    }
-    throw Exit.BAD_ARGUMENTS.because(flag + " must be a time from 1s to 36500d, such as 12h or 7d");
+    return Pruner.period(text)
+        .orElseThrow(
+            () ->
+                Exit.BAD_ARGUMENTS.because(
+                    flag + " must be a time from 1s to 36500d, such as 12h or 7d"));
   }
 
   /** The directory remembers the period, so that a run without the flag does not shorten it. */
   static Optional<Duration> lastKeep(Path directory) throws Failure {
-    Path file = directory.resolve(KEEP_FILE);
+    Path file = directory.resolve(Pruner.KEEP_FILE);
     try {
       return optionalPeriod(
           file.toString(), Files.exists(file) ? Files.readString(file).strip() : null);
@@ -188,7 +182,7 @@ final class ArchiveRun extends AdminCommand {
   private void rememberKeep(Path directory) {
     try {
       if (keep != null) {
-        DurableFiles.write(directory.resolve(KEEP_FILE), Bytes.utf8(keep + "\n"));
+        DurableFiles.write(directory.resolve(Pruner.KEEP_FILE), Bytes.utf8(keep + "\n"));
       }
     } catch (IOException failed) {
       // A shorter period must work on a full disk.
