@@ -55,7 +55,7 @@ public final class Copier {
     this.log = log;
     // Each base was verified before its upload.
     this.pruner = new Pruner(target, directory.resolve("copy-ages"), base -> true, nanos, log);
-    this.uploads = new Uploads(directory, target, background, log);
+    this.uploads = new Uploads(directory, target, background, nanos, log);
     this.markDue = nanos.getAsLong();
   }
 

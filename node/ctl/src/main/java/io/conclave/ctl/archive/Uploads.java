@@ -5,15 +5,18 @@ import io.conclave.etcd.v3.SnapshotRecords;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,17 +29,32 @@ final class Uploads {
   /** Larger merged segments are not sent if the target has their changes in smaller files. */
   private static final long REPLACEMENT_BYTES_MAX = 16 << 20;
 
+  /** A base that fails its check may be intact, so it is read again: at first in each round. */
+  private static final int PROMPT_ATTEMPTS = 3;
+
+  private static final Duration RETRY_INTERVAL = Duration.ofMinutes(10);
+
+  private record FailedChecks(int count, long lastNanos) {}
+
   private final Path directory;
   private final StoredArchive target;
   private final Executor background;
+  private final LongSupplier nanos;
   private final Consumer<String> log;
   private final Set<FileName> damaged = ConcurrentHashMap.newKeySet();
+  private final Map<FileName, FailedChecks> failedBases = new ConcurrentHashMap<>();
   private @Nullable FutureTask<List<FileName>> laterBase;
 
-  Uploads(Path directory, StoredArchive target, Executor background, Consumer<String> log) {
+  Uploads(
+      Path directory,
+      StoredArchive target,
+      Executor background,
+      LongSupplier nanos,
+      Consumer<String> log) {
     this.directory = directory;
     this.target = target;
     this.background = background;
+    this.nanos = nanos;
     this.log = log;
   }
 
@@ -47,7 +65,15 @@ final class Uploads {
 
   private boolean isWanted(FileName name, Holdings held) {
     return !damaged.contains(name)
+        && !isPostponed(name)
         && (held.bases.isEmpty() || !Cut.precedes(name, held.bases.first()));
+  }
+
+  private boolean isPostponed(FileName base) {
+    FailedChecks failed = failedBases.get(base);
+    return failed != null
+        && failed.count() >= PROMPT_ATTEMPTS
+        && nanos.getAsLong() - failed.lastNanos() < RETRY_INTERVAL.toNanos();
   }
 
   /** Returns false if the timeline has no intact base. */
@@ -55,6 +81,10 @@ final class Uploads {
     for (FileName base : lacking(files.all(FileName.Kind.DB), held)) {
       if (held.bases.isEmpty()) {
         sendBase(base).forEach(held::add);
+        if (held.bases.isEmpty() && !isPostponed(base)) {
+          // Once the target has a later base, this one would count as pruned.
+          throw new IOException("the snapshot " + path(base) + " is unreadable or damaged");
+        }
       }
     }
     return !held.bases.isEmpty();
@@ -98,9 +128,16 @@ final class Uploads {
       SnapshotRecords.verify(path(base));
       BaseInfo.read(path(info));
     } catch (IOException failed) {
-      skip(base, failed);
+      FailedChecks before = failedBases.get(base);
+      failedBases.put(
+          base, new FailedChecks(before == null ? 1 : before.count() + 1, nanos.getAsLong()));
+      if (before == null) {
+        log.accept(
+            "the copy omits " + base.text() + " while it is unusable: " + failed.getMessage());
+      }
       return List.of();
     }
+    failedBases.remove(base);
     target.putBase(base, directory);
     return List.of(info, base);
   }

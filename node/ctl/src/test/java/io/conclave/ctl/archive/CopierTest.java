@@ -2,6 +2,7 @@ package io.conclave.ctl.archive;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.ctl.archive.store.DirectoryStore;
@@ -229,6 +230,40 @@ final class CopierTest {
     assertTrue(copier.round());
     assertEquals(1, copy().newest().bases().size());
     assertTrue(log.getLast().contains("unusable"));
+  }
+
+  @Test
+  void aBaseIsSentWhenItCanBeReadAgain() throws IOException {
+    Path first = writer.newestBase().orElseThrow().file();
+    commit(1);
+    addBase();
+    Path second = writer.newestBase().orElseThrow().file();
+    byte[] intact = Files.readAllBytes(first);
+    Files.write(first, new byte[0]);
+    assertThrows(IOException.class, copier::round);
+    Files.write(first, intact);
+
+    Files.write(second, new byte[0]);
+    for (int round = 0; round < 4; round++) {
+      copyAfter(CopyThread.INTERVAL);
+    }
+    Files.write(second, intact);
+    copyAfter(CopyThread.INTERVAL);
+    assertEquals(1, copy().newest().bases().size(), "the attempts have become rare");
+    copyAfter(Duration.ofMinutes(10));
+    assertEquals(2, copy().newest().bases().size());
+  }
+
+  @Test
+  void aDamagedFirstBaseDelaysTheCopyByTwoRounds() throws IOException {
+    Path first = writer.newestBase().orElseThrow().file();
+    commit(1);
+    addBase();
+    Files.write(first, new byte[0]);
+    assertThrows(IOException.class, copier::round);
+    assertThrows(IOException.class, copier::round);
+    assertTrue(copier.round());
+    assertEquals(64, copy().newest().first());
   }
 
   private void assertCurrent() throws IOException {
