@@ -55,6 +55,7 @@ class ArchiveRunTest {
         ctl(command);
       }
       assertTrue(archiver("--user ann:pw").awaitEnd().err().contains("the role root"));
+      Path archive = home.resolve("archive");
       String metrics = "127.0.0.1:" + FreePort.take();
       try (var archiver = archiver("--user root:pw --listen-metrics " + metrics)) {
         await(timeline -> true);
@@ -70,17 +71,53 @@ class ArchiveRunTest {
         Change change =
             entries(await(timeline -> timeline.end().isAfter(written))).getLast().change();
         assertEquals("root v2 true", change.user() + " " + change.api() + " " + change.hasTtl());
-        try (InputStream in = URI.create("http://" + metrics + "/metrics").toURL().openStream()) {
-          String served = Bytes.adopt(in.readAllBytes()).utf8();
-          Pattern.compile("conclave_archive_\\w+")
-              .matcher(Files.readString(Path.of("../deploy/prometheus/archive-alerts.yml")))
-              .results()
-              .forEach(
-                  name -> assertTrue(served.contains("\n" + name.group() + " "), name.group()));
+        String served = scrape(metrics);
+        Pattern.compile("conclave_archive_\\w+")
+            .matcher(Files.readString(Path.of("../deploy/prometheus/archive-alerts.yml")))
+            .results()
+            .forEach(name -> assertTrue(served.contains("\n" + name.group() + " "), name.group()));
+        assertEquals(604_800, gauge(served, "keep_seconds"));
+        assertEquals(
+            (double) Archive.open(archive).newest().start().getEpochSecond(),
+            gauge(served, "oldest_timestamp_seconds"));
+        assertEquals(0, gauge(served, "missing_ranges"));
+        assertEquals(0, gauge(served, "verification_failed"));
+        assertEquals(Double.NaN, gauge(served, "copy_lag_seconds"));
+
+        ctl("put later v --user root:pw");
+        Timeline whole = await(timeline -> timeline.last() > change.revision());
+        new CopyState("target", 1, whole.start(), "").write(archive);
+        double lag = gauge(scrape(metrics), "copy_lag_seconds");
+        assertTrue(
+            lag > 0 && lag < Duration.between(whole.start(), Instant.now()).toSeconds() + 1,
+            "the lag is " + lag);
+        try (var segments = Files.newDirectoryStream(archive, "*.changes")) {
+          for (Path segment : segments) {
+            Files.delete(segment);
+          }
         }
+        assertEquals(
+            1,
+            Etcdctl.ours(variables("3"), "", List.of("archive", "verify", archive.toString()))
+                .status());
+        String damaged = scrape(metrics);
+        assertEquals(1, gauge(damaged, "missing_ranges"));
+        assertEquals(1, gauge(damaged, "verification_failed"));
         assertEquals(0, archiver.signal().status());
       }
     }
+  }
+
+  private static String scrape(String address) throws IOException {
+    try (InputStream in = URI.create("http://" + address + "/metrics").toURL().openStream()) {
+      return Bytes.adopt(in.readAllBytes()).utf8();
+    }
+  }
+
+  private static double gauge(String served, String name) {
+    var line = Pattern.compile("\nconclave_archive_" + name + " (\\S+)").matcher(served);
+    assertTrue(line.find(), name);
+    return Double.parseDouble(line.group(1));
   }
 
   @Test
