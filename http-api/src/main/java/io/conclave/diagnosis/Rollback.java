@@ -19,7 +19,9 @@ public final class Rollback {
       return Optional.empty();
     }
     return Optional.of(
-        "the way back to the previous release, member by member, " + rolling(members) + BY_RESTORE);
+        "the way back to the previous release of Conclave, member by member, "
+            + rolling(members)
+            + BY_RESTORE);
   }
 
   /** Returns the warning for a member whose hold began after the cluster's version had risen. */
