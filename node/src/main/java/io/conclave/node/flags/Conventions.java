@@ -18,7 +18,8 @@ public record Conventions(Choice defaults, Choice tls) {
       new Choice(true, "the cluster took over from an etcd 3 that served no v2");
 
   /** The only choice that also closes v2 by default. */
-  private static final Choice EXPLICIT_ETCD_3 = new Choice(true, "--conventions is etcd3");
+  private static final Choice EXPLICIT_ETCD_3 =
+      new Choice(true, "bin/etcd3/etcd was started or --conventions is etcd3");
 
   /**
    * The flags that imply etcd 3's TLS rules. The list is frozen at release 1.1.0, because any
