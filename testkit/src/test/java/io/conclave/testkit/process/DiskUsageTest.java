@@ -81,6 +81,7 @@ class DiskUsageTest {
     ctl(0, "role", "grant", "pods", "--path=/registry/pods/*", "--read");
     ctl(0, "user", "grant", "ann", "--roles=pods");
     ctl(0, "auth", "enable");
+    ctl(0, ROOT, "role", "revoke", "guest", "--path=/*", "--write");
     ctl(0, ROOT, "role", "remove", "guest");
     assertEquals(
         List.of("/registry/", "  /registry/pods/", "total"),

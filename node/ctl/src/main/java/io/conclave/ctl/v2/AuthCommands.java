@@ -146,7 +146,10 @@ public final class AuthCommands {
 
   public void removeRole() throws Failure {
     String name = role();
-    delete(at(ROLES, name));
+    Cluster cluster = connect();
+    if (!isGuestOfClosedStore(name, cluster)) {
+      change(cluster, new Request("DELETE", at(ROLES, name), Map.of(), Bytes.EMPTY));
+    }
     out.println("Role " + name + " removed");
   }
 
@@ -174,6 +177,10 @@ public final class AuthCommands {
     }
     String name = role();
     Cluster cluster = connect();
+    if (change.equals("revoke") && isGuestOfClosedStore(name, cluster)) {
+      out.println("Role " + name + " updated");
+      return;
+    }
     get(cluster, at(ROLES, name));
     String list = Json.list(List.of(path));
     String keys =
@@ -185,6 +192,20 @@ public final class AuthCommands {
     String body = "{\"role\":" + Json.quote(name) + ",\"" + change + "\":" + keys + "}";
     put(cluster, at(ROLES, name), body);
     out.println("Role " + name + " updated");
+  }
+
+  /** Scripts restrict the role guest after {@link #enable}, and must not fail if it made none. */
+  private boolean isGuestOfClosedStore(String name, Cluster cluster) throws Failure {
+    Cluster quiet = cluster.withoutDebug();
+    boolean isClosed =
+        name.equals("guest")
+            && ApiChoice.isAutomatic(console)
+            && quiet.send(Request.get(at(ROLES, name)), true).status() == 404
+            && get(quiet, ENABLE).at("enabled").isTrue();
+    if (isClosed) {
+      console.err().println("There is no role guest, so anonymous clients have no access at all.");
+    }
+    return isClosed;
   }
 
   public void enable() throws Failure {
