@@ -111,7 +111,10 @@ class DiskFullTest {
         threads.submit(() -> client.writeUntilFailure(member.clientUrl(), acknowledged));
     assertTrue(acknowledged.await(3, TimeUnit.MINUTES), member::logTail);
 
+    // Linux can report success for a sync that overlaps the abort, and lose its data.
+    member.pause();
     disk.fail();
+    member.resume();
     assertEquals(OptionalInt.of(JOURNAL_FAILED), member.awaitExit(EXIT), member::logTail);
     // a running sync fails with "Input/output error", a later write with "Read-only file system"
     assertTrue(member.log().contains("IO error: "), member::logTail);
