@@ -21,11 +21,11 @@ record Stop(IdentityRefusal why, String message) {
     return new Stop(
         refusal.why(),
         ("Member %s refuses this member: %s. Its files are intact: check the volume, and start this"
-             + " member on its latest data directory, if that still exists. If this directory has"
-             + " the data to keep, or copies from different times were put back, stop all members,"
-             + " start the one with the right data with --force-new-cluster, and add the others"
-             + " again. To continue with the data of a running quorum instead, move this directory"
-             + " aside, remove this member and add it again.")
+             + " member on its latest data directory, if that still exists. If copies from"
+             + " different times were put back, stop all members, start the one with the newest"
+             + " copy with --force-new-cluster, and add the others again. The same steps keep the"
+             + " data of this directory in service. To continue with the data of a running quorum"
+             + " instead, move this directory aside, remove this member and add it again.")
             .formatted(witness, refusal.text()));
   }
 
