@@ -68,7 +68,8 @@ record ArchiveReport(
                   Moment.format(gap.from(), zone), Moment.format(gap.until(), zone), gap.reason()));
     }
     lines.add("Age:          " + text(age()));
-    lines.add("Copy:         " + copy.map(this::describe).orElse("none recorded here"));
+    lines.add(
+        "Copy:         " + copy.map(this::describe).orElse("none is made from this location"));
     lines.add(
         "Verification: "
             + verifications
@@ -79,7 +80,7 @@ record ArchiveReport(
                         verifications
                             .passed()
                             .map(time -> "passed at " + Moment.format(time, zone)))
-                .orElse("none recorded here"));
+                .orElse("none recorded; buckets and encrypted copies keep no result"));
     return lines;
   }
 
