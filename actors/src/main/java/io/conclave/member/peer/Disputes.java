@@ -63,6 +63,7 @@ final class Disputes {
 
     private Testimony testimony;
     private long heardAt = NEVER;
+    private boolean isTrusted;
     private boolean isOverruled;
     private boolean hasYielded;
 
@@ -99,7 +100,7 @@ final class Disputes {
     private boolean expels() {
       return heardAt != NEVER
           && testimony.why().endsProcess()
-          && DirectoryRules.mayExpel(objection(), claim(testimony));
+          && DirectoryRules.mayExpel(objection(), claim(testimony), isTrusted);
     }
 
     private Stop stop() {
@@ -200,11 +201,12 @@ final class Disputes {
    * Records that {@code peer} refuses this member. It is expelled if a quorum has confirmed that,
    * or if too few voters are left with which it could form one.
    */
-  void refusedBy(MemberId peer, Testimony refusal, boolean confirmed) {
+  void refusedBy(MemberId peer, Testimony refusal, boolean confirmed, boolean isTrusted) {
     agreedAt.remove(peer);
     Witness witness = witnesses.getOrDefault(peer, new Witness(peer, refusal));
     witness.testimony = refusal;
     witness.heardAt = now;
+    witness.isTrusted = isTrusted;
     if (witnesses.size() < Pins.MEMBERS_MAX && !membership.isRemoved(peer)) {
       witnesses.put(peer, witness);
     }

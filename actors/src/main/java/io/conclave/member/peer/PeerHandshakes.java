@@ -218,7 +218,8 @@ public final class PeerHandshakes {
       if ((sameCluster && refused.why().endsProcess() && !isDoubtful)
           || disputes.heeds(origin.member(), refusal)) {
         boolean confirmed = envelope.receiver().equals(refused.boot());
-        disputes.refusedBy(origin.member(), refusal, confirmed);
+        disputes.refusedBy(
+            origin.member(), refusal, confirmed, isPinned(origin.member(), origin.boot()));
         saveThenRespond();
       }
     }

@@ -107,9 +107,16 @@ public final class DirectoryRules {
     return sides.witnessRuns() ? Action.DEFER : Action.CONTINUE; // D4
   }
 
-  /** Whether a refusal counts toward the majority that stops a member (D5, D6). */
-  public static boolean mayExpel(Objection objection, Claim claim) {
-    return objection == Objection.NOT_A_MEMBER || claim != Claim.AHEAD;
+  /**
+   * Whether a refusal counts toward the majority that stops a member (D5, D6).
+   *
+   * @param isWitnessTrusted whether the member accepts the directory of the witness. If that has
+   *     seen a later state of the member, a newer write that a quorum lacks was never committed
+   */
+  public static boolean mayExpel(Objection objection, Claim claim, boolean isWitnessTrusted) {
+    return objection == Objection.NOT_A_MEMBER
+        || claim != Claim.AHEAD
+        || (objection == Objection.OLDER_STATE && isWitnessTrusted);
   }
 
   /**

@@ -77,6 +77,15 @@ final class DisputesTest {
   }
 
   @Test
+  void anOldCopyStopsAlthoughItsUncommittedWriteIsTheNewest() {
+    form();
+    Disk old = copyAndRestart(3);
+    written.put(3, new NewestWrite(2, 9));
+    startInAnyOrder(List.of(old));
+    assertEquals(Set.of(1, 2), running.keySet());
+  }
+
+  @Test
   void aPausedMemberDoesNotCountOnTheQuorumThatItHad() {
     form();
     PeerProcess paused = running.remove(3);
