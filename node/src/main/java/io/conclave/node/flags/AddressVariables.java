@@ -3,9 +3,12 @@ package io.conclave.node.flags;
 import io.conclave.net.http.HostPort;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.node.log.StartupLog;
+import io.conclave.persistence.disk.DataFile;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -45,14 +48,14 @@ final class AddressVariables {
   }
 
   private void restrictSide(Flag address, Flag bindAddress, Flag advertiseUrls, Flag listenUrls) {
-    dropIfUnusable(bindAddress, List.of(listenUrls));
-    dropIfUnusable(address, List.of(listenUrls, advertiseUrls));
+    dropIfUnusable(bindAddress, true, List.of(listenUrls));
+    dropIfUnusable(address, !given.containsKey(bindAddress), List.of(listenUrls, advertiseUrls));
     boolean lostBindAddress = mentioned.contains(bindAddress) && given.containsKey(address);
     if (given.containsKey(bindAddress) || !(isVariable(address) || lostBindAddress)) {
       return;
     }
     HostPort own = addressOf(address);
-    if (new MemberUrl("http", own.host(), own.port()).isLocal()) {
+    if (isLocal(own)) {
       given.put(bindAddress, own.toString());
     } else if (lostBindAddress) {
       given.put(bindAddress, "127.0.0.1:" + own.port());
@@ -66,21 +69,23 @@ final class AddressVariables {
     }
   }
 
-  private void dropIfUnusable(Flag flag, List<Flag> successors) {
-    Optional<String> problem = isVariable(flag) ? problemOf(flag, successors) : Optional.empty();
+  private void dropIfUnusable(Flag flag, boolean isBound, List<Flag> successors) {
+    Optional<String> problem =
+        isVariable(flag) ? problemOf(flag, isBound, successors) : Optional.empty();
     if (problem.isPresent()) {
       given.remove(flag);
       log.warn("%s has no effect, because %s".formatted(flag.variable(), problem.get()));
     }
   }
 
-  private Optional<String> problemOf(Flag flag, List<Flag> successors) {
+  private Optional<String> problemOf(Flag flag, boolean isBound, List<Flag> successors) {
     HostPort own = addressOf(flag);
     if (Long.parseLong(own.port()) > PORT_MAX) {
       return Optional.of("its port is above " + PORT_MAX);
     }
-    if ((flag == Flag.BIND_ADDR || flag == Flag.PEER_BIND_ADDR) && !canBind(own.host())) {
-      return Optional.of("this machine cannot listen on " + own.host());
+    boolean bindsHost = flag == Flag.BIND_ADDR || flag == Flag.PEER_BIND_ADDR || isLocal(own);
+    if (isBound && !canBind(bindsHost ? own.host() : "0.0.0.0", Integer.parseInt(own.port()))) {
+      return Optional.of("this process cannot listen on " + own);
     }
     String founders = given.getOrDefault(Flag.INITIAL_CLUSTER, "");
     String name = given.getOrDefault(Flag.NAME, Flag.NAME.defaultText());
@@ -104,10 +109,17 @@ final class AddressVariables {
     return new FlagValues(given).address(flag);
   }
 
-  /** The port is not tried, because an etcd that is being replaced may still hold it. */
-  private static boolean canBind(String host) {
+  private static boolean isLocal(HostPort address) {
+    return new MemberUrl("http", address.host(), address.port()).isLocal();
+  }
+
+  /** In a move in place the port is not tried, because etcd may still hold it. */
+  private boolean canBind(String host, int port) {
+    Path member = DataFile.MEMBER.in(new FlagValues(given).dataDirectory());
+    boolean replacesEtcd = Files.exists(DataFile.SNAP.in(member).resolve("db"));
     try (var socket = new Socket()) {
-      socket.bind(new InetSocketAddress(host, 0));
+      socket.setReuseAddress(true);
+      socket.bind(new InetSocketAddress(host, replacesEtcd ? 0 : port));
       return true;
     } catch (IOException unavailable) {
       return false;

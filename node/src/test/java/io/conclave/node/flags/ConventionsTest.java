@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.node.log.StartupLog;
 import io.conclave.persistence.backup.ClusterOrigin;
+import java.net.ServerSocket;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -50,20 +51,31 @@ final class ConventionsTest {
 
   @ParameterizedTest
   @CsvSource({
-    "ETCD_ADDR, 127.0.0.1:1, --debug, http://127.0.0.1:1",
-    "ETCD_ADDR, [::1]:1, --debug, http://[::1]:1",
-    "ETCD_ADDR, 192.0.2.1:1, --debug, http://[::]:1",
-    "ETCD_ADDR, 192.0.2.1:1, --conventions=etcd3, http://localhost:2379",
+    "ETCD_ADDR, 127.0.0.1:1031, --debug, http://127.0.0.1:1031",
+    "ETCD_ADDR, [::1]:1031, --debug, http://[::1]:1031",
+    "ETCD_ADDR, 192.0.2.1:1031, --debug, http://[::]:1031",
+    "ETCD_ADDR, 192.0.2.1:1031, --conventions=etcd3, http://localhost:2379",
     "ETCD_ADDR, localhost:1, --debug, http://localhost:2379",
     "ETCD_ADDR, 127.0.0.1:99999, --debug, http://localhost:2379",
-    "ETCD_ADDR, 127.0.0.1:1, --advertise-client-urls=http://a:2, http://localhost:2379",
-    "ETCD_PEER_BIND_ADDR, 127.0.0.1:1, --listen-peer-urls=http://[::1]:2, http://localhost:2379",
+    "ETCD_ADDR, 127.0.0.1:1031, --advertise-client-urls=http://a:2, http://localhost:2379",
+    "ETCD_PEER_BIND_ADDR, 127.0.0.1:1031, --listen-peer-urls=http://[::1]:2, http://localhost:2379",
     "ETCD_PEERS, a:1, --debug, http://localhost:2379"
   })
   void anOldVariableNeitherWidensLoopbackNorStopsTheStart(
       String name, String value, String flag, String url) throws StartRefused {
     FlagValues values = values("--enable-v2=false " + flag, Map.of(name, value));
     assertEquals(url, MemberUrl.join(NodeSettings.from(values, log).listenClientUrls()));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"ETCD_ADDR", "ETCD_BIND_ADDR"})
+  void anOldVariableWhosePortIsTakenHasNoEffect(String name) throws Exception {
+    try (var taken = new ServerSocket(0)) {
+      var values = values("--enable-v2=false", Map.of(name, "127.0.0.1:" + taken.getLocalPort()));
+      assertEquals(
+          "http://localhost:2379",
+          MemberUrl.join(NodeSettings.from(values, log).listenClientUrls()));
+    }
   }
 
   @Test
@@ -75,12 +87,12 @@ final class ConventionsTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"localhost:1", "127.0.0.1:99999", "192.0.2.1:1"})
+  @CsvSource({"localhost:1", "127.0.0.1:99999", "192.0.2.1:1031"})
   void anUnusableBindVariableLeavesLoopback(String bind) throws StartRefused {
     var variables =
-        Map.of("ETCD_ADDR", "192.0.2.1:1", "ETCD_BIND_ADDR", bind, "ETCD_PEER_BIND_ADDR", bind);
+        Map.of("ETCD_ADDR", "192.0.2.1:1031", "ETCD_BIND_ADDR", bind, "ETCD_PEER_BIND_ADDR", bind);
     var settings = NodeSettings.from(values("--enable-v2=false", variables), log);
-    assertEquals("http://127.0.0.1:1", MemberUrl.join(settings.listenClientUrls()));
+    assertEquals("http://127.0.0.1:1031", MemberUrl.join(settings.listenClientUrls()));
     assertEquals("http://localhost:2380", MemberUrl.join(settings.listenPeerUrls()));
   }
 }
