@@ -630,7 +630,7 @@ public final class KeySpace implements ClientView {
     return (KeySpace) view;
   }
 
-  Directory root() {
+  public Directory root() {
     return root;
   }
 

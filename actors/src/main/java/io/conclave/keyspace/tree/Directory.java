@@ -245,6 +245,17 @@ public final class Directory extends Node {
     return !children.isEmpty();
   }
 
+  /** Whether v2 has written in a directory among the first {@code childrenMax} children. */
+  public boolean hasDirectoryOfV2(int childrenMax) {
+    Iterator<Node> left = nodes(children.iterator());
+    for (int seen = 0; seen < childrenMax && left.hasNext(); seen++) {
+      if (left.next() instanceof Directory child && !child.loose) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   /** Returns the children, ordered by name. */
   Iterator<Node> children() {
     return nodes(children.iterator());

@@ -38,6 +38,8 @@ import org.apache.pekko.util.ByteString;
 public final class DiagnosisRoute {
   private static final long VALID_NANOS = Duration.ofMillis(250).toNanos();
 
+  private static final int TOP_LEVEL_KEYS_MAX = 100_000;
+
   private final MemberGateways gateways;
   private final StatusBoard statuses;
   private final V3Settings settings;
@@ -99,7 +101,7 @@ public final class DiagnosisRoute {
       json.writeStringField(AccessWarning.FIELD, anonymousAccess.get());
     }
     json.writeStringField("conventions", settings.conventionsNote());
-    json.writeBooleanField("etcd3Conventions", settings.etcd3Conventions());
+    json.writeBooleanField("v2Directories", tree.root().hasDirectoryOfV2(TOP_LEVEL_KEYS_MAX));
     json.writeStringField("self", view.self().toString());
     json.writeNumberField("term", view.term());
     // Earlier releases report this field, so scripts may read it.

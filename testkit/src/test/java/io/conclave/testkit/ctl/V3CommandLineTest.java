@@ -481,7 +481,11 @@ class V3CommandLineTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"put old v, 1, no role guest was created", "set /old v, 0, does not show which API"})
+  @CsvSource({
+    "put old v, 1, no role guest was created",
+    "put /app/old v, 1, no role guest was created",
+    "set /app/deep/old v, 0, anonymous"
+  })
   void authEnableExplainsItsChoiceAfterACompaction(
       String write, int anonymousStatus, String warning) throws Exception {
     try (var store = ConclaveCluster.builder().withAdditionalArgs("--bcrypt-cost=4").start()) {

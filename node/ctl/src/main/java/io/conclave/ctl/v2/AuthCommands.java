@@ -243,20 +243,13 @@ public final class AuthCommands {
             || !client.reachesMember()) {
           return false;
         }
-        writers = KeyWriters.of(client, get(cluster, "/v2/stats/store"));
+        writers =
+            KeyWriters.of(client, get(cluster, "/v2/stats/store"), get(cluster, Diagnosis.PATH));
         cluster.restartDeadline();
         if (writers == KeyWriters.V2_OR_NONE) {
           return false;
         }
-        if (writers == KeyWriters.UNKNOWN
-            && !get(cluster, Diagnosis.PATH).at("etcd3Conventions").isTrue()) {
-          console
-              .err()
-              .println(
-                  "Warning: the history does not show which API wrote the keys, so v2's rules"
-                      + " for the role guest apply.");
-          return false;
-        }
+
       } catch (Failure unknown) {
         return false; // The v2 request reports the failure, or is followed by a warning.
       }

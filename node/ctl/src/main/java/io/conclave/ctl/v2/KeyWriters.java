@@ -16,17 +16,18 @@ enum KeyWriters {
   V2_OR_NONE,
   /** The history is complete, and has only writes of v3. */
   ONLY_V3,
-  /** v3 has written all keys that exist, but a part of the history is unknown. */
-  V3_LATELY,
-  /** Some keys may come from either API, because they were imported or their history is gone. */
-  UNKNOWN;
+  /** Nothing shows a write through v2, but a part of the history is unknown. */
+  V3_LATELY;
 
   private static final Bytes ALL_KEYS = Bytes.utf8("\0");
 
-  /** Examines a store, given its response to {@code /v2/stats/store}. */
-  static KeyWriters of(Client client, Json statistics) throws Failure {
-    // These counters outlive a compaction. The others also count v3 or the cluster's own writes.
-    if (statistics.at("compareAndSwapSuccess").number() > 0
+  /**
+   * Examines a store, given its responses to {@code /v2/stats/store} and {@code /v2/stats/cluster}.
+   */
+  static KeyWriters of(Client client, Json statistics, Json diagnosis) throws Failure {
+    // These signs outlive a compaction. Other counters include v3 or the cluster's own writes.
+    if (diagnosis.at("v2Directories").isTrue()
+        || statistics.at("compareAndSwapSuccess").number() > 0
         || statistics.at("compareAndDeleteSuccess").number() > 0) {
       return V2_OR_NONE;
     }
@@ -57,16 +58,7 @@ enum KeyWriters {
     if (lastUnknown <= 1) { // An empty store has revision 1.
       return hasV3 ? ONLY_V3 : V2_OR_NONE;
     }
-    // Every key of v2 begins with a slash.
-    if (hasKey(client, new RangeRequest().key("/").rangeEnd("0").maxModRevision(lastUnknown))) {
-      return UNKNOWN;
-    }
-    return hasV3 || hasKey(client, new RangeRequest().key(ALL_KEYS).rangeEnd(ALL_KEYS))
-        ? V3_LATELY
-        : V2_OR_NONE;
-  }
-
-  private static boolean hasKey(Client client, RangeRequest range) throws Failure {
-    return !client.call(KvService.RANGE, range.keysOnly(true).limit(1)).kvs().isEmpty();
+    var anyKey = new RangeRequest().key(ALL_KEYS).rangeEnd(ALL_KEYS).keysOnly(true).limit(1);
+    return hasV3 || !client.call(KvService.RANGE, anyKey).kvs().isEmpty() ? V3_LATELY : V2_OR_NONE;
   }
 }
