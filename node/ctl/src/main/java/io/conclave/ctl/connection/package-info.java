@@ -1,2 +1,2 @@
-/** The settings that the clients in {@code ctl.http} and {@code ctl.grpc} share. */
+/** The connection settings and the JSON reader that the commands of v2 and v3 share. */
 package io.conclave.ctl.connection;

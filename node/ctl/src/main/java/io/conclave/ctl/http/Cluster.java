@@ -10,6 +10,7 @@ import io.conclave.client.ClusterClient.Response;
 import io.conclave.client.Exchange;
 import io.conclave.client.V2Off;
 import io.conclave.ctl.connection.ConnectionSettings;
+import io.conclave.ctl.connection.Json;
 import io.conclave.ctl.grpc.Client;
 import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;

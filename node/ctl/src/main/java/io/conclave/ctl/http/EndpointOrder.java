@@ -1,5 +1,6 @@
 package io.conclave.ctl.http;
 
+import io.conclave.ctl.connection.Json;
 import io.conclave.ctl.process.Failure;
 import io.conclave.net.http.MemberUrl;
 import java.util.ArrayList;

@@ -2,8 +2,8 @@ package io.conclave.ctl.operator;
 
 import io.conclave.base.Bytes;
 import io.conclave.cluster.MemberStatus.Figure;
+import io.conclave.ctl.connection.Json;
 import io.conclave.ctl.history.TerminalText;
-import io.conclave.ctl.http.Json;
 import io.conclave.diagnosis.MemberReport;
 import io.conclave.net.http.MemberUrl;
 import java.util.ArrayList;

@@ -1,11 +1,11 @@
 package io.conclave.ctl.operator;
 
 import io.conclave.base.Bytes;
+import io.conclave.ctl.connection.Json;
 import io.conclave.ctl.history.TerminalText;
 import io.conclave.ctl.http.Cluster;
 import io.conclave.ctl.http.Cluster.ErrorFormat;
 import io.conclave.ctl.http.ConnectionOptions;
-import io.conclave.ctl.http.Json;
 import io.conclave.ctl.operator.ComparedCluster.Account;
 import io.conclave.ctl.operator.StoredKeys.Stored;
 import io.conclave.ctl.process.Console;

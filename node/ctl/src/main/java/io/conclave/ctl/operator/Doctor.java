@@ -2,10 +2,10 @@ package io.conclave.ctl.operator;
 
 import io.conclave.client.ClusterClient.Request;
 import io.conclave.client.ClusterClient.Response;
+import io.conclave.ctl.connection.Json;
 import io.conclave.ctl.history.TerminalText;
 import io.conclave.ctl.http.Cluster;
 import io.conclave.ctl.http.Cluster.ErrorFormat;
-import io.conclave.ctl.http.Json;
 import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.syntax.Arguments;

@@ -1,9 +1,9 @@
 package io.conclave.ctl.operator;
 
 import io.conclave.base.Bytes;
+import io.conclave.ctl.connection.Json;
 import io.conclave.ctl.http.Cluster;
 import io.conclave.ctl.http.Cluster.ErrorFormat;
-import io.conclave.ctl.http.Json;
 import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.syntax.Arguments;

@@ -1,9 +1,9 @@
 package io.conclave.ctl.v2;
 
 import io.conclave.base.Bytes;
+import io.conclave.ctl.connection.Json;
 import io.conclave.ctl.grpc.CallFailure;
 import io.conclave.ctl.grpc.Client;
-import io.conclave.ctl.http.Json;
 import io.conclave.ctl.process.Console;
 import io.conclave.net.grpc.KeyValue;
 import io.conclave.net.grpc.LeaseService;

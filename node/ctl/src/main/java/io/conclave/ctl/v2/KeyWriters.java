@@ -1,8 +1,8 @@
 package io.conclave.ctl.v2;
 
 import io.conclave.base.Bytes;
+import io.conclave.ctl.connection.Json;
 import io.conclave.ctl.grpc.Client;
-import io.conclave.ctl.http.Json;
 import io.conclave.ctl.process.Failure;
 import io.conclave.net.grpc.ChangeListRequest;
 import io.conclave.net.grpc.ChangeListResponse;

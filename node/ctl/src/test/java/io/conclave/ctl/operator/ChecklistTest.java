@@ -3,7 +3,7 @@ package io.conclave.ctl.operator;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.conclave.base.Bytes;
-import io.conclave.ctl.http.Json;
+import io.conclave.ctl.connection.Json;
 import io.conclave.diagnosis.MemberReport.Contact;
 import java.io.IOException;
 import java.util.List;

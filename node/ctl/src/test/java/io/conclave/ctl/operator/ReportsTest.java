@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.conclave.base.Bytes;
 import io.conclave.cluster.MemberStatus.Figure;
 import io.conclave.cluster.StatusGap;
-import io.conclave.ctl.http.Json;
+import io.conclave.ctl.connection.Json;
 import io.conclave.ctl.operator.Reports.Reply;
 import io.conclave.diagnosis.Diagnosis;
 import io.conclave.diagnosis.MemberReport;

@@ -35,12 +35,13 @@ import picocli.CommandLine.Parameters;
 /** {@code member} and its commands. */
 @Command(
     name = "member",
-    description = "add, remove, update, promote or list members",
+    description = "add, remove, update, promote, set or list members",
     subcommands = {
       MemberGroup.Add.class,
       MemberGroup.Remove.class,
       MemberGroup.Update.class,
       MemberGroup.Promote.class,
+      MemberSet.class,
       MemberGroup.ListAll.class
     })
 public final class MemberGroup {

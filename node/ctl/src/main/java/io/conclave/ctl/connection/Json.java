@@ -1,4 +1,4 @@
-package io.conclave.ctl.http;
+package io.conclave.ctl.connection;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
