@@ -63,7 +63,12 @@ public final class AccessRule {
 
   /** Returns false if the request is open to all, so that its credentials need not be checked. */
   public static boolean requiresAuth(AuthState auth, String method, Bytes path) {
-    return auth.isEnabled() && need(method, path) != Need.NOTHING;
+    return auth.isEnabled() && !isPublic(method, path);
+  }
+
+  /** Returns whether the request needs no credentials even if authentication is enabled. */
+  public static boolean isPublic(String method, Bytes path) {
+    return need(method, path) == Need.NOTHING;
   }
 
   /**

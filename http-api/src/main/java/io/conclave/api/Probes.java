@@ -41,6 +41,9 @@ public final class Probes implements RequestHandler {
   /** A member that takes longer to confirm its leader is of no use to a client. */
   private static final Duration CONFIRMATION_TIMEOUT = Duration.ofSeconds(1);
 
+  /** The reason why a member with an initial root password serves no client. */
+  public static final String AWAITS_AUTH = "starting: authentication has yet to be enabled";
+
   private static final String PASSED = "";
 
   /** The checks that each path below {@code /livez} and {@code /readyz} runs. */
@@ -58,6 +61,7 @@ public final class Probes implements RequestHandler {
   private final MemberGateways gateways;
   private final Publications published;
   private final BooleanSupplier hasSpaceAlarm;
+  private final BooleanSupplier awaitsAuth;
   private final boolean followsEtcd3;
   private final Metrics metrics;
 
@@ -84,7 +88,9 @@ public final class Probes implements RequestHandler {
       MemberGateways gateways,
       Metrics metrics,
       BooleanSupplier hasSpaceAlarm,
+      BooleanSupplier awaitsAuth,
       boolean followsEtcd3) {
+    this.awaitsAuth = awaitsAuth;
     this.gateways = gateways;
     this.published = gateways.published();
     this.hasSpaceAlarm = hasSpaceAlarm;
@@ -92,16 +98,21 @@ public final class Probes implements RequestHandler {
     this.metrics = metrics;
   }
 
-  public static Probes ofEtcd2(MemberGateways gateways, Metrics metrics) {
-    return new Probes(gateways, metrics, () -> false, false);
+  public static Probes ofEtcd2(
+      MemberGateways gateways, Metrics metrics, BooleanSupplier awaitsAuth) {
+    return new Probes(gateways, metrics, () -> false, awaitsAuth, false);
   }
 
   /**
    * @param hasSpaceAlarm whether the alarm NOSPACE is raised
+   * @param awaitsAuth whether clients are kept out until authentication is on
    */
   public static Probes ofEtcd3(
-      MemberGateways gateways, Metrics metrics, BooleanSupplier hasSpaceAlarm) {
-    return new Probes(gateways, metrics, hasSpaceAlarm, true);
+      MemberGateways gateways,
+      Metrics metrics,
+      BooleanSupplier hasSpaceAlarm,
+      BooleanSupplier awaitsAuth) {
+    return new Probes(gateways, metrics, hasSpaceAlarm, awaitsAuth, true);
   }
 
   /** Whether the path is {@code /livez}, {@code /readyz}, or one of their single checks. */
@@ -186,6 +197,9 @@ public final class Probes implements RequestHandler {
   private String localProblem() {
     if (gateways.agreement().differs()) {
       return Agreement.REFUSAL;
+    }
+    if (published.caughtUp().isDone() && awaitsAuth.getAsBoolean()) {
+      return AWAITS_AUTH;
     }
     return published.caughtUp().isDone() && !published.tree().get().isPlaceholder()
         ? PASSED

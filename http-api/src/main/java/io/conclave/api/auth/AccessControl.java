@@ -3,6 +3,7 @@ package io.conclave.api.auth;
 import io.conclave.api.MemberGateways;
 import io.conclave.auth.AccessRule;
 import io.conclave.auth.AccessRule.Caller;
+import io.conclave.auth.AuthChange;
 import io.conclave.auth.AuthState;
 import io.conclave.auth.PathRights;
 import io.conclave.base.Bytes;
@@ -74,6 +75,7 @@ public final class AccessControl {
   private final boolean certificatesNameUsers;
   private final FairQueue queue = new FairQueue();
   private final Passwords passwords;
+  private volatile boolean mayDisable = true;
 
   /**
    * @param applies false to allow every request
@@ -233,6 +235,23 @@ public final class AccessControl {
 
   private static CompletionStage<MemberReply<Outcome>> notProposed(Failure why) {
     return CompletableFuture.completedFuture(new MemberReply.Failed<>(why));
+  }
+
+  /** Makes this member refuse to disable authentication. */
+  public void forbidDisabling() {
+    mayDisable = false;
+  }
+
+  /** Returns why this member does not propose a change; empty if it does. */
+  public Optional<AuthChange.Result.Refused> refusalOf(AuthState auth, AuthChange change) {
+    if (!mayDisable && change.equals(new AuthChange.Switch(false))) {
+      return Optional.of(
+          new AuthChange.Result.Refused(
+              AuthChange.Reason.INVALID,
+              "--initial-root-password-file keeps authentication on: restart all members without"
+                  + " that flag first"));
+    }
+    return AuthLimits.refusal(auth, change);
   }
 
   /** Returns false if this member was started to allow every request. */

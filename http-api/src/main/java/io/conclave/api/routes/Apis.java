@@ -63,6 +63,7 @@ import io.conclave.settings.InvalidSettings;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.apache.pekko.actor.typed.ActorSystem;
 
@@ -77,6 +78,7 @@ public final class Apis {
   final ResponseBudget responseBudget;
   final ReadCounters counters;
   final AccessControl access;
+  final Optional<AuthGate> authGate;
   final KeysRoute keys;
   final V1Route v1Keys;
   final MachinesRoute machines;
@@ -130,6 +132,7 @@ public final class Apis {
             settings.clientCertUsers(),
             settings.access().bcryptCost(),
             nanoTime);
+    this.authGate = AuthGate.start(system, settings, gateways, access);
     this.watches = watches(system, settings, gateways);
     Metrics metrics = Metrics.of(system);
     responseBudget.registerMetrics(metrics);
@@ -178,10 +181,13 @@ public final class Apis {
     var maintenance =
         new MaintenanceCalls(gateways, gateway, v3Access, oldTrees, header, statuses, version);
     maintenance.registerMetrics(metrics);
+    BooleanSupplier awaitsAuth = () -> authGate.filter(AuthGate::isClosed).isPresent();
     this.monitoringProbes =
-        Probes.ofEtcd3(gateways, metrics, () -> gateways.spaceProblem().isPresent());
+        Probes.ofEtcd3(gateways, metrics, () -> gateways.spaceProblem().isPresent(), awaitsAuth);
     this.probes =
-        settings.v3Api().etcd3Conventions() ? monitoringProbes : Probes.ofEtcd2(gateways, metrics);
+        settings.v3Api().etcd3Conventions()
+            ? monitoringProbes
+            : Probes.ofEtcd2(gateways, metrics, awaitsAuth);
     var services =
         new EtcdCalls(
             gateways,
@@ -205,7 +211,8 @@ public final class Apis {
             new AuthCalls(gateways, v3Access, header, version),
             new HistoryCalls(gateway, v3Access, responseBudget, header, settings.v3Api()),
             new ResponseValues(longResponses));
-    var calls = new AgreementGate(gateways, oldTrees, services);
+    var agreed = new AgreementGate(gateways, oldTrees, services);
+    var calls = authGate.map(gate -> gate.guardCalls(agreed)).orElse(agreed);
     this.v3 = settings.v3();
     this.servesGateway = v3 && settings.v3Api().gateway();
     var callCounters = new CallCounters(metrics.grpc, settings.v3Api().extensiveMetrics());
@@ -231,7 +238,10 @@ public final class Apis {
             () -> gateways.published().view().get().hasLeader());
     this.grpcOnceStarted =
         new HeldConnections(
-            grpc, gateways.published().founded(), bodies.budget(), settings.idleTimeout());
+            grpc,
+            authGate.map(AuthGate::opened).orElse(gateways.published().founded()),
+            bodies.budget(),
+            settings.idleTimeout());
     var rates = new RecentRates(metrics, System.nanoTime());
     this.ui = new UiRoute(settings, gateways, access, v3Access, this.gateway, metrics, rates);
     if (servesUi) {
@@ -286,6 +296,7 @@ public final class Apis {
   /** Ends all open watches and any opened later. Call this before stopping the servers. */
   public void stop() {
     stopped = true;
+    authGate.ifPresent(gate -> gate.opened().cancel(false));
     watches.close();
     gateway.stop();
   }

@@ -102,8 +102,10 @@ public final class RootHandlers {
   }
 
   private RequestHandler forClients(RequestHandler route) {
+    RequestHandler guarded =
+        apis.authGate.map(gate -> gate.guardHttp(route, system.executionContext())).orElse(route);
     RequestHandler handler =
-        forListedHosts(new Cors(settings.corsOrigins(), new CleanPaths(unlessDiffering(route))));
+        forListedHosts(new Cors(settings.corsOrigins(), new CleanPaths(unlessDiffering(guarded))));
     return (request, target) -> {
       CompletionStage<HttpResponse> pending =
           apis.responseBudget.counted(handler.handle(request, target));

@@ -4,7 +4,6 @@ import io.conclave.api.EtcdHeaders;
 import io.conclave.api.MemberGateways;
 import io.conclave.api.auth.AccessControl;
 import io.conclave.api.auth.AccessControl.Access;
-import io.conclave.api.auth.AuthLimits;
 import io.conclave.api.v2.AuthJsonReader.GivenRole;
 import io.conclave.api.v2.AuthJsonReader.GivenUser;
 import io.conclave.auth.AuthChange;
@@ -275,7 +274,7 @@ public final class AuthRoute {
 
   private CompletionStage<HttpResponse> change(
       AuthChange change, HttpRequest request, Access allowed) {
-    Optional<Result.Refused> refusal = AuthLimits.refusal(access.auth(), change);
+    Optional<Result.Refused> refusal = access.refusalOf(access.auth(), change);
     return refusal.isPresent()
         ? Responses.now(changed(refusal.get()))
         : access

@@ -3,7 +3,6 @@ package io.conclave.api.v3;
 import io.conclave.api.EtcdVersion;
 import io.conclave.api.MemberGateways;
 import io.conclave.api.auth.AccessControl;
-import io.conclave.api.auth.AuthLimits;
 import io.conclave.api.auth.Passwords;
 import io.conclave.api.v3.response.ReplyHeader;
 import io.conclave.auth.AccessRule.Caller;
@@ -409,7 +408,7 @@ public final class AuthCalls implements Calls {
   }
 
   private CompletionStage<Reply> change(CallContext context, AuthChange change, Response response) {
-    Optional<Result.Refused> refusal = AuthLimits.refusal(context.tree.auth(), change);
+    Optional<Result.Refused> refusal = access.shared().refusalOf(context.tree.auth(), change);
     if (refusal.isPresent()) {
       return Reply.now(refused(context, refusal.get(), response));
     }

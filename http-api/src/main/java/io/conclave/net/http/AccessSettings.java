@@ -11,8 +11,14 @@ import java.util.List;
  * @param hosts the host names that a request without TLS may address
  * @param authToken the kind of tokens that v3 clients get, in the syntax of {@code --auth-token}
  * @param bcryptCost the cost of new password hashes
+ * @param initialRootPasswordFile the file with which authentication is enabled; empty for none
  */
-public record AccessSettings(boolean v2, HostWhitelist hosts, String authToken, int bcryptCost) {
+public record AccessSettings(
+    boolean v2,
+    HostWhitelist hosts,
+    String authToken,
+    int bcryptCost,
+    String initialRootPasswordFile) {
   /** The lowest cost that bcrypt defines. */
   public static final int BCRYPT_COST_MIN = 4;
 
@@ -24,6 +30,7 @@ public record AccessSettings(boolean v2, HostWhitelist hosts, String authToken, 
         http.flag("v2"),
         HostWhitelist.of(List.of(http.text("host-whitelist").split(","))),
         http.text("auth-token"),
-        http.integer("bcrypt-cost", BCRYPT_COST_MIN, BCRYPT_COST_MAX));
+        http.integer("bcrypt-cost", BCRYPT_COST_MIN, BCRYPT_COST_MAX),
+        http.text("initial-root-password-file"));
   }
 }

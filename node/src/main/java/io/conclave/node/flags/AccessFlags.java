@@ -1,11 +1,15 @@
 package io.conclave.node.flags;
 
+import io.conclave.api.auth.InitialRoot;
 import io.conclave.api.auth.Passwords;
 import io.conclave.api.auth.TokenOptions;
 import io.conclave.net.http.AccessSettings;
 import io.conclave.net.http.HostWhitelist;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.node.log.StartupLog;
+import java.io.IOException;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -35,7 +39,20 @@ public final class AccessFlags {
     if (values.isGiven(Flag.BCRYPT_COST) && isUsableCost(values.number(Flag.BCRYPT_COST), log)) {
       settings.put("conclave.http.bcrypt-cost", values.number(Flag.BCRYPT_COST));
     }
+    String passwordFile = values.text(Flag.INITIAL_ROOT_PASSWORD_FILE);
+    if (!passwordFile.isEmpty()) {
+      checkRootPassword(passwordFile);
+      settings.put("conclave.http.initial-root-password-file", passwordFile);
+    }
     return settings;
+  }
+
+  private static void checkRootPassword(String file) throws StartRefused {
+    try {
+      InitialRoot.readPassword(Path.of(file));
+    } catch (IOException | InvalidPathException unusable) {
+      throw StartRefused.because("--initial-root-password-file: %s", unusable.getMessage());
+    }
   }
 
   /**
@@ -48,6 +65,10 @@ public final class AccessFlags {
     if (isRequested && closesV2(values)) {
       throw contradiction(
           values, "the proxy mode, which forwards v2 requests: set it on the members");
+    }
+    if (!values.text(Flag.INITIAL_ROOT_PASSWORD_FILE).isEmpty()) {
+      throw StartRefused.flags(
+          "a proxy cannot apply --initial-root-password-file: set it on the members");
     }
     for (Flag flag : List.of(Flag.AUTH_TOKEN, Flag.BCRYPT_COST)) {
       if (values.isGiven(flag)) {

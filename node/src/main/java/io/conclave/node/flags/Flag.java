@@ -369,6 +369,12 @@ public enum Flag {
       "The kind of v3 tokens: simple, or jwt with its options."),
   BCRYPT_COST(
       Section.SECURITY, OBEYED_IF_VALID, NUMBER, "10", "The cost of hashing new passwords."),
+  INITIAL_ROOT_PASSWORD_FILE(
+      Section.SECURITY,
+      OBEYED,
+      TEXT,
+      "",
+      "A file with the first password of root. No client is served until authentication is on."),
   CA_FILE(
       Section.SECURITY,
       OBEYED,
