@@ -630,8 +630,13 @@ public final class KeySpace implements ClientView {
     return (KeySpace) view;
   }
 
-  public Directory root() {
+  Directory root() {
     return root;
+  }
+
+  /** Whether v2 has written in a directory among the first {@code namesMax} top-level names. */
+  public boolean hasDirectoryOfV2(int namesMax) {
+    return root.hasDirectoryOfV2(namesMax);
   }
 
   Leases leases() {

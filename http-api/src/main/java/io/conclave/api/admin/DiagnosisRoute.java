@@ -101,7 +101,7 @@ public final class DiagnosisRoute {
       json.writeStringField(AccessWarning.FIELD, anonymousAccess.get());
     }
     json.writeStringField("conventions", settings.conventionsNote());
-    json.writeBooleanField("v2Directories", tree.root().hasDirectoryOfV2(TOP_LEVEL_KEYS_MAX));
+    json.writeBooleanField("v2Directories", tree.hasDirectoryOfV2(TOP_LEVEL_KEYS_MAX));
     json.writeStringField("self", view.self().toString());
     json.writeNumberField("term", view.term());
     // Earlier releases report this field, so scripts may read it.
