@@ -121,6 +121,12 @@ groups:
           severity: critical
         annotations:
           summary: "The data of {{ $labels.instance }} differs, or recently differed, from that of other members"
+      - alert: ConclaveMembersReplaced
+        expr: increase(conclave_member_replacements_total[1h]) > 1.5
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} has seen several members lose their data directories within an hour"
       - alert: ConclaveMemberWaits
         expr: conclave_waiting > 0
         for: 2m

@@ -230,6 +230,10 @@ public final class Metrics extends Declarations implements Extension {
           "1 while this member is in a state that it cannot end; conclavectl doctor names the"
               + " remedy.",
           "state");
+  public final LongAdder memberReplacements =
+      adder(
+          "conclave_member_replacements_total",
+          "Members that --auto-join has replaced with this member's consent.");
   public final LongAdder stateMismatches =
       adder(
           "etcd_server_state_mismatches_total",

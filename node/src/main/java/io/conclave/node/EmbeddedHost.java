@@ -58,7 +58,7 @@ class EmbeddedHost implements Host {
       return switch (CommandLine.read(flags, Map.of(), log)) {
         case CommandLine.Request.Start(FlagValues values) -> {
           RunningMember started =
-              RunningMember.start(values, NodeSettings.from(values, log), log, clocks, this);
+              MemberStart.start(values, NodeSettings.from(values, log), log, clocks, this);
           member.complete(started);
           yield started;
         }

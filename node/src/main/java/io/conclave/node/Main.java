@@ -128,8 +128,7 @@ public final class Main {
         Relaunch.asMember(arguments);
       }
       HeapResizer.start();
-      return RunningMember.start(
-              values, settings, log, RunningMember.SYSTEM_CLOCKS, new ServerHost())
+      return MemberStart.start(values, settings, log, RunningMember.SYSTEM_CLOCKS, new ServerHost())
           ::closeWithinGrace;
     } catch (ClusterIsFull full) {
       if (values.text(Flag.DISCOVERY_FALLBACK).equals("exit")) {

@@ -18,6 +18,7 @@ import io.conclave.net.http.MemberUrl;
 import io.conclave.net.http.RequestHandler;
 import io.conclave.net.http.Responses;
 import io.conclave.net.transport.MemberThreads;
+import io.conclave.node.autojoin.AdmissionService;
 import io.conclave.node.bootstrap.ArteryAddress;
 import io.conclave.node.bootstrap.Relocation;
 import io.conclave.node.bootstrap.RouteSearch;
@@ -175,7 +176,11 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
             http,
             new Listeners.Handlers(
                 handlers.clients(),
-                withNotes(handlers.peers()),
+                withNotes(
+                    member.settings().autoJoin().isEmpty()
+                        ? handlers.peers()
+                        : AdmissionService.start(
+                            system, member.settings(), actors.gateways(), handlers.peers())),
                 handlers.monitoring(),
                 apis.grpc(),
                 messages),

@@ -10,26 +10,12 @@ import io.conclave.member.peer.Boot;
 import io.conclave.member.peer.Incarnation;
 import io.conclave.member.peer.PeerAddress;
 import io.conclave.member.peer.PinStore;
-import io.conclave.net.http.MemberUrl;
-import io.conclave.net.tls.UnusableFile;
 import io.conclave.net.transport.MemberThreads;
 import io.conclave.node.bootstrap.ArteryAddress;
-import io.conclave.node.bootstrap.Bootstrap;
-import io.conclave.node.bootstrap.Discovery.ClusterIsFull;
-import io.conclave.node.bootstrap.Founders;
-import io.conclave.node.bootstrap.OriginSearch;
-import io.conclave.node.bootstrap.RestartChecks;
-import io.conclave.node.bootstrap.Restoring;
 import io.conclave.node.directory.DataDirectory;
-import io.conclave.node.directory.OriginNote;
 import io.conclave.node.directory.PinFile;
-import io.conclave.node.flags.BuildVersion;
-import io.conclave.node.flags.Flag;
-import io.conclave.node.flags.FlagValues;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
-import io.conclave.node.flags.TlsSettings;
-import io.conclave.node.log.StartupLog;
 import io.conclave.node.peerport.PeerTls;
 import io.conclave.persistence.backup.ClusterOrigin;
 import io.conclave.settings.InvalidSettings;
@@ -55,8 +41,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A member running in this JVM. This class validates the start, owns the data directory and the
- * actor system, and stops them again. It is also the entry point for programs that embed a member.
+ * A member running in this JVM. This class owns the data directory and the actor system, and stops
+ * them again. It is also the entry point for programs that embed a member.
  */
 public final class RunningMember implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RunningMember.class);
@@ -90,7 +76,7 @@ public final class RunningMember implements AutoCloseable {
   /** The actor system that a {@link #restart} terminated. Its end does not end the member. */
   private volatile Optional<ActorSystem<?>> replacedSystem = Optional.empty();
 
-  private RunningMember(
+  RunningMember(
       NodeSettings settings,
       DataDirectory directory,
       Founding founding,
@@ -118,146 +104,6 @@ public final class RunningMember implements AutoCloseable {
     return EmbeddedHost.start(flags, SYSTEM_CLOCKS);
   }
 
-  /**
-   * Starts a member. All cheap checks run before anything is written to the disk.
-   *
-   * @throws ClusterIsFull if the discovery service reports that the cluster is full
-   */
-  static RunningMember start(
-      FlagValues values, NodeSettings settings, StartupLog log, Clocks clocks, Host host)
-      throws ClusterIsFull, StartRefused {
-    DataDirectory.prepare(DataDirectory.layoutOf(settings), log::info);
-    DataDirectory.Content content = DataDirectory.contentOf(settings);
-    refuse(values, content);
-    prepareTls(values, settings, log);
-    DescriptorBudget.check();
-    boolean anew = content == DataDirectory.Content.MEMBER && values.startsAnew();
-    if (anew) {
-      DataDirectory.refuseIfUsed(settings);
-      content = DataDirectory.Content.NOTHING;
-    }
-    Optional<Restoring> restoring = Restoring.begin(settings, content, log);
-    ListenCheck.check(settings); // an etcd being replaced held the ports until now
-    Optional<Bootstrap> bootstrap =
-        content == DataDirectory.Content.NOTHING && restoring.isEmpty()
-            ? Optional.of(Bootstrap.begin(Founders.find(values, settings, log), values, log))
-            : Optional.empty();
-    ClusterOrigin origin = OriginSearch.find(settings, restoring, bootstrap, log);
-    if (restoring.isPresent() && values.asksForV2()) {
-      origin = origin.withV2();
-    }
-    values = values.forOrigin(origin);
-    // The origin may change defaults. The warnings about the flags are in the log already.
-    settings = NodeSettings.from(values, StartupLog.silent()).forOrigin(origin, values);
-    settings.peerTls().checkRules(settings.listenPeerUrls(), log);
-    settings.clientTls().checkRules(settings.allClientUrls(), log);
-    Runnable applyLogLevels = host.logLevels(values, log);
-    if (anew) {
-      // Delete only now, so that the data survives if the cluster refuses the member.
-      DataDirectory.clear(settings);
-      log.warn("-i: the data of the member in " + settings.dataDirectory() + " was deleted");
-    }
-    DataDirectory directory = DataDirectory.open(settings);
-    try {
-      settle(directory, origin, restoring, bootstrap, log);
-      log.info(
-          "%s, member %s (%s), data %s"
-              .formatted(
-                  BuildVersion.running(),
-                  settings.name(),
-                  directory.identity().orElseThrow().member(),
-                  settings.dataDirectory()));
-      log.info("this member follows " + values.conventions().describe());
-      NodeConfig.warn(host.config(), NodeConfig.ofFlags(settings, directory), log::warn);
-      ArteryAddress address = address(directory, settings, log);
-      applyLogLevels.run();
-      var member =
-          new RunningMember(
-              settings,
-              directory,
-              Bootstrap.founding(directory, bootstrap, settings.forceNewCluster()),
-              origin,
-              peerTls(settings, log),
-              clocks,
-              host);
-      member.begin(address);
-      if (DataDirectory.layoutOf(settings).isTakenOver()) {
-        var watch = new SuccessionWatch(member, settings, directory);
-        // During a restart, this is the only thread that keeps the JVM alive.
-        Thread.ofPlatform().name("succession").daemon(false).start(watch);
-      }
-      return member;
-    } catch (StartRefused | RuntimeException | Error refused) {
-      release(directory);
-      throw refused;
-    }
-  }
-
-  /**
-   * Checks the TLS flags before the cluster's origin is known. It assumes etcd 3's rules, which
-   * accept all flags that those of etcd 2 accept.
-   */
-  private static void prepareTls(FlagValues values, NodeSettings given, StartupLog log)
-      throws StartRefused {
-    NodeSettings settings = given.forOrigin(ClusterOrigin.ETCD_3, values);
-    settings.peerTls().prepare(settings.listenPeerUrls(), List.of(), log);
-    settings.peerTls().checkNames(settings.advertisePeerUrls());
-    settings.clientTls().prepare(settings.allClientUrls(), settings.listenMetricsUrls(), log);
-  }
-
-  /**
-   * Refuses a proxy's data directory and unsupported flags, which no other setting can make valid.
-   */
-  static void refuse(FlagValues values, DataDirectory.Content content) throws StartRefused {
-    if (content == DataDirectory.Content.PROXY) {
-      throw StartRefused.because(
-          "the data directory is that of a proxy: choose another one, or delete it yourself");
-    }
-    if (values.isGiven(Flag.DISCOVERY)
-        && MemberUrl.hasUnix(values.text(Flag.INITIAL_ADVERTISE_PEER_URLS))) {
-      throw StartRefused.because("--discovery: %s", MemberUrl.PEERS_NEED_TCP);
-    }
-    if (values.isOn(Flag.EXPERIMENTAL_V3DEMO)) {
-      throw StartRefused.because(
-          "--experimental-v3demo is not supported: the v3 API is served at the client URLs");
-    }
-  }
-
-  /** Initializes the data directory for this member, if it is being restored or bootstrapped. */
-  private static void settle(
-      DataDirectory directory,
-      ClusterOrigin origin,
-      Optional<Restoring> restoring,
-      Optional<Bootstrap> bootstrap,
-      StartupLog log)
-      throws StartRefused {
-    try {
-      if (restoring.isPresent() || bootstrap.isPresent()) {
-        directory.refuseMember();
-      }
-      // The note comes first, because an identity without one counts as that of an old release.
-      OriginNote.write(origin, directory.member());
-      if (restoring.isPresent()) {
-        restoring.get().initialize(directory, new SecureRandom(), log);
-      }
-      if (bootstrap.isPresent()) {
-        bootstrap.get().initialize(directory, new SecureRandom());
-      }
-    } catch (IOException e) {
-      throw StartRefused.because(
-          "cannot write the member's identity: %s", StartRefused.problemOf(e));
-    }
-  }
-
-  private static ArteryAddress address(
-      DataDirectory directory, NodeSettings settings, StartupLog log) throws StartRefused {
-    try {
-      return RestartChecks.address(settings, directory, log);
-    } catch (IOException e) {
-      throw StartRefused.because("cannot write the peers' URLs: %s", StartRefused.problemOf(e));
-    }
-  }
-
   private PeerSetup peerSetup(ArteryAddress address) throws StartRefused {
     PinFile pins = new PinFile(directory);
     SecureRandom random = new SecureRandom();
@@ -273,40 +119,10 @@ public final class RunningMember implements AutoCloseable {
   }
 
   /**
-   * Loads the peer certificates. A member with {@code http} URLs loads them too if they are given,
-   * because other members may use {@code https}.
-   */
-  private static Optional<PeerTls> peerTls(NodeSettings settings, StartupLog log)
-      throws StartRefused {
-    TlsSettings tls = settings.peerTls();
-    if (tls.outgoingFiles().isEmpty()) {
-      return Optional.empty();
-    }
-    List<MemberUrl> urls = settings.listenPeerUrls();
-    try {
-      boolean takesPlain = urls.stream().anyMatch(url -> url.scheme().equals("http"));
-      return Optional.of(
-          PeerTls.open(
-              tls.files(),
-              tls.outgoing().isEmpty() ? Optional.empty() : Optional.of(tls.outgoingFiles()),
-              tls.policy(),
-              tls.demandsCertificate(),
-              tls.rules().wrongAddress(),
-              takesPlain));
-    } catch (UnusableFile unusable) {
-      if (urls.stream().anyMatch(MemberUrl::isHttps)) {
-        throw StartRefused.because("%s", unusable.getMessage());
-      }
-      log.warn("members with https peer URLs cannot be reached: " + unusable.getMessage());
-      return Optional.empty();
-    }
-  }
-
-  /**
    * Starts the actor system. Retries with another loopback port if another process takes the one
    * that was just free.
    */
-  private void begin(ArteryAddress at) throws StartRefused {
+  void begin(ArteryAddress at) throws StartRefused {
     address = at;
     var member =
         new NodeGuardian.Member(
@@ -590,7 +406,7 @@ public final class RunningMember implements AutoCloseable {
     }
   }
 
-  private static void release(DataDirectory directory) {
+  static void release(DataDirectory directory) {
     try {
       directory.close();
     } catch (IOException e) {

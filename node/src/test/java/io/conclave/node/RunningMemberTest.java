@@ -26,7 +26,7 @@ final class RunningMemberTest {
   private void refuse(Content content, String... arguments) throws StartRefused {
     FlagValues values = values(arguments);
     NodeSettings settings = NodeSettings.from(values, log.log());
-    RunningMember.refuse(values, content);
+    MemberStart.refuse(values, content);
     settings.peerTls().prepare(settings.listenPeerUrls(), log.log());
     settings.peerTls().checkNames(settings.advertisePeerUrls());
     settings.clientTls().prepare(settings.listenClientUrls(), log.log());

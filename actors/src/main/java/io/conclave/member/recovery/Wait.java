@@ -41,9 +41,28 @@ public enum Wait {
       6,
       "cannot finish the move from etcd, because another member has conflicting data or import"
           + " flags, which its log names: start all other members, or follow \"A move that"
-          + " waits\" in docs/migrate-reference.md");
+          + " waits\" in docs/migrate-reference.md"),
+  JOIN_LACKS_FOUNDERS(
+      7,
+      "has an empty data directory, and founds a cluster only when all members in --initial-cluster"
+          + " respond without data: start the ones that its log and /readyz name"),
+  JOIN_LACKS_LEADER(
+      8,
+      "has an empty data directory, and its cluster has no leader: check the volumes, and start the"
+          + " members that have data. If a majority is lost, follow \"Quorum lost for good\" in"
+          + " docs/recovery.md"),
+  JOIN_NOT_ADMITTED(
+      9,
+      "has an empty data directory, and waits for the cluster to admit it: its log and /readyz give"
+          + " the reason"),
+  DELAYS_REPLACEMENT(
+      10,
+      "puts off the replacement of a peer that has lost its data directory repeatedly: check the"
+          + " volume of that peer, which the log names");
 
-  /** The response header with the label of a moving member, which no cluster reports yet. */
+  /**
+   * The response header with the label of a moving or joining member, which no cluster reports yet.
+   */
   public static final String HEADER = "x-conclave-waiting";
 
   private final long mask;

@@ -25,7 +25,7 @@ public final class MembershipCodec {
    * therefore still decode the entry, and stops with the right advice at the command version before
    * it. A new flag would look like damage to that program.
    */
-  private static final String STANDBY = "standby";
+  private static final String STANDBY = Membership.STANDBY_MARK;
 
   private MembershipCodec() {}
 

@@ -25,11 +25,14 @@ public record Membership(NavigableMap<MemberId, Member> members, NavigableSet<Me
   /** Maximum number of members in a cluster, voters and learners together. */
   public static final int MEMBERS_MAX = 64;
 
+  /** The name under which the log stores a standby. */
+  public static final String STANDBY_MARK = "standby";
+
   /**
    * One member, as recorded in the log.
    *
-   * @param name its name in the initial cluster, or "" for a member added at run time (which later
-   *     publishes its name as an attribute in the key space)
+   * @param name its name in the initial cluster, or "" for a member that an operator added (which
+   *     later publishes its name as an attribute in the key space)
    * @param peerUrls its peer URLs; sorted, not empty
    * @param learner whether it does not vote yet
    * @param standby whether it is a learner that the leader promotes only on request
@@ -45,6 +48,11 @@ public record Membership(NavigableMap<MemberId, Member> members, NavigableSet<Me
     /** Creates a voter, or a learner that the leader promotes as soon as it has caught up. */
     public Member(MemberId id, String name, List<String> peerUrls, boolean learner) {
       this(id, name, peerUrls, learner, false);
+    }
+
+    /** Returns a learner with a name, unless that is the one by which the log marks a standby. */
+    public static Member named(MemberId id, String name, List<String> peerUrls) {
+      return new Member(id, name.equals(STANDBY_MARK) ? "" : name, peerUrls, true);
     }
 
     /** Returns a learner that stays one until its promotion is requested. */

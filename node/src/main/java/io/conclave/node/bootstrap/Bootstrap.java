@@ -147,7 +147,7 @@ public record Bootstrap(
    *
    * @throws StartRefused if the initial cluster does not match this member
    */
-  static void verify(NodeSettings settings) throws StartRefused {
+  public static void verify(NodeSettings settings) throws StartRefused {
     InitialCluster cluster = settings.initialCluster();
     List<MemberUrl> own = cluster.members().get(settings.name());
     if (own == null) {

@@ -19,7 +19,7 @@ import java.util.function.Consumer;
  * their cluster ({@code --initial-cluster-state existing}), or checks that it may be a founder,
  * which it may not if the others know it as already started (spec v2-cluster §6).
  */
-final class Joining {
+public final class Joining {
   static final Duration JOIN_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration BOOTSTRAP_TIMEOUT = Duration.ofSeconds(1);
 
@@ -42,7 +42,7 @@ final class Joining {
    * @throws StartRefused if no member responds, or the cluster is not the one that the flags
    *     describe
    */
-  static Bootstrap join(NodeSettings settings, StartupLog log) throws StartRefused {
+  public static Bootstrap join(NodeSettings settings, StartupLog log) throws StartRefused {
     return new Joining(settings, JOIN_TIMEOUT, log::warn).join();
   }
 

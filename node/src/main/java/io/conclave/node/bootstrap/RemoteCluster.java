@@ -74,7 +74,7 @@ public record RemoteCluster(long clusterId, List<Member> members) {
     }
 
     /** Returns the note that a member serves at {@code path}, or "" if it has none. */
-    Optional<String> note(List<MemberUrl> peerUrls, String path) {
+    public Optional<String> note(List<MemberUrl> peerUrls, String path) {
       return first(
           peerUrls,
           path,

@@ -288,6 +288,18 @@ public enum Flag {
       BOOLEAN,
       "false",
       "Lets revisions jump on import, for data that is older than what clients have seen."),
+  AUTO_JOIN(
+      Section.CLUSTERING,
+      OBEYED,
+      BOOLEAN,
+      "false",
+      "Lets a member with an empty data directory join or found the cluster by itself."),
+  AUTO_JOIN_SECRET_FILE(
+      Section.CLUSTERING,
+      OBEYED,
+      TEXT,
+      "",
+      "A file with the secret by which a member proves itself for --auto-join."),
   HOLD_VERSION(
       Section.CLUSTERING,
       OBEYED,

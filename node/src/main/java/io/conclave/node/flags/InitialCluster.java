@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -50,6 +51,14 @@ public record InitialCluster(SortedMap<String, List<MemberUrl>> members) {
           .addAll(MemberUrl.parseList(item.url()));
     }
     return new InitialCluster(members);
+  }
+
+  /** Returns the URLs by name, in the form and order in which the log has them. */
+  public Map<String, List<String>> texts() {
+    var texts = new TreeMap<String, List<String>>();
+    members.forEach(
+        (name, urls) -> texts.put(name, urls.stream().map(MemberUrl::toString).sorted().toList()));
+    return texts;
   }
 
   /** Whether any URL occurs twice. */

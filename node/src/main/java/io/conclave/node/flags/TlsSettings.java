@@ -103,6 +103,11 @@ public record TlsSettings(
     return rules.demandsCertificate();
   }
 
+  /** Whether the certificate of a server is checked against a CA that the flags name. */
+  public boolean verifiesWithCa() {
+    return hasCa() && autoTls.isEmpty();
+  }
+
   public boolean clientCertUsers() {
     return rules.clientCertUsers();
   }

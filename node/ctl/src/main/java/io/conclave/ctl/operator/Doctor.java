@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** Implements {@code doctor}: queries all members of a cluster and prints its {@link Diagnosis}. */
 public final class Doctor {
@@ -73,11 +74,14 @@ public final class Doctor {
    */
   public void run() throws Failure {
     List<FailedEndpoint> failed = failedEndpoints();
-    // Members that wait for each other in a move have published nothing yet.
-    boolean awaitsMove =
-        failed.stream()
-            .anyMatch(endpoint -> endpoint.problem().contains(Wait.MOVE_LACKS_MAJORITY.advice()));
-    List<Json> listed = awaitsMove ? List.of() : members(failed);
+    // Members that wait for each other have published nothing yet.
+    boolean awaitsOthers =
+        Stream.of(Wait.MOVE_LACKS_MAJORITY, Wait.JOIN_LACKS_FOUNDERS)
+            .anyMatch(
+                wait ->
+                    failed.stream()
+                        .anyMatch(endpoint -> endpoint.problem().contains(wait.advice())));
+    List<Json> listed = awaitsOthers ? List.of() : members(failed);
     List<String> findings = new ArrayList<>();
     List<String> notes = new ArrayList<>();
     if (listed.isEmpty()) {
@@ -157,7 +161,8 @@ public final class Doctor {
             .ifPresent(
                 wait ->
                     failed.add(new FailedEndpoint(url, url + " " + wait.advice() + ".", false)));
-        if (!version.body().utf8().contains("\"etcdserver\"")) {
+        if (!version.headers().containsKey(Wait.HEADER)
+            && !version.body().utf8().contains("\"etcdserver\"")) {
           String problem =
               TlsAdvice.of(url, version)
                   .orElse(url + " is not a member of a cluster: remove it from --endpoints.");

@@ -1,0 +1,63 @@
+package io.conclave.member.recovery;
+
+import io.conclave.keyspace.state.ClusterMember;
+import io.conclave.raft.core.MemberId;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * The state of the process at a peer URL, as {@code --auto-join} sees it. The component names of
+ * {@link Empty}, {@link Running} and their parts are a format between members, and may only grow.
+ */
+public sealed interface JoinReport {
+  /**
+   * A process that waits on an empty data directory.
+   *
+   * @param ticket the random id under which this process, and no later one, would join
+   * @param plan a digest of the flags with which it would found a cluster
+   * @param founds whether it has decided to found a cluster
+   */
+  record Empty(String name, List<String> peerUrls, MemberId ticket, String plan, boolean founds)
+      implements JoinReport {}
+
+  /**
+   * A member that has {@code --auto-join} and has read its data.
+   *
+   * @param plan as for {@link Empty} while its cluster has never had a leader, and otherwise ""
+   * @param members the committed configuration
+   * @param verdicts its decisions on the empty processes that it has found
+   */
+  record Running(
+      long clusterId,
+      MemberId self,
+      boolean leads,
+      String plan,
+      List<ClusterMember> members,
+      Set<MemberId> removed,
+      List<Verdict> verdicts)
+      implements JoinReport {
+    Optional<Verdict> verdictOn(MemberId ticket) {
+      return verdicts.stream().filter(verdict -> verdict.ticket().equals(ticket)).findFirst();
+    }
+  }
+
+  /** A member without {@code --auto-join}. */
+  record Manual(List<ClusterMember> members) implements JoinReport {}
+
+  /** There is no usable response, so the directory behind the URL may have data. */
+  record Unknown(String reason) implements JoinReport {}
+
+  /**
+   * One member's decision on an empty process.
+   *
+   * @param replaces the entry to remove first, or {@link MemberId#NONE}
+   * @param standby whether the earlier entry was a learner that is promoted only on request
+   * @param objection the cause and remedy of a refusal, or "" if the member consents
+   */
+  record Verdict(MemberId ticket, MemberId replaces, boolean standby, String objection) {
+    public boolean consents() {
+      return objection.isEmpty();
+    }
+  }
+}

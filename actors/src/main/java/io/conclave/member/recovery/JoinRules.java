@@ -1,0 +1,152 @@
+package io.conclave.member.recovery;
+
+import io.conclave.keyspace.state.ClusterMember;
+import io.conclave.member.recovery.JoinReport.Empty;
+import io.conclave.member.recovery.JoinReport.Manual;
+import io.conclave.member.recovery.JoinReport.Running;
+import io.conclave.member.recovery.JoinReport.Unknown;
+import io.conclave.member.recovery.JoinReport.Verdict;
+import io.conclave.raft.core.MemberId;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Decides how a process with {@code --auto-join} starts. {@link Admissions} decides for the members
+ * that already run. The comments name the rows of ADR 18.
+ */
+public final class JoinRules {
+  private JoinRules() {}
+
+  /** The next step of a process on an empty directory. */
+  public sealed interface Step {
+    /** It founds the cluster of its flags. */
+    record Found() implements Step {}
+
+    /** It starts as the learner {@code id} of {@code cluster}. */
+    record Join(MemberId id, Running cluster) implements Step {}
+
+    /** It joins as with {@code --initial-cluster-state existing}. */
+    record JoinManually() implements Step {}
+
+    /** It asks again under a new ticket, because the cluster has removed the current one. */
+    record RenewTicket() implements Step {}
+
+    /** It asks again. */
+    record Hold(Wait state, String reason) implements Step {}
+  }
+
+  /**
+   * Returns the next step of the process {@code self}.
+   *
+   * @param mayFound false with {@code --initial-cluster-state existing}
+   * @param wasChallenged whether a member of a cluster has lately looked for this process
+   * @param peers the report of every other initial member, and of the members that these list, by
+   *     name
+   */
+  public static Step next(
+      Empty self, boolean mayFound, boolean wasChallenged, Map<String, JoinReport> peers) {
+    List<Running> running = running(peers.values());
+    if (running.stream().anyMatch(peer -> peer.removed().contains(self.ticket()))) {
+      return new Step.RenewTicket();
+    }
+    // J2. A follower may lag, and show an entry as unused whose member has run since.
+    Optional<Running> leader = running.stream().filter(Running::leads).findFirst();
+    if (leader.isPresent()) {
+      return leader.get().members().stream()
+          .filter(entry -> isFor(entry, self))
+          .<Step>map(entry -> new Step.Join(entry.id(), leader.get()))
+          .findFirst()
+          .orElseGet(() -> new Step.Hold(Wait.JOIN_NOT_ADMITTED, objections(self, peers)));
+    }
+    for (JoinReport report : peers.values()) {
+      if (report instanceof Manual(List<ClusterMember> members)) {
+        return members.stream().anyMatch(entry -> isUnusedAt(entry, self.peerUrls()))
+            ? new Step.JoinManually()
+            : new Step.Hold(Wait.JOIN_NOT_ADMITTED, objections(self, peers));
+      }
+    }
+    List<String> obstacles = new ArrayList<>();
+    peers.forEach(
+        (name, report) ->
+            obstacle(self, report).ifPresent(text -> obstacles.add(name + " " + text)));
+    if (running.stream().anyMatch(peer -> peer.plan().isEmpty())) { // J3
+      return new Step.Hold(Wait.JOIN_LACKS_LEADER, String.join("; ", obstacles));
+    }
+    if (!mayFound) {
+      obstacles.add("--initial-cluster-state=existing forbids a new cluster");
+    }
+    if (wasChallenged && obstacles.isEmpty()) {
+      obstacles.add("a cluster already knows this peer URL: add its members to --initial-cluster");
+    }
+    return obstacles.isEmpty() // J1
+        ? new Step.Found()
+        : new Step.Hold(Wait.JOIN_LACKS_FOUNDERS, String.join("; ", obstacles));
+  }
+
+  /** Whether the member {@code id} was removed, and an operator has added its URLs again (J6). */
+  public static boolean isAddedAgain(
+      long clusterId, MemberId id, List<String> peerUrls, Collection<JoinReport> peers) {
+    return running(peers).stream()
+        .filter(
+            peer -> peer.leads() && peer.clusterId() == clusterId && peer.removed().contains(id))
+        .flatMap(leader -> leader.members().stream())
+        .anyMatch(entry -> isUnusedAt(entry, peerUrls));
+  }
+
+  /** Whether {@code process} may start under the id of {@code entry}. */
+  static boolean isFor(ClusterMember entry, Empty process) {
+    return entry.id().equals(process.ticket()) || isUnusedAt(entry, process.peerUrls());
+  }
+
+  /** Only the entries of {@code member add} lack a name, and they get one before they may vote. */
+  private static boolean isUnusedAt(ClusterMember entry, List<String> peerUrls) {
+    return entry.name().isEmpty()
+        && entry.clientUrls().isEmpty()
+        && entry.peerUrls().equals(peerUrls);
+  }
+
+  private static Optional<String> obstacle(Empty self, JoinReport report) {
+    Optional<String> otherPlan =
+        Optional.of("has another --initial-cluster, --initial-cluster-token or --restore-from");
+    return switch (report) {
+      case Empty peer -> peer.plan().equals(self.plan()) ? Optional.empty() : otherPlan;
+      case Running peer when !peer.plan().isEmpty() ->
+          peer.plan().equals(self.plan()) ? Optional.empty() : otherPlan;
+      case Unknown(String reason) -> Optional.of("does not respond (" + reason + ")");
+      default -> Optional.of("has data, but its cluster has no leader");
+    };
+  }
+
+  private static String objections(Empty self, Map<String, JoinReport> peers) {
+    List<String> found = new ArrayList<>();
+    peers.forEach(
+        (name, report) -> {
+          if (report instanceof Manual) {
+            found.add(name + " runs without --auto-join");
+          } else if (report instanceof Running peer) {
+            String objection =
+                peer.verdictOn(self.ticket())
+                    .map(Verdict::objection)
+                    .orElseGet(() -> whyUnseen(self, peer));
+            if (!objection.isEmpty()) {
+              found.add(name + " says: " + objection);
+            }
+          }
+        });
+    return found.isEmpty() ? "the leader has yet to change the members" : String.join("; ", found);
+  }
+
+  private static String whyUnseen(Empty self, Running peer) {
+    return peer.members().stream().anyMatch(entry -> entry.peerUrls().equals(self.peerUrls()))
+        ? "the earlier member has responded in the last seconds, or its peer URL does not lead to"
+            + " this process"
+        : "this peer URL is not in my --initial-cluster, or does not lead to this process";
+  }
+
+  private static List<Running> running(Collection<JoinReport> reports) {
+    return reports.stream().filter(Running.class::isInstance).map(Running.class::cast).toList();
+  }
+}

@@ -1,0 +1,231 @@
+package io.conclave.node.autojoin;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.MapperFeature;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import io.conclave.base.Bytes;
+import io.conclave.keyspace.state.ClusterMember;
+import io.conclave.member.recovery.Admissions.Candidate;
+import io.conclave.member.recovery.JoinReport;
+import io.conclave.member.recovery.JoinReport.Empty;
+import io.conclave.member.recovery.JoinReport.Running;
+import io.conclave.net.http.MemberUrl;
+import io.conclave.net.http.Responses;
+import io.conclave.node.bootstrap.RemoteCluster;
+import io.conclave.node.flags.NodeSettings;
+import io.conclave.node.flags.StartRefused;
+import io.conclave.raft.core.Membership;
+import java.security.GeneralSecurityException;
+import java.security.MessageDigest;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import javax.crypto.Mac;
+import javax.crypto.spec.SecretKeySpec;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+
+/**
+ * Encodes and fetches the reports at {@value #PATH} of the peer URLs. A request changes nothing. It
+ * may carry a challenge, which an empty process signs with the shared secret.
+ */
+final class JoinProtocol {
+  static final String PATH = "/auto-join";
+  static final String CHALLENGE = "challenge=";
+
+  private static final Duration TIMEOUT = Duration.ofSeconds(3);
+  private static final String MAC = "HmacSHA256";
+  private static final ObjectMapper JSON =
+      JsonMapper.builder()
+          .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+          .enable(DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES)
+          .disable(MapperFeature.AUTO_DETECT_IS_GETTERS)
+          .build();
+
+  private final NodeSettings settings;
+
+  private record Signed(JoinReport report, String signature) {}
+
+  JoinProtocol(NodeSettings settings) {
+    this.settings = settings;
+  }
+
+  /** Returns the digest of the flags on which all founders must agree. */
+  String plan() {
+    String flags =
+        settings.initialCluster()
+            + " "
+            + settings.clusterToken()
+            + " "
+            + settings.restoreFrom().isPresent();
+    return UUID.nameUUIDFromBytes(Bytes.utf8(flags).toArray()).toString();
+  }
+
+  static HttpResponse response(Running report) {
+    return json(Map.of("running", report));
+  }
+
+  HttpResponse response(Empty report, String query) {
+    return json(Map.of("empty", report, "signature", sign(report, query).orElse("")));
+  }
+
+  private static HttpResponse json(Map<String, Object> fields) {
+    return Responses.of(200, Responses.JSON, JSON.valueToTree(fields).toString());
+  }
+
+  /** Asks the other initial members, and then the further members that these know. */
+  Map<String, JoinReport> survey() {
+    Map<String, List<String>> initial = settings.initialCluster().texts();
+    Map<String, List<String>> others = new TreeMap<>(initial);
+    others.remove(settings.name());
+    Map<String, JoinReport> reports = askAll(others);
+    Map<String, List<String>> further = new TreeMap<>();
+    for (JoinReport report : reports.values()) {
+      if (report instanceof Running peer) {
+        peer.members().stream()
+            .limit(Membership.MEMBERS_MAX)
+            .filter(member -> !initial.containsValue(member.peerUrls()))
+            .forEach(member -> further.put("member " + member.id(), member.peerUrls()));
+      }
+    }
+    reports.putAll(askAll(further));
+    return reports;
+  }
+
+  private Map<String, JoinReport> askAll(Map<String, List<String>> urlsByName) {
+    Map<String, JoinReport> reports = new TreeMap<>();
+    inParallel(urlsByName.entrySet(), peer -> Map.entry(peer.getKey(), ask(peer.getValue())))
+        .forEach(report -> reports.put(report.getKey(), report.getValue()));
+    return reports;
+  }
+
+  JoinReport ask(List<String> peerUrls) {
+    return fetch(peerUrls, PATH).report();
+  }
+
+  /** Implements {@link Admissions.Port#challenge}. */
+  List<Candidate> challenge(List<List<String>> peerUrls) {
+    return inParallel(peerUrls, this::challengeOne).stream().flatMap(Optional::stream).toList();
+  }
+
+  private Optional<Candidate> challengeOne(List<String> urls) {
+    String query = CHALLENGE + UUID.randomUUID();
+    Signed response = fetch(urls, PATH + "?" + query);
+    if (!(response.report() instanceof Empty process)
+        || !process.peerUrls().equals(urls)
+        || process.ticket().isNone()) {
+      return Optional.empty();
+    }
+    byte[] given = Bytes.utf8(response.signature()).toArray();
+    boolean proven =
+        hasSecret()
+            ? sign(process, query)
+                .filter(own -> MessageDigest.isEqual(Bytes.utf8(own).toArray(), given))
+                .isPresent()
+            : settings.peerTls().verifiesWithCa()
+                && MemberUrl.parse(urls).stream().allMatch(MemberUrl::isHttps);
+    return Optional.of(new Candidate(process, proven));
+  }
+
+  boolean hasSecret() {
+    return settings.autoJoin().orElseThrow().secretFile().isPresent();
+  }
+
+  /** Returns empty without a secret, and while its file is unusable. */
+  private Optional<String> sign(Empty process, String query) {
+    try {
+      Optional<Bytes> secret = settings.autoJoin().orElseThrow().secret();
+      if (secret.isEmpty()) {
+        return Optional.empty();
+      }
+      Mac mac = Mac.getInstance(MAC);
+      mac.init(new SecretKeySpec(secret.get().toArray(), MAC));
+      String text =
+          String.join(
+              "\n",
+              process.ticket().toString(),
+              String.join(",", process.peerUrls()),
+              query,
+              process.name());
+      return Optional.of(HexFormat.of().formatHex(mac.doFinal(Bytes.utf8(text).toArray())));
+    } catch (StartRefused unusable) {
+      return Optional.empty();
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("every Java platform has " + MAC, e);
+    }
+  }
+
+  private Signed fetch(List<String> peerUrls, String target) {
+    Optional<String> invalid = MemberUrl.problemOf(peerUrls);
+    if (invalid.isPresent()) {
+      return unknown(invalid.get());
+    }
+    List<MemberUrl> urls = MemberUrl.parse(peerUrls);
+    List<String> problems = new ArrayList<>();
+    var client = new RemoteCluster.Client(TIMEOUT, settings.peerTls(), problems::add);
+    return client
+        .note(urls, target)
+        .flatMap(
+            body ->
+                body.isEmpty()
+                    ? client.members(urls).map(JoinProtocol::manual)
+                    : Optional.of(decode(body)))
+        .orElseGet(() -> unknown(String.join(", ", problems)));
+  }
+
+  private static Signed manual(RemoteCluster cluster) {
+    return new Signed(
+        new JoinReport.Manual(
+            cluster.members().stream()
+                .map(
+                    one ->
+                        new ClusterMember(one.id(), one.name(), one.peerUrls(), one.clientUrls()))
+                .toList()),
+        "");
+  }
+
+  private static Signed decode(String body) {
+    Signed foreign = unknown("another program listens at its peer URL");
+    try {
+      JsonNode json = JSON.readTree(body);
+      if (json.hasNonNull("running")) {
+        return new Signed(JSON.treeToValue(json.get("running"), Running.class), "");
+      }
+      return json.hasNonNull("empty")
+          ? new Signed(
+              JSON.treeToValue(json.get("empty"), Empty.class), json.path("signature").asText())
+          : foreign;
+    } catch (JsonProcessingException malformed) {
+      return foreign;
+    }
+  }
+
+  private static Signed unknown(String reason) {
+    return new Signed(new JoinReport.Unknown(reason), "");
+  }
+
+  /**
+   * Uses platform threads, because a slow name lookup would occupy the carrier of a virtual one.
+   */
+  private static <T, R> List<R> inParallel(Collection<T> items, Function<T, R> request) {
+    List<CompletableFuture<R>> pending =
+        items.stream()
+            .map(
+                item ->
+                    CompletableFuture.supplyAsync(
+                        () -> request.apply(item),
+                        Thread.ofPlatform().name("auto-join-request").daemon()::start))
+            .toList();
+    return pending.stream().map(CompletableFuture::join).toList();
+  }
+}
