@@ -79,6 +79,12 @@ final class DemoTest {
   }
 
   @Test
+  @Tag("nightly")
+  void wipedMembersReplaceThemselves() throws Exception {
+    whatADemoClaimsHolds("wipe-members");
+  }
+
+  @Test
   @Tag("campaign")
   void aClaimThatDoesNotHoldFails() throws Exception {
     Outcome outcome = demo("kill-leader", "0");
