@@ -4,6 +4,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The faults that the torture test injects into members and the network between them. */
 enum Fault {
@@ -34,12 +35,34 @@ enum Fault {
   /** The leader is replaced as in {@link #REPLACE}. */
   LEADER_REPLACE,
   /** The removal is requested during a partition, on either side of it. */
-  PARTITION_REPLACE;
+  PARTITION_REPLACE,
+  /** One member is killed, and starts on an empty directory without any operator's command. */
+  WIPE,
+  /** The leader is wiped as in {@link #WIPE}. */
+  LEADER_WIPE;
+
+  /** Whether the members need {@code --auto-join} to recover from this fault. */
+  boolean wipes() {
+    return this == WIPE || this == LEADER_WIPE;
+  }
+
+  boolean removes() {
+    return this == REPLACE || this == LEADER_REPLACE || this == PARTITION_REPLACE;
+  }
 
   /** Whether members must be restarted after this fault. */
   boolean endsProcesses() {
     return switch (this) {
-      case KILL, LEADER_KILL, KILL_ALL, STOP, REPLACE, LEADER_REPLACE, PARTITION_REPLACE -> true;
+      case KILL,
+          LEADER_KILL,
+          KILL_ALL,
+          STOP,
+          REPLACE,
+          LEADER_REPLACE,
+          PARTITION_REPLACE,
+          WIPE,
+          LEADER_WIPE ->
+          true;
       case PAUSE, LEADER_PAUSE, PARTITION, LEADER_PARTITION, ONE_WAY, STALL, FORGET -> false;
     };
   }
@@ -50,14 +73,20 @@ enum Fault {
   }
 
   /**
-   * Parses command line names; {@code all} means all faults.
+   * Parses command line names; {@code all} means all faults that members with default flags
+   * survive.
    *
    * @throws IllegalArgumentException if a name is unknown
    */
   static List<Fault> parse(List<String> words) {
-    return words.contains("all")
-        ? List.of(values())
-        : words.stream().map(Fault::parse).distinct().toList();
+    return words.stream()
+        .flatMap(
+            word ->
+                word.equals("all")
+                    ? Arrays.stream(values()).filter(fault -> !fault.wipes())
+                    : Stream.of(parse(word)))
+        .distinct()
+        .toList();
   }
 
   static String words() {

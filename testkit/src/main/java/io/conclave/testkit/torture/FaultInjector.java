@@ -46,6 +46,8 @@ final class FaultInjector {
       case STALL -> divide(fault, minority(), Link.STALLED);
       case FORGET -> divide(fault, minority(), Link.FORGOTTEN);
       case REPLACE, LEADER_REPLACE, PARTITION_REPLACE -> replace(fault);
+      case WIPE -> wipe(fault, randomMember());
+      case LEADER_WIPE -> wipe(fault, leader());
     };
   }
 
@@ -67,6 +69,11 @@ final class FaultInjector {
       }
     }
     return describe(fault, victims);
+  }
+
+  private String wipe(Fault fault, int member) throws InterruptedException {
+    cluster.wipe(member);
+    return describe(fault, List.of(member));
   }
 
   private String stop(int member) throws InterruptedException {

@@ -42,7 +42,7 @@ final class GracefulStop {
    */
   record Round(long worstMillis, long undisturbedMillis, int failed) {}
 
-  private record Write(long begunNanos, long endedNanos, boolean acknowledged) {
+  record Write(long begunNanos, long endedNanos, boolean acknowledged) {
     private long millis() {
       return TimeUnit.NANOSECONDS.toMillis(endedNanos - begunNanos);
     }
@@ -97,7 +97,7 @@ final class GracefulStop {
     }
   }
 
-  private static Round round(List<Future<List<Write>>> clients, long signalled)
+  static Round round(List<Future<List<Write>>> clients, long signalled)
       throws InterruptedException {
     List<Write> all = new ArrayList<>();
     for (Future<List<Write>> client : clients) {
@@ -121,7 +121,7 @@ final class GracefulStop {
     return new Round(worst, undisturbed, failed);
   }
 
-  private static List<Write> write(List<URI> member, String key, AtomicBoolean ended)
+  static List<Write> write(List<URI> member, String key, AtomicBoolean ended)
       throws InterruptedException {
     List<Write> writes = new ArrayList<>();
     WireRequest put = WireRequest.form("PUT", key, "value=1");

@@ -1,5 +1,6 @@
 package io.conclave.testkit.torture;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.conclave.base.Bytes;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireHeader;
@@ -22,6 +23,9 @@ final class MemberChanges {
   private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(1);
   private static final Duration RETRY = Duration.ofMillis(100);
   private static final Duration LIMIT = Duration.ofSeconds(120);
+
+  /** Covers the longest delay of a repeated replacement by {@code --auto-join}. */
+  private static final Duration VOTE_LIMIT = LIMIT.plusSeconds(640);
 
   private final List<URI> members;
   private final Runnable requireAlive;
@@ -89,6 +93,21 @@ final class MemberChanges {
         unused -> Optional.of(send(via, request).status()).filter(Set.of(204, 409)::contains));
   }
 
+  /** Returns when the member at this client URL lists itself as a voter. */
+  void awaitVote(URI member) throws TimeoutException, InterruptedException {
+    repeat(
+        "promote the member " + member,
+        VOTE_LIMIT,
+        unused -> {
+          JsonNode list = send(member, V3Requests.post("cluster/member/list", "{}")).body();
+          return list.path("members")
+              .valueStream()
+              .filter(entry -> entry.path("ID").equals(list.path("header").path("member_id")))
+              .filter(entry -> !entry.path("isLearner").asBoolean())
+              .findFirst();
+        });
+  }
+
   void forgetRemovals() {
     removedIds.clear();
   }
@@ -109,7 +128,12 @@ final class MemberChanges {
 
   private <T> T repeat(String what, Attempt<T> attempt)
       throws TimeoutException, InterruptedException {
-    long deadline = System.nanoTime() + LIMIT.toNanos();
+    return repeat(what, LIMIT, attempt);
+  }
+
+  private <T> T repeat(String what, Duration limit, Attempt<T> attempt)
+      throws TimeoutException, InterruptedException {
+    long deadline = System.nanoTime() + limit.toNanos();
     while (System.nanoTime() - deadline < 0) {
       requireAlive.run();
       try {
@@ -123,7 +147,7 @@ final class MemberChanges {
       Thread.sleep(RETRY);
     }
     throw new TimeoutException(
-        "the cluster does not %s after %d s without faults".formatted(what, LIMIT.toSeconds()));
+        "the cluster does not %s after %d s without faults".formatted(what, limit.toSeconds()));
   }
 
   private static JsonResponse send(URI member, WireRequest request) throws IOException {

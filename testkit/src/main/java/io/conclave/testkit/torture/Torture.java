@@ -59,7 +59,8 @@ public final class Torture implements Callable<Integer> {
       description =
           "all, none, or some of kill, leader-kill, kill-all, stop, pause, leader-pause, partition,"
               + " leader-partition, one-way, stall, forget, replace, leader-replace,"
-              + " partition-replace")
+              + " partition-replace; wipe and leader-wipe are not part of all, and give the members"
+              + " --auto-join")
   private List<String> faults;
 
   @Option(
@@ -125,14 +126,15 @@ public final class Torture implements Callable<Integer> {
           "measure instead of injecting faults. failover: the time from killing the leader until a"
               + " write succeeds; freeze: the same for a leader that stops responding;"
               + " stop: the longest wait of a write through another member when the"
-              + " leader is asked to stop")
+              + " leader is asked to stop; wipe: the time from the start of a member on an empty"
+              + " directory until it votes, and the failed writes at the others")
   private Optional<Measure> measure;
 
   @Option(
       names = "--kills",
       paramLabel = "N",
       defaultValue = "30",
-      description = "how often --measure ends the leader, 1 to 1000")
+      description = "how often --measure ends a member, 1 to 1000")
   private int kills;
 
   @Option(
@@ -155,7 +157,8 @@ public final class Torture implements Callable<Integer> {
   enum Measure {
     FAILOVER,
     FREEZE,
-    STOP
+    STOP,
+    WIPE
   }
 
   private Torture() {}
@@ -215,6 +218,7 @@ public final class Torture implements Callable<Integer> {
       switch (what) {
         case FAILOVER, FREEZE -> failover(cluster, what == Measure.FREEZE);
         case STOP -> stop(cluster);
+        case WIPE -> wipe(cluster);
       }
     } catch (TimeoutException e) {
       System.out.println(e.getMessage() + "; kept in " + home);
@@ -246,6 +250,14 @@ public final class Torture implements Callable<Integer> {
         "not acknowledged: " + rounds.stream().mapToInt(GracefulStop.Round::failed).sum());
   }
 
+  private void wipe(TortureCluster cluster)
+      throws IOException, InterruptedException, TimeoutException {
+    List<Wipes.Round> rounds = Wipes.measure(cluster, kills, System.err::println);
+    System.out.printf("%d wipes among %d members, from the start to the vote: ", kills, members);
+    System.out.println(spread(rounds.stream().map(Wipes.Round::voteMillis).toList()));
+    System.out.println("not acknowledged: " + rounds.stream().mapToInt(Wipes.Round::failed).sum());
+  }
+
   /** Formats the median and the maximum of a non-empty list. */
   static String spread(List<Long> millis) {
     List<Long> sorted = millis.stream().sorted().toList();
@@ -260,6 +272,12 @@ public final class Torture implements Callable<Integer> {
       throw new IllegalArgumentException("--operator cannot be combined with --fault or --measure");
     }
     List<Fault> chosen = faults.equals(List.of("none")) ? List.of() : Fault.parse(faults);
+    if (measure.equals(Optional.of(Measure.WIPE))) {
+      if (server != Server.CONCLAVE) {
+        throw new IllegalArgumentException("--measure wipe needs --server CONCLAVE");
+      }
+      chosen = List.of(Fault.WIPE);
+    }
     long number = seed.orElseGet(() -> System.nanoTime() & 0xffff_ffffL);
     return new TorturePlan(
         members,

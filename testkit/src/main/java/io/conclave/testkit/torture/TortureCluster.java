@@ -19,6 +19,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -46,8 +48,17 @@ final class TortureCluster implements AutoCloseable {
   /** The value of {@code --initial-cluster-state} for each member. */
   private final String[] clusterStates;
 
+  /** The members that {@link #heal} starts on empty directories. */
+  private final Set<Integer> wiped = new TreeSet<>();
+
+  private final boolean autoJoin;
+
   private TortureCluster(
-      ProcessCluster processes, List<PeerRelay> relays, Optional<Certificates> certificates) {
+      ProcessCluster processes,
+      List<PeerRelay> relays,
+      Optional<Certificates> certificates,
+      boolean autoJoin) {
+    this.autoJoin = autoJoin;
     this.processes = processes;
     this.members = processes.members();
     this.relays = new ArrayList<>(relays);
@@ -77,7 +88,8 @@ final class TortureCluster implements AutoCloseable {
     for (MemberProcess member : processes.members()) {
       relays.add(PeerRelay.open(member.peerUrl(), size));
     }
-    return new TortureCluster(processes, relays, certificates);
+    return new TortureCluster(
+        processes, relays, certificates, plan.faults().stream().anyMatch(Fault::wipes));
   }
 
   int size() {
@@ -122,6 +134,9 @@ final class TortureCluster implements AutoCloseable {
   void start(int member) throws IOException {
     List<String> flags = new ArrayList<>(peerFlags(member));
     flags.addAll(List.of("--initial-cluster-state", clusterStates[member]));
+    if (autoJoin) {
+      flags.add("--auto-join");
+    }
     members.get(member).start(flags);
     running[member] = true;
   }
@@ -158,6 +173,14 @@ final class TortureCluster implements AutoCloseable {
   void kill(int member) throws InterruptedException {
     running[member] = false;
     members.get(member).kill();
+  }
+
+  /** Kills a member, and makes the next {@link #heal} delete its data if a quorum keeps its own. */
+  void wipe(int member) throws InterruptedException {
+    kill(member);
+    if (wiped.size() < (size() - 1) / 2) {
+      wiped.add(member);
+    }
   }
 
   /** Stops a member gracefully and returns its exit code. */
@@ -203,8 +226,8 @@ final class TortureCluster implements AutoCloseable {
   }
 
   /**
-   * Undoes all faults: links are open, paused members go on, ended ones are started, and planned
-   * replacements are completed.
+   * Undoes all faults: links are open, paused members go on, ended ones are started, wiped ones
+   * vote, and planned replacements are completed.
    */
   void heal() throws IOException, InterruptedException, TimeoutException {
     for (int member = 0; member < size(); member++) {
@@ -214,9 +237,16 @@ final class TortureCluster implements AutoCloseable {
       if (isRunning(member)) {
         members.get(member).resume();
       } else if (!running[member]) {
+        if (wiped.contains(member)) {
+          DurableFiles.deleteTree(dataDirectory(member));
+        }
         start(member);
       }
     }
+    for (int member : wiped) {
+      changes.awaitVote(clientUrls().get(member));
+    }
+    wiped.clear();
     for (int member : List.copyOf(leaving.keySet())) {
       replace(member);
     }

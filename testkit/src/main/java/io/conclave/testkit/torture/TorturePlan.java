@@ -40,6 +40,10 @@ record TorturePlan(
     within(problems, "--members", members, 3, 9);
     within(problems, "--seconds", length.toSeconds(), 1, 86_400);
     within(problems, "--rate", rate, 1, 10_000);
+    if (faults.stream().anyMatch(Fault::wipes) && faults.stream().anyMatch(Fault::removes)) {
+      problems.add(
+          "--fault takes either wipes or replacements, because together they can destroy a quorum");
+    }
     if (!problems.isEmpty()) {
       throw new IllegalArgumentException(String.join("; ", problems));
     }

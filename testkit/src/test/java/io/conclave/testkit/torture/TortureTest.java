@@ -44,6 +44,12 @@ class TortureTest {
   }
 
   @Test
+  @Tag("nightly")
+  void soDoesOneWhoseDirectoriesAreWiped() throws Exception {
+    torture("wipe,leader-wipe", 10, 2, 1, false);
+  }
+
+  @Test
   void soDoesOneThatSpeaksTls() throws Exception {
     torture("all", 15, 1, 1, true);
   }
