@@ -50,6 +50,7 @@ public final class Restoration {
   private final Set<Long> unknownLeases = new HashSet<>();
   private final Set<Bytes> keysWithUnknownTtl = new TreeSet<>();
   private boolean hasRewrittenV2Key;
+  private boolean ignoresEnd;
 
   /**
    * A description of the file.
@@ -83,6 +84,14 @@ public final class Restoration {
     this.time = time;
     this.unknownTtl = unknownTtl;
     position.caveat().ifPresent(caveat -> notes.add(caveat + "."));
+  }
+
+  /**
+   * Keeps v2 TTLs from running on after the newest revision, so that a later run gives the same
+   * file.
+   */
+  public void ignoreEndOfArchive() {
+    ignoresEnd = true;
   }
 
   /**
@@ -137,10 +146,12 @@ public final class Restoration {
   /** Returns the time that the file stands for. A revision stands for the time when it was made. */
   private long moment(long lastChange) {
     Instant end = replay.timeline().end();
-    if (time.isBefore(end)) {
+    if (!time.isAfter(end)) {
       return time.toEpochMilli();
     }
-    return replay.target() == replay.timeline().last() ? end.toEpochMilli() : lastChange;
+    return !ignoresEnd && replay.target() == replay.timeline().last()
+        ? end.toEpochMilli()
+        : lastChange;
   }
 
   private void describeAttributes(AuthState auth) {

@@ -61,6 +61,8 @@ final class ArchiveRestore extends AdminCommand {
   @Mixin(name = ArchiveOptions.NAME)
   ArchiveOptions source = new ArchiveOptions();
 
+  @Mixin FounderOptions founder = new FounderOptions();
+
   @Override
   public void run() throws Failure {
     requireCount(arguments, 2, "archive restore needs the directory of the archive and a file");
@@ -72,6 +74,16 @@ final class ArchiveRestore extends AdminCommand {
         isGiven("--to") && !to.strip().equalsIgnoreCase("now")
             ? PastCommand.moment("--to", to)
             : Optional.empty();
+    if (founder.dataDirectory.isPresent() && moment.isEmpty()) {
+      throw Exit.BAD_ARGUMENTS.because(
+          "--for-member needs --to with a revision or a date and time, because the end of the"
+              + " archive can move");
+    }
+    Optional<String> reason = founder.reasonToSkip();
+    if (reason.isPresent()) {
+      printLines("Nothing is restored, because " + reason.get() + ".");
+      return;
+    }
     try (ArchiveFiles files = source.open(arguments.getFirst())) {
       restore(files, moment, ttl);
     } catch (IOException failed) {
@@ -107,11 +119,19 @@ final class ArchiveRestore extends AdminCommand {
       throw Exit.ERROR.because(String.valueOf(failed.getMessage()));
     }
     long newest = archive.highestRevision();
+    boolean isRepeatable = founder.dataDirectory.isPresent();
+    if (isRepeatable) {
+      // The archive may grow between the restores of two members.
+      newest = Math.ceilDiv(newest, KeySpace.RESTORED_INDEX_JUMP) * KeySpace.RESTORED_INDEX_JUMP;
+    }
     long revision = keepRevision ? position.revision() : newest + KeySpace.RESTORED_INDEX_JUMP;
     try (var part = PartFile.open(file, "archive restore", Exit.ERROR)) {
+      var restoration = new Restoration(position, time, ttl, console().err()::println);
+      if (isRepeatable) {
+        restoration.ignoreEndOfArchive();
+      }
       Restoration.Summary summary =
-          new Restoration(position, time, ttl, console().err()::println)
-              .writeTo(Channels.newOutputStream(part.channel()), revision, parent);
+          restoration.writeTo(Channels.newOutputStream(part.channel()), revision, parent);
       part.commit();
       print(file, position, summary);
       choice.forEach(this::printLines);

@@ -85,6 +85,26 @@ class ArchiveRestoreTest {
     writer.close();
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"--to=20", "--to=2026-03-01T14:00:22Z", "--to=2026-03-01T14:00:25Z"})
+  void allFoundersGetTheSameFileWhileTheArchiveGrows(String moment) throws IOException {
+    String founder = "--for-member=" + home.resolve("empty");
+    add(put("/early", 20, 0), 0);
+    writer.commit(20, START.plusSeconds(25));
+    restore(0, founder, moment);
+    Path first = Files.move(file, home.resolve("first.db"));
+    add(put("/late", 30, 0), 0);
+    restore(0, founder, moment);
+    assertEquals(-1, Files.mismatch(first, file));
+    assertTrue(restored().revision() >= 30 + KeySpace.RESTORED_INDEX_JUMP);
+  }
+
+  @Test
+  void aFounderNeedsAFixedMomentAndUsableProbes() {
+    assertContains(restore(128, "--for-member=" + home), "needs --to");
+    assertContains(restore(128, "--unless-ready=member:2381"), "takes URLs such as");
+  }
+
   @Test
   void aTimeSelectsTheRevisionAndTheFileContinuesAboveTheArchive() throws IOException {
     add(put("/early", 20, 0), 0);
