@@ -29,7 +29,9 @@ x-environment: &environment
   ETCD_LISTEN_PEER_URLS: http://0.0.0.0:2380
   ETCD_LISTEN_METRICS_URLS: http://0.0.0.0:2381
   ETCD_INITIAL_CLUSTER: conclave-1=http://conclave-1:2380,conclave-2=http://conclave-2:2380,conclave-3=http://conclave-3:2380
-  # CLUSTER_STATE=existing lets a member with an empty volume join the others.
+  # A member with an empty volume takes its place again by itself.
+  ETCD_AUTO_JOIN: "true"
+  # With CLUSTER_STATE=existing, the members found no new cluster even if all volumes are lost.
   ETCD_INITIAL_CLUSTER_STATE: ${CLUSTER_STATE:-new}
 
 # The members have neither TLS nor users, so their ports are published only to this machine.

@@ -1,13 +1,40 @@
-# Three members in any namespace of Kubernetes. The manual describes this file in docs/containers.md.
+# Three members in any namespace of Kubernetes, rendered from the Helm chart. See docs/containers.md.
 # Put the name of your registry before the image, then run: kubectl apply -f statefulset.yaml
-
-# Clients connect to http://conclave:2379, which leads to the members that have a quorum.
+# Only members may connect to the peer port.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: conclave
+  labels: {app.kubernetes.io/name: conclave}
+spec:
+  podSelector:
+    matchLabels: {app.kubernetes.io/name: conclave}
+  policyTypes: [Ingress]
+  ingress:
+    - ports: [{port: 2379}, {port: 2381}]
+    - ports: [{port: 2380}]
+      from:
+        - podSelector:
+            matchLabels: {app.kubernetes.io/name: conclave}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: conclave
+  labels: {app.kubernetes.io/name: conclave}
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {app.kubernetes.io/name: conclave}
+---
+# Clients connect to this Service, which leads to the members that have a quorum.
 apiVersion: v1
 kind: Service
 metadata:
   name: conclave
   labels: {app.kubernetes.io/name: conclave}
 spec:
+  type: ClusterIP
   selector: {app.kubernetes.io/name: conclave}
   ports:
     - {name: client, port: 2379, targetPort: client}
@@ -28,33 +55,6 @@ spec:
     - {name: peer, port: 2380, targetPort: peer}
     - {name: metrics, port: 2381, targetPort: metrics}
 ---
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: conclave
-  labels: {app.kubernetes.io/name: conclave}
-spec:
-  maxUnavailable: 1
-  selector:
-    matchLabels: {app.kubernetes.io/name: conclave}
----
-# The peer port has no TLS, so only members may connect to it. Every pod may connect to the other two ports.
-apiVersion: networking.k8s.io/v1
-kind: NetworkPolicy
-metadata:
-  name: conclave
-  labels: {app.kubernetes.io/name: conclave}
-spec:
-  podSelector:
-    matchLabels: {app.kubernetes.io/name: conclave}
-  policyTypes: [Ingress]
-  ingress:
-    - ports: [{port: 2379}, {port: 2381}]
-    - ports: [{port: 2380}]
-      from:
-        - podSelector:
-            matchLabels: {app.kubernetes.io/name: conclave}
----
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -62,7 +62,7 @@ metadata:
   labels: {app.kubernetes.io/name: conclave}
 spec:
   serviceName: conclave-members
-  # Changing this number does not change the members of the cluster.
+  # Changing only this number does not change the members of the cluster.
   replicas: 3
   # The first pod cannot become ready alone. Updates still replace one pod at a time.
   podManagementPolicy: Parallel
@@ -71,30 +71,42 @@ spec:
     matchLabels: {app.kubernetes.io/name: conclave}
   template:
     metadata:
-      labels: {app.kubernetes.io/name: conclave}
+      labels:
+        app.kubernetes.io/name: conclave
     spec:
       automountServiceAccountToken: false
       # A Service named etcd would otherwise add variables that begin with ETCD_.
       enableServiceLinks: false
       securityContext:
-        runAsNonRoot: true
-        runAsUser: 2379
-        runAsGroup: 2379
         fsGroup: 2379
         fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: {type: RuntimeDefault}
+        runAsGroup: 2379
+        runAsNonRoot: true
+        runAsUser: 2379
+        seccompProfile:
+          type: RuntimeDefault
       affinity:
         podAntiAffinity:
-          # This is only a preference, so that the pods also start on fewer than three nodes.
           preferredDuringSchedulingIgnoredDuringExecution:
             - weight: 100
               podAffinityTerm:
                 topologyKey: kubernetes.io/hostname
                 labelSelector:
                   matchLabels: {app.kubernetes.io/name: conclave}
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: topology.kubernetes.io/zone
+                labelSelector:
+                  matchLabels: {app.kubernetes.io/name: conclave}
       containers:
         - name: conclave
           image: conclave:dev
+          imagePullPolicy: IfNotPresent
+          terminationMessagePolicy: FallbackToLogsOnError
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
           args:
             - --name=$(POD)
             - --listen-peer-urls=http://0.0.0.0:2380
@@ -111,11 +123,17 @@ spec:
                 fieldRef: {fieldPath: metadata.namespace}
             - name: DOMAIN
               value: conclave-members.$(NAMESPACE).svc
-            # After the first start, make a member with an empty volume join instead of founding a cluster:
+            # Unlike the flag, the variable lets the image of release 1.1.0 start after a rollback.
+            - {name: ETCD_AUTO_JOIN, value: "true"}
+            # With this optional ConfigMap, the members found no new cluster even if all volumes are lost:
             #   kubectl create configmap conclave --from-literal=cluster-state=existing
             - name: ETCD_INITIAL_CLUSTER_STATE
               valueFrom:
                 configMapKeyRef: {name: conclave, key: cluster-state, optional: true}
+            # After a lost quorum, the operator sets this annotation on one pod.
+            - name: ETCD_FORCE_NEW_CLUSTER
+              valueFrom:
+                fieldRef: {fieldPath: "metadata.annotations['force-new-cluster']"}
           ports:
             - {name: client, containerPort: 2379}
             - {name: peer, containerPort: 2380}
@@ -136,20 +154,17 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 5
             failureThreshold: 3
-          # The heap is 55 % of the memory limit. There is no CPU limit, because throttling delays heartbeats.
           resources:
-            requests: {cpu: 500m, memory: 1Gi}
-            limits: {memory: 1Gi}
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
+            limits:
+              memory: 1Gi
+            requests:
+              cpu: 500m
+              memory: 1Gi
           volumeMounts:
             - {name: data, mountPath: /data}
             - {name: tmp, mountPath: /tmp}
       volumes:
-        - name: tmp
-          emptyDir: {}
+        - {name: tmp, emptyDir: {}}
   volumeClaimTemplates:
     - metadata:
         name: data

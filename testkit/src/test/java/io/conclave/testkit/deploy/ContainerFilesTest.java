@@ -163,7 +163,9 @@ final class ContainerFilesTest {
       if (variable.has("value")) {
         ofPod.put(name, expand(variable.get("value"), ofPod));
       } else if (!variable.at("/valueFrom/configMapKeyRef/optional").asBoolean()) {
-        ofPod.put(name, fields.get(variable.requiredAt("/valueFrom/fieldRef/fieldPath").asText()));
+        ofPod.put(
+            name,
+            fields.getOrDefault(variable.requiredAt("/valueFrom/fieldRef/fieldPath").asText(), ""));
       }
     }
     List<String> flags = new ArrayList<>();
@@ -188,7 +190,11 @@ final class ContainerFilesTest {
   }
 
   private static JsonNode object(String kind, String name) throws IOException {
-    String file = text("containers/statefulset.yaml");
+    return object(text("containers/statefulset.yaml"), kind, name);
+  }
+
+  /** Finds an object in the text of a file with several documents. */
+  static JsonNode object(String file, String kind, String name) throws IOException {
     return YAML.readerFor(JsonNode.class).<JsonNode>readValues(file).readAll().stream()
         .filter(object -> object.path("kind").asText().equals(kind))
         .filter(object -> object.at("/metadata/name").asText().equals(name))

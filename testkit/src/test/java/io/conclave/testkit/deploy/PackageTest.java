@@ -1,6 +1,7 @@
 package io.conclave.testkit.deploy;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -54,6 +55,9 @@ final class PackageTest {
     assertTrue(run(home, tree + "/bin/etcdutl", "version").startsWith("etcdutl version: 3."));
     assertExist(tree, "bin/etcd", "README.md", "LICENSE", "docs/install.md");
     assertExist(tree, "proto/conclavepb/history.proto", "proto/etcdserverpb/header.proto");
+    assertExist(tree, "helm/conclave/values.schema.json", "helm/conclave/alerts/alerts.yml");
+    assertFalse(
+        Files.readString(tree.resolve("helm/conclave/Chart.yaml")).contains("Version: dev"));
     String readme = Files.readString(tree.resolve("README.md"));
     assertTrue(readme.contains(" conclavectl get /message") && readme.contains("License"), readme);
     assertEquals(

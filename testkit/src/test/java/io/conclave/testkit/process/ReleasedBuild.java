@@ -26,9 +26,13 @@ final class ReleasedBuild {
    * conclave.released} names the {@code bin/conclave} of an installed one.
    */
   static LaunchCommand member() throws Exception {
-    String installed = System.getProperty("conclave.released", "");
-    return LaunchCommand.installed(installed.isBlank() ? cached() : Path.of(installed))
+    return LaunchCommand.installed(launcher())
         .under(List.of("env", "JAVA_OPTS=-Xms32m -Xmx256m -XX:TieredStopAtLevel=1"));
+  }
+
+  static Path launcher() throws Exception {
+    String installed = System.getProperty("conclave.released", "");
+    return installed.isBlank() ? cached() : Path.of(installed);
   }
 
   /** Returns the launcher of the cached build, which all checkouts of this user share. */

@@ -1,0 +1,1 @@
+../../../prometheus/archive-alerts.yml
