@@ -7,6 +7,7 @@ import io.conclave.member.recovery.JoinReport.Running;
 import io.conclave.member.recovery.JoinReport.Unknown;
 import io.conclave.member.recovery.JoinReport.Verdict;
 import io.conclave.raft.core.MemberId;
+import io.conclave.raft.core.Membership;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -80,6 +81,10 @@ public final class JoinRules {
     }
     if (wasChallenged && obstacles.isEmpty()) {
       obstacles.add("a cluster already knows this peer URL: add its members to --initial-cluster");
+    }
+    // They may know an earlier directory of this founder, and would then refuse its id for ever.
+    if (obstacles.isEmpty() && running.size() >= Membership.quorumOf(peers.size() + 1)) {
+      obstacles.add("a quorum has founded the cluster, and is electing a leader");
     }
     return obstacles.isEmpty() // J1
         ? new Step.Found()
