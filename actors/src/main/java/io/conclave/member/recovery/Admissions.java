@@ -224,6 +224,9 @@ public final class Admissions {
 
   /** Returns the next change if all responding voters share the verdict, and are a quorum (J2). */
   private Optional<Change> agreedChange(Facts facts, Empty process, Verdict own) {
+    Consent first = consents.get(process.peerUrls());
+    boolean followsRemoval =
+        own.replaces().isNone() && first != null && !first.verdict().replaces().isNone();
     List<Verdict> agreeing = new ArrayList<>(List.of(own));
     for (ClusterMember voter : facts.members()) {
       MemberId id = voter.id();
@@ -232,10 +235,13 @@ public final class Admissions {
           || !facts.reachable().contains(id)) {
         continue;
       }
-      Optional<Verdict> theirs =
-          port.ask(voter) instanceof Running peer && peer.self().equals(id)
-              ? peer.verdictOn(own.ticket())
-              : Optional.empty();
+      if (!(port.ask(voter) instanceof Running peer) || !peer.self().equals(id)) {
+        return Optional.empty();
+      }
+      Optional<Verdict> theirs = peer.verdictOn(own.ticket());
+      if (theirs.isEmpty() && followsRemoval) {
+        continue; // a voter that has started since then may not know the URL
+      }
       if (theirs.isEmpty()
           || !theirs.get().consents()
           || !theirs.get().replaces().equals(own.replaces())) {
