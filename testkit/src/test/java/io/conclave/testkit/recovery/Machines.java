@@ -17,7 +17,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** The machines of one cluster in virtual time, with a network that loses nothing. */
+/** The machines of one cluster in virtual time. The network loses nothing by itself. */
 final class Machines {
   static final long TICK_NANOS = 250_000_000;
   static final int TICKS_PER_SECOND = 4;
@@ -30,7 +30,17 @@ final class Machines {
 
   final Map<Integer, MemberRun> running = new TreeMap<>();
   final Map<Integer, String> exits = new TreeMap<>();
+
+  /** The places that exchange no messages with the others. */
+  final Set<Integer> cutOff = new TreeSet<>();
+
+  Runnable afterTick = () -> {};
+  Runnable afterTask = () -> {};
   long nanos;
+
+  /** The number of journal events and pin files that all members have stored. */
+  int diskWrites;
+
   private final Queue<Runnable> pending = new ArrayDeque<>();
 
   Machines(List<Volume> volumes, long nanos, long seed) {
@@ -59,6 +69,7 @@ final class Machines {
         member.soon(MemberLoop::tick);
         settle();
       }
+      afterTick.run();
     }
   }
 
@@ -79,7 +90,12 @@ final class Machines {
   void settle() {
     while (!pending.isEmpty()) {
       pending.remove().run();
+      afterTask.run();
     }
+  }
+
+  boolean connects(int from, int to) {
+    return !cutOff.contains(from) && !cutOff.contains(to);
   }
 
   void send(MemberRun from, String address, PeerLane lane, PeerEnvelope envelope) {
@@ -90,7 +106,7 @@ final class Machines {
             : Optional.of(envelope);
     soon(
         () ->
-            sent.filter(unused -> running.containsKey(to))
+            sent.filter(unused -> running.containsKey(to) && connects(from.place, to))
                 .ifPresent(arrived -> running.get(to).receive(from, lane, arrived)));
   }
 

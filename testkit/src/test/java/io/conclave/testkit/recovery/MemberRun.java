@@ -31,6 +31,7 @@ import io.conclave.raft.core.Input;
 import io.conclave.raft.core.JournalEvent;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberId;
+import io.conclave.raft.core.Proposal;
 import io.conclave.raft.core.ProposalTracker;
 import io.conclave.raft.core.ProposalTracker.Attached;
 import io.conclave.raft.core.RaftCore;
@@ -62,8 +63,8 @@ final class MemberRun implements MemberPort, AgreementPort, PeerHandshakes.Effec
   final int place;
   final MemberLoop loop;
   private final Machines machines;
-  private final Volume volume;
-  private final PeerDirectory directory;
+  final Volume volume;
+  final PeerDirectory directory;
   private final AppliedTree applied;
   private Optional<KeySpace> received = Optional.empty();
 
@@ -118,6 +119,17 @@ final class MemberRun implements MemberPort, AgreementPort, PeerHandshakes.Effec
     if (loop.core().leader().isNone() || volume.alarm.differs()) {
       return false;
     }
+    List<Outcome> outcomes =
+        propose(new Proposal.Command(CommandCodec.encode(Volume.set(key, key))));
+    machines.settle();
+    if (outcomes.isEmpty()) {
+      machines.run(1);
+    }
+    return !outcomes.isEmpty();
+  }
+
+  /** Returns a list that gets the outcome when this member has applied the proposal. */
+  List<Outcome> propose(Proposal.Content content) {
     List<Outcome> outcomes = new ArrayList<>();
     var client =
         new Proposer() {
@@ -129,16 +141,8 @@ final class MemberRun implements MemberPort, AgreementPort, PeerHandshakes.Effec
           @Override
           public void failed(ProposalTracker.Failure why) {}
         };
-    soon(
-        member ->
-            member.take(
-                new Request.Propose(
-                    CommandCodec.encode(Volume.set(key, key)), machines.nanos + SECOND, client)));
-    machines.settle();
-    if (outcomes.isEmpty()) {
-      machines.run(1);
-    }
-    return !outcomes.isEmpty();
+    soon(member -> member.take(new Request.Propose(content, machines.nanos + SECOND, client)));
+    return outcomes;
   }
 
   void receive(MemberRun from, PeerLane lane, PeerEnvelope envelope) {
@@ -160,6 +164,7 @@ final class MemberRun implements MemberPort, AgreementPort, PeerHandshakes.Effec
   @Override
   public void append(JournalEvent event) {
     volume.append(event);
+    machines.diskWrites++;
     if (event instanceof JournalEvent.Restored) {
       volume.snapshotTree = received.orElseThrow();
     }
@@ -176,6 +181,7 @@ final class MemberRun implements MemberPort, AgreementPort, PeerHandshakes.Effec
   @Override
   public void save(Pins pins) {
     volume.pins = pins;
+    machines.diskWrites++;
     soon(member -> member.pinsSaved(true));
   }
 

@@ -55,11 +55,16 @@ public final class RecoveryRulesTest {
   @Test
   @Tag("nightly")
   void plantedFaultsAreFound() throws IOException {
+    assertFound("recovery-mutants", Search.class);
+  }
+
+  static void assertFound(String directory, Class<? extends LongFunction<Optional<String>>> search)
+      throws IOException {
     List<SourcePatch> faults =
-        SourcePatch.readAll(ROOT.resolve("testkit/src/test/resources/recovery-mutants"));
+        SourcePatch.readAll(ROOT.resolve("testkit/src/test/resources/" + directory));
     assertFalse(faults.isEmpty());
     for (SourcePatch fault : faults) {
-      Optional<String> violation = Mutant.compile(fault, ROOT, Search.class).run(1);
+      Optional<String> violation = Mutant.compile(fault, ROOT, search).run(1);
       assertTrue(violation.isPresent(), fault.name());
       System.out.println(fault.name() + ": " + violation.get());
     }
@@ -80,12 +85,13 @@ public final class RecoveryRulesTest {
   }
 
   private static void check(List<Combination> plans) {
-    List<String> violations =
-        plans.stream().flatMap(plan -> Trial.violation(plan).stream()).toList();
+    assertNone(
+        plans.stream().flatMap(plan -> Trial.violation(plan).stream()).toList(), plans.size());
+  }
+
+  static void assertNone(List<String> violations, int trials) {
     violations.forEach(System.out::println);
     assertEquals(
-        List.of(),
-        violations.stream().limit(3).toList(),
-        violations.size() + " of " + plans.size());
+        List.of(), violations.stream().limit(3).toList(), violations.size() + " of " + trials);
   }
 }

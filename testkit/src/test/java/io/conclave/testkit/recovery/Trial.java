@@ -27,8 +27,12 @@ final class Trial {
   private int writes;
 
   /** A cluster that was stopped and copied, and then acknowledged {@link Oracle#LAST_WRITE}. */
-  private record Past(List<Volume> copies, List<Volume> current, long bootstrapHash, long nanos) {
-    private static Past of(int size, boolean wasRestored) {
+  record Past(List<Volume> copies, List<Volume> current, long bootstrapHash, long nanos) {
+    static Past of(int size, boolean wasRestored) {
+      return PASTS.computeIfAbsent(size + " " + wasRestored, unused -> run(size, wasRestored));
+    }
+
+    private static Past run(int size, boolean wasRestored) {
       var random = new SplittableRandom(-1);
       var machines =
           new Machines(
@@ -55,10 +59,7 @@ final class Trial {
 
   private Trial(Combination plan) {
     this.plan = plan;
-    Past past =
-        PASTS.computeIfAbsent(
-            plan.size() + " " + plan.wasRestored(),
-            unused -> Past.of(plan.size(), plan.wasRestored()));
+    Past past = Past.of(plan.size(), plan.wasRestored());
     this.machines = new Machines(List.of(), past.nanos, plan.toString().hashCode());
     machines.released.addAll(plan.released());
     for (int place = 0; place < plan.size(); place++) {

@@ -84,6 +84,11 @@ final class Volume {
     return volume;
   }
 
+  /** Returns the directory of a member that has yet to receive its cluster's log. */
+  static Volume joiner(long clusterId, MemberId member, SplittableRandom random) {
+    return new Volume(clusterId, member, Incarnation.random(random));
+  }
+
   static Command set(String key, String value) {
     return new Command.Set(KeyPath.of(key), Bytes.utf8(value), false, Ttl.PERMANENT, false);
   }

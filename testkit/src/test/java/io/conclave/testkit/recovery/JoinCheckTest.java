@@ -1,0 +1,86 @@
+package io.conclave.testkit.recovery;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.conclave.testkit.recovery.Combination.Kind;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.function.LongFunction;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Drives whole members through the rows J of ADR 18, with a mishap after every step. */
+public final class JoinCheckTest {
+  /** Tries the plans for three members until one fails. */
+  public static final class Search implements LongFunction<Optional<String>> {
+    @Override
+    public Optional<String> apply(long seed) {
+      return violations(JoinPlan.undisturbed(3))
+          .findFirst()
+          .or(() -> violations(shuffled(3, JoinCheckTest::isCommon, seed)).findFirst());
+    }
+  }
+
+  @Test
+  void allDirectoriesAndStartsOfThreeMembers() {
+    check(JoinPlan.undisturbed(3));
+  }
+
+  @Test
+  @Tag("campaign")
+  void aCrashOfEachMemberAtEveryStepOfFoundingAndReplacing() {
+    check(
+        shuffled(3, JoinCheckTest::isCommon, 1).stream()
+            .filter(plan -> plan.mishap() == JoinPlan.Mishap.CRASH)
+            .toList());
+  }
+
+  @Test
+  @Tag("nightly")
+  void everyMishapAtEveryStepOfThreeMembers() {
+    check(shuffled(3, plan -> true, 1));
+  }
+
+  @Test
+  @Tag("campaign")
+  void samplesOfFiveMembers() {
+    check(shuffled(5, JoinCheckTest::isCommon, 1).subList(0, 150));
+  }
+
+  @Test
+  @Tag("nightly")
+  void plantedFaultsAreFound() throws IOException {
+    RecoveryRulesTest.assertFound("join-mutants", Search.class);
+  }
+
+  private static boolean isCommon(JoinPlan plan) {
+    return plan.start() == JoinPlan.Start.RUNNING && !plan.directories().contains(Kind.OLD_COPY);
+  }
+
+  private static List<JoinPlan> shuffled(int size, Predicate<JoinPlan> chosen, long seed) {
+    List<JoinPlan> all = new ArrayList<>();
+    for (JoinPlan plan : JoinPlan.undisturbed(size)) {
+      if (chosen.test(plan)) {
+        JoinTrial.Result calm = JoinTrial.run(plan);
+        assertEquals(Optional.empty(), calm.violation());
+        all.addAll(plan.disturbed(calm.steps()));
+      }
+    }
+    Collections.shuffle(all, new SplittableRandom(seed));
+    return all;
+  }
+
+  private static Stream<String> violations(List<JoinPlan> plans) {
+    return plans.stream().flatMap(plan -> JoinTrial.run(plan).violation().stream());
+  }
+
+  private static void check(List<JoinPlan> plans) {
+    RecoveryRulesTest.assertNone(violations(plans).toList(), plans.size());
+  }
+}
