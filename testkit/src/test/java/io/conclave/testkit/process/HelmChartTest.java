@@ -194,8 +194,8 @@ final class HelmChartTest {
     write();
     String members = member(0).ctl("member list");
     if (byHelm) {
-      String force = api.helm("version --short").startsWith("v3") ? "" : " --force-conflicts";
-      api.helm("install conclave deploy/helm/conclave --take-ownership" + force);
+      String mode = api.helm("version --short").startsWith("v3") ? "" : " --server-side=false";
+      api.helm("install conclave deploy/helm/conclave --take-ownership" + mode);
     } else {
       api.kubectl("apply -f deploy/containers/statefulset.yaml");
     }
