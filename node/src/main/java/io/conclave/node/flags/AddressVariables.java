@@ -83,8 +83,20 @@ final class AddressVariables {
     if (Long.parseLong(own.port()) > PORT_MAX) {
       return Optional.of("its port is above " + PORT_MAX);
     }
+    boolean isOfPeers = flag == Flag.PEER_ADDR || flag == Flag.PEER_BIND_ADDR;
+    Flag otherSide = isOfPeers ? Flag.LISTEN_CLIENT_URLS : Flag.LISTEN_PEER_URLS;
+    if (isBound
+        && isLocal(own)
+        && !given.containsKey(isOfPeers ? Flag.ADDR : Flag.PEER_ADDR)
+        && new FlagValues(given)
+            .urls(otherSide).stream()
+                .anyMatch(url -> url.isLocal() && url.port().equals(own.port()))) {
+      return Optional.of("--" + otherSide.flagName() + " has its port");
+    }
+    // A member must not leave the address at which peers expect it.
+    int port = isOfPeers && !isLocal(own) ? 0 : Integer.parseInt(own.port());
     boolean bindsHost = flag == Flag.BIND_ADDR || flag == Flag.PEER_BIND_ADDR || isLocal(own);
-    if (isBound && !canBind(bindsHost ? own.host() : "0.0.0.0", Integer.parseInt(own.port()))) {
+    if (isBound && !canBind(bindsHost ? own.host() : "0.0.0.0", port)) {
       return Optional.of("this process cannot listen on " + own);
     }
     String founders = given.getOrDefault(Flag.INITIAL_CLUSTER, "");

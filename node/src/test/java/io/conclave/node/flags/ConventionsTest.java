@@ -59,6 +59,7 @@ final class ConventionsTest {
     "ETCD_ADDR, 127.0.0.1:99999, --debug, http://localhost:2379",
     "ETCD_ADDR, 127.0.0.1:1031, --advertise-client-urls=http://a:2, http://localhost:2379",
     "ETCD_PEER_BIND_ADDR, 127.0.0.1:1031, --listen-peer-urls=http://[::1]:2, http://localhost:2379",
+    "ETCD_ADDR, 127.0.0.1:2380, --debug, http://localhost:2379",
     "ETCD_PEERS, a:1, --debug, http://localhost:2379"
   })
   void anOldVariableNeitherWidensLoopbackNorStopsTheStart(
