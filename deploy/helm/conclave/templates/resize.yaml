@@ -33,7 +33,10 @@ spec:
         - name: resize
           {{- include "conclave.container" . | nindent 10 }}
           command: [conclavectl, member, set]
-          args: [--if-running, --dial-timeout=10s, --command-timeout=20s, {{ quote $members }}]
+          {{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "conclave.name" .) }}
+          {{- $shrinks := and $running (gt (int $running.spec.replicas) (int .Values.replicaCount)) }}
+          # Pods must not be stopped while they are still voters, so shrinking needs a running cluster.
+          args: [--if-running={{ not $shrinks }}, --dial-timeout=10s, --command-timeout=20s, {{ quote $members }}]
           env: {{- include "conclave.ctlVariables" . | nindent 12 }}
           resources: {{- toYaml .Values.resizeResources | nindent 12 }}
           volumeMounts: {{- include "conclave.ctlMounts" . | nindent 12 }}

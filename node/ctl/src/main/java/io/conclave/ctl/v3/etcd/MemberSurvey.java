@@ -105,9 +105,12 @@ record MemberSurvey(List<View> views, List<Problem> problems) {
     }
   }
 
-  /** A process that only waits to be admitted does not count, because its cluster runs. */
+  /** A process that waits for a leader or its admission has found a member that runs. */
   private static boolean isEmptyWithoutCluster(Response response) {
-    return response.headers().getOrDefault(Wait.HEADER, "").startsWith("join_lacks_");
+    return response
+        .headers()
+        .getOrDefault(Wait.HEADER, "")
+        .equals(Wait.JOIN_LACKS_FOUNDERS.label());
   }
 
   private static View view(String endpoint, Response list, Json status) throws IOException {
