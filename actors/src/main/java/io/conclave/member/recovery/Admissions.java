@@ -31,6 +31,9 @@ public final class Admissions {
   private static final int DOUBLINGS_MAX = 6;
   private static final long HISTORY_MILLIS = 3_600_000;
   private static final long CONSENT_MILLIS = 600_000;
+  private static final String NO_PROOF =
+      "a joining member must prove itself: give all members the same --auto-join-secret-file, or"
+          + " instead peer certificates of a CA";
 
   private final Map<String, List<String>> initialCluster;
   private final Port port;
@@ -110,8 +113,19 @@ public final class Admissions {
     for (Candidate candidate : port.challenge(vacantUrls(facts))) {
       Empty process = candidate.process();
       if (process.founds()
-          || facts.members().stream().anyMatch(entry -> JoinRules.isFor(entry, process))) {
+          || facts.members().stream().anyMatch(entry -> entry.id().equals(process.ticket()))) {
         continue; // it is about to start
+      }
+      if (facts.members().stream()
+          .anyMatch(entry -> JoinRules.isUnusedAt(entry, process.peerUrls()))) {
+        // An operator has made its entry, so it needs only the proof.
+        verdicts.add(
+            new Verdict(
+                process.ticket(),
+                MemberId.NONE,
+                false,
+                lacksProof(facts, candidate) ? NO_PROOF : ""));
+        continue;
       }
       Verdict verdict = judge(facts, candidate);
       verdicts.add(verdict);
@@ -180,9 +194,8 @@ public final class Admissions {
     if (!isDeclared(facts, process)) {
       return "this peer URL is declared for a member with another --name";
     }
-    if (facts.needsProof() && !candidate.proven()) {
-      return "a joining member must prove itself: give all members the same"
-          + " --auto-join-secret-file, or instead peer certificates of a CA";
+    if (lacksProof(facts, candidate)) {
+      return NO_PROOF;
     }
     if (facts.entryAt(process.peerUrls()).isEmpty()) {
       for (ClusterMember entry : facts.members()) {
@@ -194,7 +207,7 @@ public final class Admissions {
       }
     }
     if (facts.nowMillis() - startedMillis < SETTLING_MILLIS) {
-      return "I have only just started";
+      return "this voter has only just started";
     }
     List<Replacement> earlier = replacementsAt(process.peerUrls());
     if (!earlier.isEmpty()) { // J5
@@ -206,6 +219,10 @@ public final class Admissions {
       }
     }
     return "";
+  }
+
+  private static boolean lacksProof(Facts facts, Candidate candidate) {
+    return facts.needsProof() && !candidate.proven();
   }
 
   private boolean isDeclared(Facts facts, Empty process) {

@@ -57,7 +57,7 @@ public final class JoinRules {
     Optional<Running> leader = running.stream().filter(Running::leads).findFirst();
     if (leader.isPresent()) {
       return leader.get().members().stream()
-          .filter(entry -> isFor(entry, self))
+          .filter(entry -> isFor(entry, self, leader.get()))
           .<Step>map(entry -> new Step.Join(entry.id(), leader.get()))
           .findFirst()
           .orElseGet(() -> new Step.Hold(Wait.JOIN_NOT_ADMITTED, objections(self, peers)));
@@ -91,23 +91,25 @@ public final class JoinRules {
         : new Step.Hold(Wait.JOIN_LACKS_FOUNDERS, String.join("; ", obstacles));
   }
 
-  /** Whether the member {@code id} was removed, and an operator has added its URLs again (J6). */
+  /** Whether the member {@code id} was removed, and its URLs have a new entry (J6). */
   public static boolean isAddedAgain(
       long clusterId, MemberId id, List<String> peerUrls, Collection<JoinReport> peers) {
     return running(peers).stream()
         .filter(
             peer -> peer.leads() && peer.clusterId() == clusterId && peer.removed().contains(id))
         .flatMap(leader -> leader.members().stream())
-        .anyMatch(entry -> isUnusedAt(entry, peerUrls));
+        .anyMatch(entry -> entry.peerUrls().equals(peerUrls));
   }
 
   /** Whether {@code process} may start under the id of {@code entry}. */
-  static boolean isFor(ClusterMember entry, Empty process) {
-    return entry.id().equals(process.ticket()) || isUnusedAt(entry, process.peerUrls());
+  private static boolean isFor(ClusterMember entry, Empty process, Running leader) {
+    return entry.id().equals(process.ticket())
+        || (isUnusedAt(entry, process.peerUrls())
+            && leader.verdictOn(process.ticket()).filter(Verdict::consents).isPresent());
   }
 
   /** Only the entries of {@code member add} lack a name, and they get one before they may vote. */
-  private static boolean isUnusedAt(ClusterMember entry, List<String> peerUrls) {
+  static boolean isUnusedAt(ClusterMember entry, List<String> peerUrls) {
     return entry.name().isEmpty()
         && entry.clientUrls().isEmpty()
         && entry.peerUrls().equals(peerUrls);

@@ -73,6 +73,19 @@ final class AdmissionsTest {
   }
 
   @Test
+  void anOperatorsEntryNeedsOnlyTheProof() {
+    membership =
+        Membership.of(List.of(voter(1), voter(2), new Membership.Member(OLD, "", urls(3), true)));
+    for (boolean proven : List.of(false, true)) {
+      isProven = proven;
+      var report =
+          new JoinReport.Running(1, new MemberId(1), true, "", members(), Set.of(), refused());
+      assertEquals(
+          proven, JoinRules.next(process, true, true, Map.of("m1", report)) instanceof Step.Join);
+    }
+  }
+
+  @Test
   void votersThatHaveJustStartedRefuse() {
     nowMillis--;
     assertObjection("just started");
@@ -157,7 +170,11 @@ final class AdmissionsTest {
     return membership.members().values().stream()
         .map(
             one ->
-                new ClusterMember(one.id(), one.name(), one.peerUrls(), List.of("http://client")))
+                new ClusterMember(
+                    one.id(),
+                    one.name(),
+                    one.peerUrls(),
+                    one.name().isEmpty() ? List.of() : List.of("http://client")))
         .toList();
   }
 

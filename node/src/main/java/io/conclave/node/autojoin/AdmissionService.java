@@ -51,6 +51,7 @@ public final class AdmissionService implements Admissions.Port {
   private volatile List<Verdict> verdicts = List.of();
   private List<Candidate> candidates = List.of();
   private String loggedFailure = "";
+  private boolean hasWarnedOfProof;
 
   private AdmissionService(NodeSettings settings, MemberGateways gateways, Metrics metrics) {
     this.settings = settings;
@@ -132,6 +133,15 @@ public final class AdmissionService implements Admissions.Port {
     MemberView view = published.view().get();
     KeySpace tree = published.tree().get();
     Set<MemberId> reachable = published.reachable().get();
+    if (tree.auth().isEnabled()
+        && !protocol.hasSecret()
+        && !settings.peerTls().verifiesWithCa()
+        && !hasWarnedOfProof) {
+      hasWarnedOfProof = true;
+      LOG.warn(
+          "--auto-join cannot admit any member, because authentication is on: add"
+              + " --auto-join-secret-file, or peer certificates of a CA");
+    }
     List<Verdict> before = verdicts;
     // The set lacks even this member while its Raft subtree restarts.
     verdicts =

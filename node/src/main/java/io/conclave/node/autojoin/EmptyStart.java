@@ -31,10 +31,10 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
 public final class EmptyStart implements AutoCloseable {
   private static final Duration PAUSE = Duration.ofMillis(250);
   private static final Duration LOG_AGAIN = Duration.ofMinutes(1);
-  private static final Duration OTHER_FOUNDERS = Duration.ofSeconds(3);
+  private static final Duration OTHER_FOUNDERS = Duration.ofSeconds(12);
 
   /** The members of a running cluster challenge a silent peer's URL within this time. */
-  private static final Duration CHALLENGE_WITHIN = Duration.ofSeconds(6);
+  private static final Duration CHALLENGE_WITHIN = Duration.ofSeconds(8);
 
   private final NodeSettings settings;
   private final StartupLog log;
@@ -86,17 +86,12 @@ public final class EmptyStart implements AutoCloseable {
     server.listen(settings.allClientUrls(), settings.clientTls(), probes);
     server.listen(settings.listenMetricsUrls(), settings.clientTls(), probes);
     listening.run();
-    if (settings.initialCluster().members().size() == 1) {
-      log.info(
-          "waiting %d s for members that --initial-cluster does not list"
-              .formatted(CHALLENGE_WITHIN.toSeconds()));
-      pause(CHALLENGE_WITHIN);
-    }
+    long listeningNanos = System.nanoTime();
     long loggedNanos = System.nanoTime();
     while (true) {
       JoinDirectory.refuseNewContent(settings);
       long began = System.nanoTime();
-      switch (decide(protocol.survey(), began)) {
+      switch (decide(protocol.survey(), began, listeningNanos)) {
         case Step.Found() -> {
           log.info("founding a cluster, because all initial members respond and none has data");
           hold = new Step.Hold(Wait.JOIN_LACKS_FOUNDERS, "they are founding the cluster");
@@ -132,10 +127,17 @@ public final class EmptyStart implements AutoCloseable {
     return protocol.response(self, query);
   }
 
-  private synchronized Step decide(Map<String, JoinReport> peers, long surveyNanos) {
+  private synchronized Step decide(
+      Map<String, JoinReport> peers, long surveyNanos, long listeningNanos) {
     boolean wasChallenged = surveyNanos - challengedNanos < CHALLENGE_WITHIN.toNanos();
     Step step = JoinRules.next(self, !settings.joinsCluster(), wasChallenged, peers);
     if (step instanceof Step.Found) {
+      if (surveyNanos - listeningNanos < CHALLENGE_WITHIN.toNanos()) {
+        return new Step.Hold(
+            Wait.JOIN_LACKS_FOUNDERS,
+            "all respond, but members that --initial-cluster does not list get %d s to report data"
+                .formatted(CHALLENGE_WITHIN.toSeconds()));
+      }
       self = newReport(settings, protocol, true);
     }
     return step;

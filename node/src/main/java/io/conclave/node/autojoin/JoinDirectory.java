@@ -13,7 +13,6 @@ import io.conclave.persistence.disk.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Collection;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -21,7 +20,7 @@ import java.util.stream.Stream;
 public final class JoinDirectory {
   private JoinDirectory() {}
 
-  /** Renames the files of a removed member if an operator has added its peer URLs again. */
+  /** Renames the files of a removed member if its peer URLs belong to a successor that is down. */
   public static void setAsideIfAddedAgain(NodeSettings settings, StartupLog log)
       throws StartRefused {
     DataLayout layout = DataDirectory.layoutOf(settings);
@@ -30,8 +29,11 @@ public final class JoinDirectory {
     }
     try (DataDirectory directory = DataDirectory.open(settings)) {
       Identity old = directory.identity().orElseThrow();
-      Collection<JoinReport> peers = new JoinProtocol(settings).survey().values();
-      if (JoinRules.isAddedAgain(old.clusterId(), old.member(), ownUrls(settings), peers)) {
+      var protocol = new JoinProtocol(settings);
+      List<String> urls = ownUrls(settings);
+      // This process does not listen yet, so a response at its URLs is the successor's.
+      if (JoinRules.isAddedAgain(old.clusterId(), old.member(), urls, protocol.survey().values())
+          && protocol.ask(urls) instanceof JoinReport.Unknown) {
         // The result is a data directory of its own, which 'conclavectl backup' can read.
         Path kept = layout.root().resolve("removed-" + old.member());
         DurableFiles.createDirectories(kept);
@@ -51,9 +53,14 @@ public final class JoinDirectory {
   /** Refuses a directory that cannot be written, or that has the remains of a member. */
   static void requireEmpty(NodeSettings settings) throws StartRefused {
     try (DataDirectory directory = DataDirectory.open(settings)) {
-      if (directory.identity().isEmpty()
-          && Stream.of(DataFile.WITNESS, DataFile.PINS)
-              .anyMatch(file -> Files.exists(file.in(directory.member())))) {
+      boolean hasRun =
+          Stream.of(DataFile.WITNESS, DataFile.PINS)
+              .anyMatch(file -> Files.exists(file.in(directory.member())));
+      // An interrupted restore leaves snapshots too, and the next start repeats it.
+      boolean hasSnapshots =
+          settings.restoreFrom().isEmpty()
+              && !DurableFiles.list(DataFile.SNAPSHOTS.in(directory.member())).isEmpty();
+      if (directory.identity().isEmpty() && (hasRun || hasSnapshots)) {
         throw StartRefused.because(
             "%s has only a part of a member's files: put a complete copy in its place, or move it"
                 + " aside",

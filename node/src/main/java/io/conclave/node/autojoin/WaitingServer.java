@@ -14,6 +14,7 @@ import io.conclave.net.http.RequestTarget;
 import io.conclave.net.http.Responses;
 import io.conclave.net.tls.ServerTls;
 import io.conclave.net.tls.UnusableFile;
+import io.conclave.net.transport.EventLoops;
 import io.conclave.net.transport.MemberThreads;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.node.flags.TlsSettings;
@@ -44,6 +45,7 @@ final class WaitingServer implements AutoCloseable {
 
   private final ActorSystem<Void> system;
   private final HttpSettings http;
+  private final List<Channel> listeners = new ArrayList<>();
   private final List<ServerTls> certificates = new ArrayList<>();
 
   WaitingServer(Config config) {
@@ -68,10 +70,11 @@ final class WaitingServer implements AutoCloseable {
       }
       for (var address : schemes.entrySet()) {
         Consumer<Channel> secure = securing(address.getValue(), tls);
-        MemberThreads.loops(system.classicSystem())
-            .listen(address.getKey(), BACKLOG, channel -> server.accept(channel, secure))
-            .toCompletableFuture()
-            .join();
+        listeners.add(
+            MemberThreads.loops(system.classicSystem())
+                .listen(address.getKey(), BACKLOG, channel -> server.accept(channel, secure))
+                .toCompletableFuture()
+                .join());
       }
     } catch (CompletionException | UnusableFile failed) {
       throw StartRefused.because(
@@ -126,6 +129,8 @@ final class WaitingServer implements AutoCloseable {
   /** Returns when the ports are free. */
   @Override
   public void close() {
+    EventLoops.close(listeners).toCompletableFuture().join();
+    listeners.clear();
     system.terminate();
     system.getWhenTerminated().toCompletableFuture().join();
     MemberThreads.awaitClosed(system.classicSystem());

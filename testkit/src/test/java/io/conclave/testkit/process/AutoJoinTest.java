@@ -49,8 +49,11 @@ class AutoJoinTest {
       DurableFiles.deleteTree(third.dataDirectory());
       Files.move(old, third.dataDirectory());
       cluster.start(third, flags);
-      assertEquals(OptionalInt.of(0), third.awaitExit(ProcessCluster.PATIENCE), third::logTail);
+      awaitVoter(cluster, third);
       Members.of(first).remove(third);
+      assertEquals(OptionalInt.of(0), third.awaitExit(ProcessCluster.PATIENCE), third::logTail);
+      cluster.start(third, flags);
+      assertEquals(OptionalInt.of(0), third.awaitExit(ProcessCluster.PATIENCE), third::logTail);
       Members.of(first).add(third);
       cluster.start(third, flags);
       awaitVoter(cluster, third);
