@@ -134,6 +134,9 @@ public record Diagnosis(State state, String headline, List<String> findings, Lis
   }
 
   private static String down(MemberReport member) {
+    if (because(member).contains(Wait.JOIN_PREFIX)) {
+      return "%s runs, but has not joined%s.".formatted(member.title(), because(member));
+    }
     return "%s is down%s: start it, or repair its machine or network.%s"
         .formatted(member.title(), because(member), lastStatus(member));
   }

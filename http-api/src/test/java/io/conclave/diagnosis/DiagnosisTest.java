@@ -56,6 +56,23 @@ final class DiagnosisTest {
   }
 
   @Test
+  void aMemberThatWaitsToJoinIsNotCalledDown() {
+    String reason = "503: this member has an empty data directory, and is waiting for a quorum";
+    Diagnosis diagnosis =
+        Diagnosis.of(
+            with(
+                well(2),
+                withoutStatus(
+                    "c",
+                    "infra3",
+                    false,
+                    new Contact("", List.of(reason), Optional.empty(), List.of()))));
+    assertEquals(State.AT_RISK, diagnosis.state());
+    assertEquals(
+        List.of("infra3 runs, but has not joined (" + reason + ")."), diagnosis.findings());
+  }
+
+  @Test
   void aRunningLearnerIsNoProblemAndDoesNotCountForTheQuorum() {
     assertEquals(
         new Diagnosis(

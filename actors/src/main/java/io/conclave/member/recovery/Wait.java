@@ -65,6 +65,10 @@ public enum Wait {
    */
   public static final String HEADER = "x-conclave-waiting";
 
+  /** The words before the reason in the responses of a member that waits to join. */
+  public static final String JOIN_PREFIX =
+      "this member has an empty data directory, and is waiting for ";
+
   private final long mask;
   private final String advice;
 

@@ -120,10 +120,7 @@ final class WaitingServer implements AutoCloseable {
               "a quorum (if that is lost, see \"Quorum lost for good\" in docs/recovery.md)";
           default -> "its admission";
         };
-    return "this member has an empty data directory, and is waiting for "
-        + goal
-        + ": "
-        + hold.reason().replaceAll("\\p{Cntrl}", " ");
+    return Wait.JOIN_PREFIX + goal + ": " + hold.reason().replaceAll("\\p{Cntrl}", " ");
   }
 
   /** Returns when the ports are free. */
