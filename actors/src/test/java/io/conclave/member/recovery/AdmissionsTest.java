@@ -174,7 +174,7 @@ final class AdmissionsTest {
                     one.id(),
                     one.name(),
                     one.peerUrls(),
-                    one.name().isEmpty() ? List.of() : List.of("http://client")))
+                    one.name().isEmpty() && !one.standby() ? List.of() : List.of("http://client")))
         .toList();
   }
 
