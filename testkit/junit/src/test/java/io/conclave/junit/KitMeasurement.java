@@ -21,11 +21,12 @@ final class KitMeasurement {
       measurement.time("further member", () -> ConclaveCluster.start(1)).close();
       measurement.useClusterOfThree();
     }
+    System.out.println("| Operation | First time, ms | Median | Longest |\n|---|---:|---:|---:|");
     measurement.millis.forEach(
         (name, all) -> {
           List<Long> sorted = all.stream().sorted().toList();
           System.out.printf(
-              "%-28s first %5d ms, median %5d ms, longest %5d ms%n",
+              "| %s | %d | %d | %d |%n",
               name, all.getFirst(), sorted.get(sorted.size() / 2), sorted.getLast());
         });
   }

@@ -21,6 +21,7 @@ import picocli.CommandLine.Parameters;
       CopyBench.class,
       EverydayBench.class,
       KubernetesBench.class,
+      PageBench.class,
       SnapshotBench.class,
       UsageBench.class
     },

@@ -7,7 +7,7 @@ import java.util.List;
 /**
  * The validated parameters of a benchmark run.
  *
- * @param targets one endpoint, or two to compare
+ * @param targets one endpoint, or up to three to compare
  * @param rows the measurements to make, in order
  * @param rounds number of measurements per target and row; the targets alternate
  * @param round duration of one measurement
@@ -43,10 +43,10 @@ record BenchPlan(
     targets = List.copyOf(targets);
     rows = List.copyOf(rows);
     List<String> problems = new ArrayList<>();
-    within(problems, "targets", targets.size(), 1, 2);
+    within(problems, "targets", targets.size(), 1, 3);
     within(problems, "rows", rows.size(), 1, 100);
     within(problems, "--rounds", rounds, 1, 100);
-    within(problems, "--seconds", round.toSeconds(), 1, 600);
+    within(problems, "--seconds", Math.ceilDiv(round.toMillis(), 1000), 1, 600);
     within(problems, "--warmup", warmUp.toSeconds(), 0, 600);
     within(problems, "--timeout", timeout.toSeconds(), 1, 60);
     within(problems, "--keys", keys, 1, 1_000_000);

@@ -49,17 +49,7 @@ final class BenchRun {
    * @throws IOException when a target cannot be reached or refuses the keys
    */
   List<Report.Line> measure() throws IOException, InterruptedException {
-    for (Target target : plan.targets()) {
-      if (plan.usesV2()) {
-        fill(target);
-      }
-      if (plan.usesV3()) {
-        fill(target.calling(V3Messages.PUT), calls.fill());
-      }
-      if (plan.renewsLeases()) {
-        fill(target.calling(V3Messages.GRANT), calls.grants());
-      }
-    }
+    createKeys();
     try {
       List<Report.Line> lines = new ArrayList<>();
       for (Row row : plan.rows()) {
@@ -84,7 +74,22 @@ final class BenchRun {
     }
   }
 
-  private Report.Line measure(Row row) throws IOException, InterruptedException {
+  /** Creates the keys and leases that the rows need. */
+  void createKeys() throws IOException, InterruptedException {
+    for (Target target : plan.targets()) {
+      if (plan.usesV2()) {
+        fill(target);
+      }
+      if (plan.usesV3()) {
+        fill(target.calling(V3Messages.PUT), calls.fill());
+      }
+      if (plan.renewsLeases()) {
+        fill(target.calling(V3Messages.GRANT), calls.grants());
+      }
+    }
+  }
+
+  Report.Line measure(Row row) throws IOException, InterruptedException {
     progress.accept(row.workload().label() + ", " + row.connectionsLabel());
     for (Target target : plan.targets()) {
       if (!plan.warmUp().isZero()) {
@@ -117,7 +122,7 @@ final class BenchRun {
     return new Report.Line(summaries);
   }
 
-  private LoadResult load(Row row, Target target, Duration length, long seed)
+  LoadResult load(Row row, Target target, Duration length, long seed)
       throws IOException, InterruptedException {
     if (row.workload().isWatch()) {
       LoadShape shape = new LoadShape(row.connections(), true, length, plan.timeout());
@@ -209,7 +214,13 @@ final class BenchRun {
 
   private void fill(Target target, RequestSource keys) throws IOException, InterruptedException {
     progress.accept("writing " + plan.keys() + " keys to " + target.label());
-    LoadShape shape = new LoadShape(FILL_CONNECTIONS, true, FILL_MAX, plan.timeout());
+    write(target, keys, plan.timeout());
+  }
+
+  /** Sends all requests of a finite source, and fails unless all succeed. */
+  static void write(Target target, RequestSource keys, Duration timeout)
+      throws IOException, InterruptedException {
+    LoadShape shape = new LoadShape(FILL_CONNECTIONS, true, FILL_MAX, timeout);
     LoadResult result = together(List.of(new LoadLoop(target, keys, shape)));
     if (!result.failures().isEmpty()) {
       throw new IOException(

@@ -42,6 +42,11 @@ final class EverydayBench implements Callable<Integer> {
       description = "puts a second, each followed by a read")
   private int rate = 50;
 
+  @Option(
+      names = "--compact",
+      description = "every minute, drop the history before the last minute")
+  private boolean compact;
+
   @Option(names = "--tls", description = "use mutual TLS for clients and peers; needs openssl")
   private boolean tls;
 
@@ -76,14 +81,17 @@ final class EverydayBench implements Callable<Integer> {
     }
     try (var ours = cluster(options.launcher(), certificates, home, 0);
         var theirs = cluster(versus, certificates, home, MEMBERS)) {
-      var run = new EverydayRun(ours, theirs, System.err::println);
-      run.start();
-      Thread.sleep(Duration.ofSeconds(10));
-      run.measure("idle", Duration.ofSeconds(30), 0);
-      for (int minute = 1; minute <= minutes; minute++) {
-        run.measure("minute " + minute, Duration.ofMinutes(1), rate);
-      }
-      List<List<String>> cells = new ArrayList<>(run.rows());
+      List<List<String>> cells = new ArrayList<>();
+      new EverydayRun(List.of(ours, theirs), compact, System.err::println)
+          .run(minutes, Duration.ofMinutes(1), rate)
+          .forEach(
+              (figure, values) ->
+                  cells.add(
+                      List.of(
+                          figure,
+                          Report.ifKnown("%.1f", values.getFirst()),
+                          Report.ifKnown("%.1f", values.getLast()),
+                          Report.quotient(values.getFirst(), values.getLast()))));
       cells.addFirst(List.of("figure", "Conclave", versus, "ratio"));
       System.out.print(options.render(cells));
     }

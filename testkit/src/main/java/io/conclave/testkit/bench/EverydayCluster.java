@@ -1,6 +1,7 @@
 package io.conclave.testkit.bench;
 
 import io.conclave.base.Bytes;
+import io.conclave.net.grpc.CompactionRequest;
 import io.conclave.net.grpc.KeyValue;
 import io.conclave.net.grpc.KvService;
 import io.conclave.net.grpc.PutRequest;
@@ -38,6 +39,7 @@ final class EverydayCluster implements AutoCloseable {
   private final SplittableRandom random = new SplittableRandom(1);
   private Optional<GrpcStream<WatchResponse>> watch = Optional.empty();
   private int puts;
+  private long nextCompaction;
 
   /** The CPU time of a member until all were healthy, and the latency of the first transaction. */
   record Start(double processorSeconds, long transactionNanos) {}
@@ -51,7 +53,7 @@ final class EverydayCluster implements AutoCloseable {
       member.start(List.of("--initial-cluster", ProcessCluster.initialCluster(members)));
     }
     for (MemberProcess member : members) {
-      awaitHealth(member);
+      Servers.awaitHealth(member, POLL);
     }
     double processorSeconds = mean(ServerUsage::processorSeconds);
     for (MemberProcess member : members) {
@@ -73,14 +75,14 @@ final class EverydayCluster implements AutoCloseable {
     return new Start(processorSeconds, System.nanoTime() - begun);
   }
 
-  private static void awaitHealth(MemberProcess member) throws IOException, InterruptedException {
-    long begun = System.nanoTime();
-    while (!ProcessCluster.ask(member, "/health").contains("true")) {
-      if (!member.isAlive() || System.nanoTime() - begun > ProcessCluster.PATIENCE.toNanos()) {
-        throw new IOException("a server did not start" + member.logTail());
-      }
-      Thread.sleep(POLL);
+  /** Compacts to the revision at the previous call, as a Kubernetes API server does. */
+  void compact() throws IOException {
+    GrpcClient client = clients.getFirst();
+    if (nextCompaction > 0) {
+      client.call(KvService.COMPACT, new CompactionRequest().revision(nextCompaction));
     }
+    nextCompaction =
+        client.call(KvService.RANGE, new RangeRequest().key("/first")).headerOrEmpty().revision();
   }
 
   /**

@@ -3,48 +3,86 @@ package io.conclave.testkit.bench;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Sends the requests of two clusters in turns, so that both meet the same noise, and compares their
- * costs.
+ * Sends the requests of several clusters in turns, so that all meet the same noise, and compares
+ * their costs.
  */
 final class EverydayRun {
   private static final int MIB = 1 << 20;
 
   private final List<EverydayCluster> clusters;
   private final Consumer<String> progress;
-  private final List<List<String>> rows = new ArrayList<>();
+  private final boolean compacts;
+  private final Map<String, List<Double>> figures = new LinkedHashMap<>();
 
   /** Measures one figure of the cluster with the given index. */
   private interface Probe {
     double of(int side) throws IOException, InterruptedException;
   }
 
-  EverydayRun(EverydayCluster ours, EverydayCluster theirs, Consumer<String> progress) {
-    this.clusters = List.of(ours, theirs);
+  EverydayRun(List<EverydayCluster> clusters, boolean compacts, Consumer<String> progress) {
+    this.clusters = List.copyOf(clusters);
+    this.compacts = compacts;
     this.progress = progress;
   }
 
-  /** Starts one cluster after the other. */
-  void start() throws IOException, InterruptedException {
-    List<EverydayCluster.Start> starts = List.of(clusters.get(0).start(), clusters.get(1).start());
+  /**
+   * Starts the clusters, lets them idle, and sends the load.
+   *
+   * @param minute the length of a phase, which only a smoke test shortens
+   * @return the values of each figure, in the order of the clusters
+   */
+  Map<String, List<Double>> run(int minutes, Duration minute, int rate)
+      throws IOException, InterruptedException {
+    start();
+    Thread.sleep(minute.dividedBy(6));
+    measure("idle", minute.dividedBy(2), 0);
+    for (int number = 1; number <= minutes; number++) {
+      measure("minute " + number, minute, rate);
+    }
+    return figures;
+  }
+
+  private void start() throws IOException, InterruptedException {
+    List<EverydayCluster.Start> starts = new ArrayList<>();
+    for (EverydayCluster cluster : clusters) {
+      starts.add(cluster.start());
+    }
     add("start: CPU seconds", side -> starts.get(side).processorSeconds());
     add("start: first transaction, ms", side -> starts.get(side).transactionNanos() / 1e6);
   }
 
   /** Measures a phase with {@code rate} puts a second, which may be 0. */
-  void measure(String phase, Duration length, int rate) throws IOException, InterruptedException {
-    double[] before = {processorSeconds(0), processorSeconds(1)};
-    List<LatencyRecorder> puts = List.of(new LatencyRecorder(), new LatencyRecorder());
+  private void measure(String phase, Duration length, int rate)
+      throws IOException, InterruptedException {
+    double[] before = new double[clusters.size()];
+    List<LatencyRecorder> puts = clusters.stream().map(cluster -> new LatencyRecorder()).toList();
+    // Each cluster has its own thread, so that a slow one does not lower the rate of the others.
+    List<Tasks.Task> clients = new ArrayList<>();
     long begun = System.nanoTime();
-    long turns = 2 * length.toSeconds() * rate;
-    for (int turn = 0; turn < turns; turn++) {
-      TimeUnit.NANOSECONDS.sleep(begun + length.toNanos() / turns * turn - System.nanoTime());
-      puts.get(turn % 2).record(clusters.get(turn % 2).putAndRead());
+    long turns = clusters.size() * (length.toMillis() * rate / 1000);
+    for (int each = 0; each < clusters.size(); each++) {
+      int side = each;
+      before[side] = processorSeconds(side);
+      clients.add(
+          () -> {
+            if (compacts && rate > 0) {
+              clusters.get(side).compact();
+            }
+            for (long turn = side; turn < turns; turn += clusters.size()) {
+              TimeUnit.NANOSECONDS.sleep(
+                  begun + length.toNanos() / turns * turn - System.nanoTime());
+              puts.get(side).record(clusters.get(side).putAndRead());
+            }
+          });
     }
+    Tasks.runAll(clients);
     TimeUnit.NANOSECONDS.sleep(begun + length.toNanos() - System.nanoTime());
     double seconds = (System.nanoTime() - begun) / 1e9;
     add(
@@ -63,24 +101,18 @@ final class EverydayRun {
     }
   }
 
-  /** Returns a row for each figure: its name, its two values and their ratio. */
-  List<List<String>> rows() {
-    return List.copyOf(rows);
-  }
-
   private double processorSeconds(int side) throws IOException {
     return clusters.get(side).mean(ServerUsage::processorSeconds);
   }
 
   private void add(String figure, Probe probe) throws IOException, InterruptedException {
-    double ours = probe.of(0);
-    double theirs = probe.of(1);
-    rows.add(
-        List.of(
-            figure,
-            Report.ifKnown("%.1f", ours),
-            Report.ifKnown("%.1f", theirs),
-            Report.quotient(ours, theirs)));
-    progress.accept(String.join("  ", rows.getLast()));
+    List<Double> values = new ArrayList<>();
+    var line = new StringBuilder(figure);
+    for (int side = 0; side < clusters.size(); side++) {
+      values.add(probe.of(side));
+      line.append(Report.ifKnown("  %.1f", values.getLast()));
+    }
+    figures.put(figure, values);
+    progress.accept(line.toString());
   }
 }

@@ -37,6 +37,10 @@ enum Figure {
     this.layout = layout;
   }
 
+  String label() {
+    return label;
+  }
+
   String describe(double value) {
     return label + ": " + Report.ifKnown(layout, value);
   }

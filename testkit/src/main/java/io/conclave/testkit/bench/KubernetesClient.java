@@ -235,6 +235,24 @@ final class KubernetesClient implements AutoCloseable {
     }
   }
 
+  /** Reads all objects in one response, checks them, and returns the nanoseconds of the call. */
+  long listAtOnce() throws IOException {
+    long begun = System.nanoTime();
+    var all =
+        grpc.call(KvService.RANGE, new RangeRequest().key("/registry/").rangeEnd("/registry0"))
+            .kvs();
+    long nanos = System.nanoTime() - begun;
+    if (all.size() != objects.count()) {
+      throw new IOException(
+          "a list has %d objects instead of %d".formatted(all.size(), objects.count()));
+    }
+    for (var keyValue : all) {
+      objects.check(
+          keyValue, KubernetesObjects.RESOURCES.indexOf(keyValue.key().utf8().split("/", -1)[2]));
+    }
+    return nanos;
+  }
+
   /** Starts a watch of a resource with previous values, for the changes after {@code revision}. */
   GrpcStream<WatchResponse> watch(int resource, long revision) throws IOException {
     String directory = KubernetesObjects.directory(resource);

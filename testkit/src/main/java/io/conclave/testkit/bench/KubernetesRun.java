@@ -89,6 +89,17 @@ final class KubernetesRun {
     }
   }
 
+  /** Returns only the figures of loading and updating, which take much less time than the rest. */
+  Map<Figure, Double> measureWrites() throws IOException, InterruptedException {
+    try (KubernetesClient client = KubernetesClient.start(server, plan.flags(isEtcd), objects)) {
+      load(client);
+      update(client);
+      return figures;
+    } catch (IOException e) {
+      throw new IOException(e.getMessage() + server.logTail(), e);
+    }
+  }
+
   private void load(KubernetesClient client) throws IOException, InterruptedException {
     long begun = System.nanoTime();
     client.createAll();

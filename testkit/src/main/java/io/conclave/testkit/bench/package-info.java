@@ -1,5 +1,5 @@
 /**
- * The benchmark that puts the same load on Conclave and on a peer. Start at {@code Bench}. It
- * reaches servers only over the network, except that {@code KubernetesBench} starts them itself.
+ * The benchmark that puts the same load on Conclave and on a peer. Start at {@code Bench}. {@code
+ * PageBench} runs every {@code Section} of the performance page.
  */
 package io.conclave.testkit.bench;

@@ -149,6 +149,8 @@ public final class GrpcStream<R extends Message> {
   }
 
   private final class Reader extends SimpleChannelInboundHandler<Http2Frame> {
+    private static final int RESERVED_BYTES_MAX = 256 << 20;
+
     private final ByteBuf received = Unpooled.buffer();
     private String http = "";
     private Bytes last = Bytes.EMPTY;
@@ -192,6 +194,12 @@ public final class GrpcStream<R extends Message> {
         messages.add(Optional.of(last));
       }
       received.discardReadBytes();
+      if (received.readableBytes() >= GrpcClient.PREFIX_BYTES) {
+        // Netty grows a buffer in steps of 4 MiB, which would copy a large message many times.
+        int announced = (int) Math.min(received.getUnsignedInt(1), RESERVED_BYTES_MAX);
+        received.ensureWritable(
+            Math.max(0, GrpcClient.PREFIX_BYTES + announced - received.readableBytes()));
+      }
     }
   }
 }

@@ -1,0 +1,169 @@
+package io.conclave.testkit.bench;
+
+import com.sun.management.OperatingSystemMXBean;
+import io.conclave.testkit.bench.page.Origin;
+import io.conclave.testkit.bench.page.Pages;
+import io.conclave.testkit.bench.page.Table;
+import io.conclave.testkit.process.LaunchCommand;
+import io.conclave.testkit.process.ReleasedBuild;
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The command behind {@code ./dev bench}, which measures the sections of the performance page. */
+@Command(
+    name = "page",
+    sortOptions = false,
+    customSynopsis = "./dev bench [OPTION...] [SECTION...]",
+    description = {
+      "Measures this build, the previous release and etcd for the manual.",
+      "",
+      "Each section saves its result in docs/performance.json, and rewrites the performance page,"
+          + " the chart and the README. A section that fails keeps its old result. It needs Linux,"
+          + " etcd and etcdctl 3.4, openssl, 16 GB of memory, and minio for 'copy'.",
+      ""
+    })
+final class PageBench implements Callable<Integer> {
+  @Parameters(paramLabel = "SECTION", description = "by default all: ${COMPLETION-CANDIDATES}")
+  private List<Section> sections = new ArrayList<>();
+
+  @Option(names = "--skip-slow", description = "leave out large-store and the sections after it")
+  private boolean skipSlow;
+
+  @Option(
+      names = "--previous",
+      paramLabel = "LAUNCHER",
+      description = "bin/conclave of the previous release, which is otherwise built once")
+  private Optional<Path> previous = Optional.empty();
+
+  @Option(
+      names = "--directory",
+      paramLabel = "DIR",
+      description = "where the data directories are created; it must be on a disk")
+  private Path directory = Path.of(System.getProperty("java.io.tmpdir"));
+
+  @Option(names = "--smoke", description = "use tiny loads, and write only to target/bench-smoke")
+  private boolean smoke;
+
+  @Option(names = "--render", description = "only rewrite the pages from the saved results")
+  private boolean render;
+
+  /** The script {@code dev} obeys this option, because it builds before this JVM starts. */
+  @Option(names = "--no-build", description = "measure the existing build without running Maven")
+  boolean noBuild;
+
+  @Option(
+      names = {"-h", "--help"},
+      usageHelp = true,
+      description = "show this text")
+  boolean helpRequested;
+
+  @Override
+  public Integer call() throws InterruptedException {
+    try {
+      Path root = LaunchCommand.projectRoot();
+      Pages pages =
+          smoke ? new Pages(root).copyTo(root.resolve("target/bench-smoke")) : new Pages(root);
+      pages.render();
+      return render || measure(pages) ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
+    } catch (IOException e) {
+      System.err.println(
+          e instanceof NoSuchFileException ? "not found: " + e.getMessage() : e.getMessage());
+      return CommandLine.ExitCode.SOFTWARE;
+    }
+  }
+
+  /** Measures the chosen sections, and returns whether all succeeded. */
+  private boolean measure(Pages pages) throws IOException, InterruptedException {
+    if (previous.isEmpty()) {
+      System.err.println("The first run builds the previous release, which takes a few minutes.");
+    }
+    Path release =
+        previous.isPresent() ? previous.get().toAbsolutePath() : ReleasedBuild.completeLauncher();
+    Origin origin;
+    try (var servers = new Servers(release, directory.toAbsolutePath())) {
+      origin = origin(servers);
+    }
+    List<Section> failed = new ArrayList<>();
+    for (Section section : sections.isEmpty() ? List.of(Section.values()) : sections) {
+      if (skipSlow && section.isSlow()) {
+        continue;
+      }
+      System.err.println("Measuring " + section);
+      long begun = System.nanoTime();
+      try (var servers = new Servers(release, directory.toAbsolutePath())) {
+        Table table = section.measure(servers, smoke ? Scale.SMOKE : Scale.FULL, origin);
+        System.out.printf(
+            "## %s (%.0f s)%n%n%s%n", section, (System.nanoTime() - begun) / 1e9, table.markdown());
+        pages.save(section.toString(), table);
+      } catch (IOException | RuntimeException e) {
+        failed.add(section);
+        System.err.println("The section " + section + " failed:");
+        e.printStackTrace(System.err);
+      }
+    }
+    if (!failed.isEmpty()) {
+      System.err.println("These sections failed, and can be repeated by name: " + failed);
+    }
+    return failed.isEmpty();
+  }
+
+  private static Origin origin(Servers servers) throws IOException, InterruptedException {
+    String commit = servers.run("", List.of("git", "rev-parse", "--short=8", "HEAD")).out().strip();
+    String changes =
+        servers
+            .run("", List.of("git", "status", "--porcelain", "--", ":!docs", ":!README.md"))
+            .out();
+    var system = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
+    String machine =
+        String.format(
+            Locale.ROOT,
+            "%d cores (%s), %.0f GiB, Java %d",
+            system.getAvailableProcessors(),
+            field(Files.readString(Path.of("/proc/cpuinfo")), "model name")
+                .orElse(system.getArch()),
+            (double) system.getTotalMemorySize() / (1 << 30),
+            Runtime.version().feature());
+    return new Origin(
+        changes.isEmpty() ? commit : commit + "-dirty",
+        LocalDate.now(ZoneOffset.UTC).toString(),
+        machine,
+        version(servers, Side.PREVIOUS),
+        version(servers, Side.ETCD));
+  }
+
+  private static String version(Servers servers, Side side)
+      throws IOException, InterruptedException {
+    String launcher = servers.launcher(side).toString();
+    String text = servers.run("", List.of(launcher, "--version")).out();
+    Optional<String> conclave = field(text, "Conclave Version");
+    if (side == Side.ETCD && conclave.isPresent()) {
+      throw new IOException("The etcd on the PATH is Conclave. Put the real etcd before it.");
+    }
+    return (side == Side.ETCD ? field(text, "etcd Version") : conclave)
+        .orElseThrow(
+            () ->
+                new IOException(
+                    launcher + " is not the expected server. Its version is:\n" + text));
+  }
+
+  private static Optional<String> field(String text, String name) {
+    return text.lines()
+        .filter(line -> line.startsWith(name))
+        .map(line -> line.substring(line.indexOf(':') + 1).strip())
+        .findFirst();
+  }
+}

@@ -1,0 +1,64 @@
+package io.conclave.testkit.bench;
+
+import io.conclave.testkit.bench.page.Origin;
+import io.conclave.testkit.bench.page.Table;
+import java.io.IOException;
+import java.util.Locale;
+
+/** The tables of the performance page, in the order in which they are measured. */
+enum Section {
+  FIRST_SECONDS,
+  KUBERNETES,
+  LISTS,
+  COMMAND_LINE,
+  REQUESTS,
+  RESTART,
+  EVERYDAY,
+  WATCHES,
+  CLUSTER,
+  TLS,
+  LARGE_STORE,
+  FAILOVER,
+  SNAPSHOTS,
+  ARCHIVE,
+  COPY,
+  USAGE,
+  KIT;
+
+  /** Whether {@code --skip-slow} leaves the section out. */
+  boolean isSlow() {
+    return compareTo(LARGE_STORE) >= 0;
+  }
+
+  Table measure(Servers servers, Scale scale, Origin origin)
+      throws IOException, InterruptedException {
+    var requests = new RequestSections(servers, scale, origin);
+    var objects = new ObjectSections(servers, scale, origin);
+    var commands = new CommandSections(servers, scale, origin);
+    return switch (this) {
+      case FIRST_SECONDS -> requests.firstSeconds();
+      case KUBERNETES -> objects.writes();
+      case LISTS -> objects.lists();
+      case COMMAND_LINE -> commands.commandLine();
+      case REQUESTS -> requests.oneMember();
+      case RESTART -> new RestartSection(servers, scale).measure(origin);
+      case EVERYDAY -> requests.everyday();
+      case WATCHES -> requests.watches();
+      case CLUSTER -> requests.threeMembers();
+      case TLS -> requests.tls();
+      case LARGE_STORE -> objects.largeStore();
+      case FAILOVER -> commands.failover();
+      case SNAPSHOTS -> commands.snapshots();
+      case ARCHIVE -> commands.archive();
+      case COPY -> commands.copy();
+      case USAGE -> commands.usage();
+      case KIT -> commands.kit();
+    };
+  }
+
+  /** Returns the name on the command line, in the page's markers and in the file of results. */
+  @Override
+  public String toString() {
+    return name().toLowerCase(Locale.ROOT).replace('_', '-');
+  }
+}

@@ -1,0 +1,92 @@
+package io.conclave.testkit.bench.page;
+
+import com.fasterxml.jackson.core.type.TypeReference;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/** The file of benchmark results below {@code root}, and the files that are rendered from it. */
+public record Pages(Path root) {
+  static final String DATA = "docs/performance.json";
+  static final String PAGE = "docs/performance.md";
+  static final String CHART = "docs/performance.svg";
+  static final String README = "README.md";
+
+  private static final ObjectMapper JSON = new ObjectMapper();
+
+  /** Copies the files to another directory, for results that must not be published. */
+  public Pages copyTo(Path other) throws IOException {
+    Files.createDirectories(other.resolve("docs"));
+    for (String file : List.of(DATA, PAGE, README)) {
+      Files.copy(root.resolve(file), other.resolve(file), StandardCopyOption.REPLACE_EXISTING);
+    }
+    return new Pages(other);
+  }
+
+  /** Replaces the result of one section, keeps the others, and renders all. */
+  public void save(String section, Table table) throws IOException {
+    Map<String, Table> tables = read();
+    tables.put(section, table);
+    write(DATA, JSON.writerWithDefaultPrettyPrinter().writeValueAsString(tables) + "\n");
+    render();
+  }
+
+  /** Rewrites the chart, and the marked parts of the performance page and the README. */
+  public void render() throws IOException {
+    Map<String, Table> tables = read();
+    for (var table : tables.entrySet()) {
+      replace(PAGE, table.getKey(), table.getValue().markdown());
+    }
+    List<Chart.Bar> bars = new ArrayList<>();
+    var figures = new StringBuilder(Table.head(List.of("Figure", "Conclave", "etcd")));
+    for (Headline headline : Headline.ALL) {
+      Optional<Comparison> row = headline.find(tables);
+      row.ifPresent(found -> bars.add(new Chart.Bar(headline.label(), found.lead())));
+      if (row.isPresent() && !headline.unit().isEmpty()) {
+        String unit = " " + headline.unit();
+        figures.append(
+            Table.line(
+                List.of(
+                    headline.label(),
+                    Comparison.text(row.get().conclave()) + unit,
+                    Comparison.text(row.get().etcd()) + unit)));
+      }
+    }
+    write(CHART, Chart.svg(bars));
+    replace(README, "headlines", figures.toString());
+  }
+
+  Map<String, Table> read() throws IOException {
+    return JSON.readValue(
+        root.resolve(DATA).toFile(), new TypeReference<TreeMap<String, Table>>() {});
+  }
+
+  private void replace(String file, String name, String content) throws IOException {
+    String page = Files.readString(root.resolve(file));
+    String opening = "<!-- bench " + name + " -->";
+    String closing = "<!-- end of " + name + " -->";
+    int start = page.indexOf(opening);
+    int end = page.indexOf(closing);
+    if (start < 0 || end < start) {
+      throw new IOException(
+          "%s has no place for a table. Add the lines %s and %s."
+              .formatted(file, opening, closing));
+    }
+    write(file, page.substring(0, start) + opening + "\n\n" + content + "\n" + page.substring(end));
+  }
+
+  /** Replaces a file in one step, so that an interrupted run leaves it whole. */
+  private void write(String file, String content) throws IOException {
+    Files.move(
+        Files.writeString(root.resolve(file + ".new"), content),
+        root.resolve(file),
+        StandardCopyOption.ATOMIC_MOVE);
+  }
+}

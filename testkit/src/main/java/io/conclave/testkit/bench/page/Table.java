@@ -1,0 +1,61 @@
+package io.conclave.testkit.bench.page;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/**
+ * The result of one section of the performance page.
+ *
+ * @param text Markdown that precedes the rows: the size of the load, or a command with its output
+ */
+public record Table(Origin origin, String text, List<Comparison> rows) {
+  /** Returns the text, the rows and the origin as Markdown. */
+  public String markdown() {
+    var out = new StringBuilder(text.strip()).append("\n\n");
+    if (!rows.isEmpty()) {
+      boolean hasPrevious = !origin.previous().isEmpty();
+      boolean hasP99 = rows.stream().anyMatch(row -> !row.p99().isEmpty());
+      List<String> headings =
+          new ArrayList<>(List.of("Figure", "Conclave", "etcd " + origin.etcd(), "Ratio"));
+      if (hasPrevious) {
+        headings.add("Release " + origin.previous());
+      }
+      if (hasP99) {
+        headings.add("p99 in ms, Conclave / etcd");
+      }
+      out.append(head(headings));
+      for (Comparison row : rows) {
+        List<String> cells =
+            new ArrayList<>(
+                List.of(
+                    row.figure(),
+                    Comparison.text(row.conclave()) + (row.becameWorse() ? " **worse**" : ""),
+                    Comparison.text(row.etcd()),
+                    Comparison.text(row.ratio(), row.ratio() < 1 ? 2 : 3)));
+        if (hasPrevious) {
+          cells.add(Comparison.text(row.previous()));
+        }
+        if (hasP99) {
+          cells.add(
+              row.p99().stream()
+                  .map(millis -> Comparison.text(millis, 2))
+                  .collect(Collectors.joining(" / ")));
+        }
+        out.append(line(cells));
+      }
+      out.append('\n');
+    }
+    return out
+        + "<sub>Commit `%s`, %s; %s.</sub>\n"
+            .formatted(origin.commit(), origin.date(), origin.machine());
+  }
+
+  static String head(List<String> headings) {
+    return line(headings) + "|---|" + "---:|".repeat(headings.size() - 1) + "\n";
+  }
+
+  static String line(List<String> cells) {
+    return "| " + String.join(" | ", cells) + " |\n";
+  }
+}

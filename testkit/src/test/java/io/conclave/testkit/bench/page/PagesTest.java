@@ -1,0 +1,73 @@
+package io.conclave.testkit.bench.page;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class PagesTest {
+  private static final Pages PROJECT = new Pages(Path.of(".."));
+  private static final Table RESTART =
+      new Table(
+          new Origin("abcd1234", "2026-01-02", "a machine", "1.1.0", "3.4.23"),
+          "The load.",
+          List.of(row(false, List.of(8.0), List.of(4.0))));
+
+  private static Comparison row(boolean rate, List<Double> ours, List<Double> previous) {
+    return new Comparison("restart, s", rate, ours, previous, List.of(2.0), List.of());
+  }
+
+  @Test
+  void theCommittedPagesShowTheCommittedResults(@TempDir Path copy) throws IOException {
+    PROJECT.copyTo(copy).render();
+    for (String file : List.of(Pages.PAGE, Pages.README, Pages.CHART)) {
+      assertEquals(
+          Files.readString(copy.resolve(file)),
+          Files.readString(PROJECT.root().resolve(file)),
+          "Run ./dev bench --render.");
+    }
+  }
+
+  @Test
+  void aSavedSectionReachesAllPagesAndKeepsTheOtherResults(@TempDir Path copy) throws IOException {
+    Pages pages = PROJECT.copyTo(copy);
+    Map<String, Table> expected = pages.read();
+    expected.put("restart", RESTART);
+    pages.save("restart", RESTART);
+    assertEquals(expected, pages.read());
+    String page = Files.readString(copy.resolve(Pages.PAGE));
+    assertTrue(
+        page.contains("| restart, s | 8 **worse** | 2 | 4 | 4 |\n\n<sub>Commit `abcd1234`"), page);
+    assertTrue(Files.readString(copy.resolve(Pages.README)).contains("keys | 8 s | 2 s |"));
+    assertTrue(Files.readString(copy.resolve(Pages.CHART)).contains("\"end\">4.0×"));
+  }
+
+  @Test
+  void aMissingMarkerLosesNeitherTheResultNorThePage(@TempDir Path copy) throws IOException {
+    Pages pages = PROJECT.copyTo(copy);
+    Files.writeString(copy.resolve(Pages.PAGE), "prose");
+    assertThrows(IOException.class, () -> pages.save("restart", RESTART));
+    assertEquals(RESTART, pages.read().get("restart"));
+    assertEquals("prose", Files.readString(copy.resolve(Pages.PAGE)));
+  }
+
+  @Test
+  void onlyALossBeyondTheNoiseIsMarked() {
+    List<Double> before = List.of(98.0, 100.0, 102.0);
+    assertTrue(row(true, List.of(80.0, 85.0, 90.0), before).becameWorse());
+    assertFalse(row(false, List.of(80.0, 85.0, 90.0), before).becameWorse(), "a lower cost");
+    assertFalse(row(true, List.of(80.0, 85.0, 99.0), before).becameWorse(), "rounds overlap");
+    assertFalse(row(true, List.of(94.0, 95.0, 96.0), before).becameWorse(), "a small loss");
+    assertFalse(row(false, List.of(120.0), List.of(100.0)).becameWorse(), "a single round");
+    assertTrue(row(true, List.of(), before).becameWorse(), "only this build failed");
+    assertFalse(row(true, before, List.of()).becameWorse(), "nothing to compare with");
+  }
+}
