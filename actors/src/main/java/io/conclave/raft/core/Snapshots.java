@@ -21,7 +21,14 @@ final class Snapshots {
   /** A log that takes this much heap is worth a snapshot, however few entries it has. */
   private static final long LARGE_LOG_BYTES = 32 << 20;
 
+  /** A snapshot during a longer replay would delay the start, and be outdated at its end. */
+  private static final long SHORT_REPLAY_ENTRIES = 10_000;
+
   private final MemberState member;
+
+  /** The index at which a long replay of the journal ends, or 0. */
+  private final long replayEnd;
+
   private Optional<SnapshotMeta> newest;
   private long newestBytes;
   private long bytesSince;
@@ -38,6 +45,8 @@ final class Snapshots {
 
   Snapshots(MemberState member, RecoveredState recovered) {
     this.member = member;
+    long commit = recovered.hardState().commit();
+    this.replayEnd = commit - recovered.covered().index() > SHORT_REPLAY_ENTRIES ? commit : 0;
     this.newest = recovered.snapshot();
     this.bootstrapHash = recovered.bootstrapHash();
   }
@@ -63,7 +72,8 @@ final class Snapshots {
 
   /** Requests a snapshot if enough was applied since the last one. */
   void takeIfDue() {
-    if (isDue()) {
+    boolean waitsForReplay = member.log.applied() < replayEnd && !isOverLimit();
+    if (!waitsForReplay && isDue()) {
       takeIfPossible();
     }
   }

@@ -10,6 +10,7 @@ import io.conclave.raft.core.RaftMessage.AppendEntriesResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 /** The log is bounded in bytes of memory, and no request waits for ever because of that. */
@@ -104,6 +105,40 @@ final class LogLimitTest {
   private void saved(long index) {
     core.step(new Input.SnapshotSaved(core.describeSnapshot(index).orElseThrow(), SNAPSHOT_BYTES));
     settle();
+  }
+
+  @Test
+  void aLongReplayEndsBeforeASnapshotBegins() {
+    assertEquals(30_000, appliedAtFirstSnapshot(RaftOptions.DEFAULT, 30_000));
+  }
+
+  @Test
+  void aFullLogDoesNotWaitForTheEndOfAReplay() {
+    assertTrue(appliedAtFirstSnapshot(OPTIONS, 30_000) < 30_000);
+  }
+
+  private long appliedAtFirstSnapshot(RaftOptions options, int committed) {
+    var founder = new Membership.Member(SELF, "", List.of("http://one:1"), false);
+    List<LogEntry> log = new ArrayList<>(BootstrapEntry.event(List.of(founder)).entries());
+    while (log.size() < committed) {
+      log.add(Entries.entry(1, log.size() + 1L));
+    }
+    var state = new HardState(1, MemberId.NONE, committed);
+    var recovered = new RecoveredState(state, Optional.empty(), LogPosition.ORIGIN, log);
+    core = new RaftCore(SELF, options, recovered, new SplittableRandom(1));
+    long applied = 0;
+    for (var effects = core.drain();
+        !effects.contains(new Effect.TakeSnapshot());
+        effects = core.drain()) {
+      assertFalse(effects.isEmpty(), "no snapshot was requested");
+      for (Effect effect : effects) {
+        if (effect instanceof Effect.Apply(List<LogEntry> entries)) {
+          applied = entries.getLast().index();
+          core.step(new Input.Applied(applied));
+        }
+      }
+    }
+    return applied;
   }
 
   @Test
