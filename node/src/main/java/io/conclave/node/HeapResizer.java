@@ -6,6 +6,8 @@ import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryPoolMXBean;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
 /**
@@ -21,11 +23,18 @@ final class HeapResizer {
   private static final String FREE_MAX = "MaxHeapFreeRatio";
   private static final Duration INTERVAL = Duration.ofSeconds(1);
 
+  /** A member without a quorum does not become ready, but must not keep a large heap. */
+  private static final Duration RECOVERY_MAX = Duration.ofSeconds(30);
+
   /** Room for new objects: {@code MaxNewSize} in {@code deploy/jvm.options}. */
   private static final long YOUNG_BYTES = 48 << 20;
 
   /** A direction, with the percentages of free heap that make G1 take it. */
   enum Resize {
+    /**
+     * Nearly all that a starting member reads stays alive, so marking it again and again is wasted.
+     */
+    RECOVER(75, 90),
     GROW(35, 50),
     KEEP(5, 50),
     SHRINK(5, 15);
@@ -44,37 +53,48 @@ final class HeapResizer {
     }
   }
 
+  private final Thread thread =
+      Thread.ofPlatform().name("heap-resizer").daemon().unstarted(this::run);
+  private volatile BooleanSupplier recovers = () -> false;
+
   private HeapResizer() {}
 
   /** Starts the thread. It ends at once under another collector, or if a ratio has been set. */
-  static void start() {
-    Thread.ofPlatform().name("heap-resizer").daemon().start(HeapResizer::run);
+  static HeapResizer start() {
+    var resizer = new HeapResizer();
+    resizer.thread.start();
+    return resizer;
   }
 
-  private static void run() {
-    try {
-      Thread.sleep(INTERVAL); // the start of the member goes first
-      var jvm = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
-      Optional<MemoryPoolMXBean> old =
-          ManagementFactory.getMemoryPoolMXBeans().stream()
-              .filter(pool -> pool.getName().equals("G1 Old Gen"))
-              .findAny();
-      if (old.isPresent()
-          && Stream.of(FREE_MIN, FREE_MAX)
-              .allMatch(ratio -> jvm.getVMOption(ratio).getOrigin() == VMOption.Origin.DEFAULT)) {
-        steer(jvm, old.get());
-      }
-    } catch (InterruptedException stopped) {
-      Thread.currentThread().interrupt();
+  /** Lets the heap grow in large steps while the member reads its snapshot and its journal. */
+  void growUntil(BooleanSupplier isReady) {
+    long deadline = System.nanoTime() + RECOVERY_MAX.toNanos();
+    recovers = () -> System.nanoTime() - deadline < 0 && !isReady.getAsBoolean();
+    LockSupport.unpark(thread);
+  }
+
+  private void run() {
+    LockSupport.parkNanos(INTERVAL.toNanos()); // the start of the member goes first
+    var jvm = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
+    Optional<MemoryPoolMXBean> old =
+        ManagementFactory.getMemoryPoolMXBeans().stream()
+            .filter(pool -> pool.getName().equals("G1 Old Gen"))
+            .findAny();
+    if (old.isPresent()
+        && Stream.of(FREE_MIN, FREE_MAX)
+            .allMatch(ratio -> jvm.getVMOption(ratio).getOrigin() == VMOption.Origin.DEFAULT)) {
+      steer(jvm, old.get());
     }
   }
 
-  private static void steer(HotSpotDiagnosticMXBean jvm, MemoryPoolMXBean old)
-      throws InterruptedException {
-    for (Optional<Resize> current = Optional.empty(); ; Thread.sleep(INTERVAL)) {
+  private void steer(HotSpotDiagnosticMXBean jvm, MemoryPoolMXBean old) {
+    for (Optional<Resize> current = Optional.empty();
+        !thread.isInterrupted();
+        LockSupport.parkNanos(INTERVAL.toNanos())) {
       long liveBytes = old.getCollectionUsage().getUsed(); // 0 before the first marking
-      Resize next =
+      Resize usual =
           liveBytes == 0 ? Resize.KEEP : Resize.of(liveBytes, Runtime.getRuntime().totalMemory());
+      Resize next = recovers.getAsBoolean() ? Resize.RECOVER : usual;
       if (!current.equals(Optional.of(next))) {
         jvm.setVMOption(FREE_MIN, "0"); // the minimum must never exceed the maximum
         jvm.setVMOption(FREE_MAX, Integer.toString(next.freeMax));

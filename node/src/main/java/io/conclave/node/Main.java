@@ -127,9 +127,11 @@ public final class Main {
         Founders.checkNotFull(values, settings, log);
         Relaunch.asMember(arguments);
       }
-      HeapResizer.start();
-      return MemberStart.start(values, settings, log, RunningMember.SYSTEM_CLOCKS, new ServerHost())
-          ::closeWithinGrace;
+      HeapResizer heap = HeapResizer.start();
+      RunningMember member =
+          MemberStart.start(values, settings, log, RunningMember.SYSTEM_CLOCKS, new ServerHost());
+      heap.growUntil(member::hasBecomeReady);
+      return member::closeWithinGrace;
     } catch (ClusterIsFull full) {
       if (values.text(Flag.DISCOVERY_FALLBACK).equals("exit")) {
         throw StartRefused.because("%s", full.getMessage());

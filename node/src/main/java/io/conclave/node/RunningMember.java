@@ -344,6 +344,10 @@ public final class RunningMember implements AutoCloseable {
     return AskPattern.ask(system, NodeGuardian.GetPublications::new, timeout, system.scheduler());
   }
 
+  boolean hasBecomeReady() {
+    return ready.isDone();
+  }
+
   boolean isClosing() {
     return closing || ended.isDone();
   }
