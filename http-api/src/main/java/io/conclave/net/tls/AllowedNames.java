@@ -10,7 +10,6 @@ import javax.naming.NamingException;
 import javax.naming.directory.Attribute;
 import javax.naming.ldap.LdapName;
 import javax.naming.ldap.Rdn;
-import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -22,8 +21,6 @@ import org.slf4j.LoggerFactory;
  */
 public record AllowedNames(List<String> commonNames, List<String> hosts) {
   public static final AllowedNames ANY = new AllowedNames(List.of(), List.of());
-
-  private static final Logger LOG = LoggerFactory.getLogger(AllowedNames.class);
 
   /** The types of {@code subjectAltName} entries (RFC 5280, 4.2.1.6). */
   private static final Integer DNS_NAME = 2;
@@ -95,7 +92,11 @@ public record AllowedNames(List<String> commonNames, List<String> hosts) {
         }
       }
     } catch (NamingException unreadable) {
-      LOG.atDebug().setCause(unreadable).log("could not read the name in a certificate");
+      // A static logger would make every command of conclavectl wait for the start of Logback.
+      LoggerFactory.getLogger(AllowedNames.class)
+          .atDebug()
+          .setCause(unreadable)
+          .log("could not read the name in a certificate");
     }
     return name;
   }

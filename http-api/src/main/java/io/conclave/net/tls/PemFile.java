@@ -6,6 +6,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.StringReader;
+import java.nio.ByteBuffer;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -21,6 +22,7 @@ import java.security.spec.InvalidKeySpecException;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -29,12 +31,16 @@ import org.bouncycastle.openssl.PEMParser;
 
 /**
  * The content of a PEM file (RFC 7468); text outside its blocks is ignored. The JDK parses
- * certificates, revocation lists and PKCS#8 keys. Bouncy Castle parses the older key formats that
- * OpenSSL and cfssl write, and is loaded only for those (ADR 7).
+ * certificates, revocation lists and PKCS#8 and RSA keys. Bouncy Castle parses the older EC keys
+ * that OpenSSL and cfssl write, and is loaded only for those (ADR 7).
  */
 record PemFile(String name, String text) {
   private static final int BYTES_MAX = 4 << 20;
   private static final int DER_SEQUENCE = 0x30;
+  private static final int DER_OCTETS = 0x04;
+
+  /** The fields that precede an RSA key in PKCS#8: version 0 and the algorithm (RFC 5208, 5). */
+  private static final String RSA_KEY_INFO = "020100300d06092a864886f70d0101010500";
 
   /**
    * Matches a PEM block, even one without an END line, so that a truncated file is not mistaken for
@@ -187,8 +193,21 @@ record PemFile(String name, String text) {
     throw new InvalidKeySpecException("unknown");
   }
 
+  /** Encodes a DER value with two bytes of length, which fit RSA keys of all supported sizes. */
+  private static byte[] der(int tag, byte[] head, byte[] tail) {
+    int length = head.length + tail.length;
+    ByteBuffer value = ByteBuffer.allocate(4 + length).put((byte) tag).put((byte) 0x82);
+    return value.putShort((short) length).put(head).put(tail).array();
+  }
+
   /** Converts a PKCS#1 or SEC1 key to PKCS#8. */
   private static byte[] toPkcs8(Block old) throws IOException {
+    if (old.label().equals("RSA PRIVATE KEY")) {
+      return der(
+          DER_SEQUENCE,
+          HexFormat.of().parseHex(RSA_KEY_INFO),
+          der(DER_OCTETS, new byte[0], old.bytes()));
+    }
     String pem =
         "-----BEGIN " + old.label() + "-----" + old.text() + "-----END " + old.label() + "-----";
     try (PEMParser parser = new PEMParser(new StringReader(pem))) {
