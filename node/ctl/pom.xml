@@ -14,13 +14,14 @@
   <description>conclavectl, which also runs as etcdctl and etcdutl.</description>
 
   <dependencies>
-    <dependency>
-      <groupId>io.conclave</groupId>
-      <artifactId>node</artifactId>
-    </dependency>
+    <!-- The AOT cache cannot hold its Java 5 classes. It comes first, so that a command opens no other jar. -->
     <dependency>
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.conclave</groupId>
+      <artifactId>node</artifactId>
     </dependency>
     <!-- The packages take their libraries and licence notices from this module, so it needs all of the server's. -->
     <dependency>

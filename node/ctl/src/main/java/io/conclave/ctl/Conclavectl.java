@@ -3,6 +3,7 @@ package io.conclave.ctl;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.conclave.client.DnsCache;
+import io.conclave.ctl.connection.TlsWarmUp;
 import io.conclave.ctl.operator.Backups;
 import io.conclave.ctl.operator.BugReport;
 import io.conclave.ctl.operator.Compare;
@@ -60,7 +61,10 @@ public final class Conclavectl {
   /** Runs the command and ends the process with its status. */
   public static void main(String[] words) {
     Locale.setDefault(Locale.ROOT); // other locales format digits differently
-    DnsCache.shorten();
+    TlsWarmUp.startIfLikely(List.of(words), System.getenv());
+    if (!ApiChoice.isBrief(List.of(words))) {
+      DnsCache.shorten(); // takes long, because the JVM searches every jar for a logger
+    }
     LogbackFile.selectForCommand();
     var out = new PrintStream(new BufferedOutputStream(new Output()), false, UTF_8);
     var err = new PrintStream(new FileOutputStream(FileDescriptor.err), true, UTF_8);

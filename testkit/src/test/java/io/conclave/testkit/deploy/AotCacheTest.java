@@ -1,9 +1,11 @@
 package io.conclave.testkit.deploy;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.conclave.loopback.FreePort;
 import io.conclave.node.RunningMember;
 import io.conclave.testkit.deploy.ShellScript.Outcome;
 import java.nio.file.Files;
@@ -51,6 +53,15 @@ final class AotCacheTest {
             .matcher(outcome.output())
             .find(),
         "no class comes from the cache");
+  }
+
+  @Test
+  void aGetLoadsNeitherASignedJarNorLogback() throws Exception {
+    String get = "conclavectl --endpoints http://127.0.0.1:" + FreePort.take() + " get /a";
+    String loaded = run(get, "-Xlog:class+load").output();
+    assertTrue(loaded.contains("io.conclave.client.ClusterClient source"));
+    assertFalse(loaded.contains("org.bouncycastle"));
+    assertFalse(loaded.contains("ch.qos.logback"));
   }
 
   @Test

@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.conclave.client.DnsCache;
 import io.conclave.ctl.Conclavectl;
 import io.conclave.ctl.process.Console;
+import io.conclave.net.tls.TlsFiles;
 import io.conclave.node.log.LogbackFile;
 import java.io.BufferedReader;
 import java.io.ByteArrayInputStream;
@@ -17,8 +18,16 @@ import java.io.PrintStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import javax.net.ssl.SSLServerSocket;
 
 /**
  * The training run for the AOT cache with which the launcher starts {@code conclavectl}
@@ -26,6 +35,7 @@ import java.util.Map;
  * speed depends on it.
  */
 final class CtlRehearsal {
+  private static final int BACKLOG = 50;
   private static final int DATA = 0;
   private static final int HEADERS = 1;
   private static final int SETTINGS = 4;
@@ -58,25 +68,80 @@ final class CtlRehearsal {
           "lease list",
           "member list -w table",
           "endpoint status",
+          "endpoint health",
+          "cluster-health",
           "history a",
           "du",
           "put --help",
           "--help");
 
+  private static final List<String> TLS_COMMANDS = List.of("get /a", "put a 1");
+
   private CtlRehearsal() {}
 
   /** Starts the stub and runs the commands. An exception here would also occur in real use. */
-  public static void main(String[] words) throws IOException {
+  public static void main(String[] words)
+      throws IOException, GeneralSecurityException, InterruptedException {
     DnsCache.shorten();
     LogbackFile.selectForCommand();
-    try (var server = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+    InetAddress loopback = InetAddress.getLoopbackAddress();
+    rehearse(new ServerSocket(0, BACKLOG, loopback), "http", List.of());
+    Path pem = Files.createTempFile(Path.of(words[0]), "rehearsal", ".pem");
+    try {
+      String file = Files.writeString(pem, certificateAndKey(Path.of(pem + ".jks"))).toString();
+      var sockets = TlsFiles.of(file, file, file).read().context().getServerSocketFactory();
+      var server = (SSLServerSocket) sockets.createServerSocket(0, BACKLOG, loopback);
+      server.setNeedClientAuth(true);
+      rehearse(
+          server, "https", List.of("--ca-file", file, "--cert-file", file, "--key-file", file));
+    } finally {
+      Files.delete(pem);
+    }
+  }
+
+  /**
+   * Returns a self-signed certificate and its key as PEM text. They come from keytool, because a
+   * cached class that uses Bouncy Castle makes the JVM check that library's signature at every
+   * start.
+   */
+  private static String certificateAndKey(Path scratch)
+      throws IOException, GeneralSecurityException, InterruptedException {
+    String name = "rehearsal";
+    String keytool = Path.of(System.getProperty("java.home"), "bin", "keytool").toString();
+    List<String> line = new ArrayList<>(List.of(keytool, "-genkeypair", "-keyalg", "RSA"));
+    line.addAll(List.of("-keysize", "2048", "-dname", "CN=" + name, "-ext", "san=ip:127.0.0.1"));
+    line.addAll(List.of("-storetype", "JKS", "-keystore", scratch.toString(), "-alias", name));
+    line.addAll(List.of("-storepass", name, "-keypass", name));
+    Process process = new ProcessBuilder(line).redirectErrorStream(true).start();
+    String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+    if (process.waitFor() != 0) {
+      throw new IOException("keytool failed: " + output);
+    }
+    KeyStore store = KeyStore.getInstance("JKS");
+    try (var in = Files.newInputStream(scratch, StandardOpenOption.DELETE_ON_CLOSE)) {
+      store.load(in, name.toCharArray());
+    }
+    return pem("CERTIFICATE", store.getCertificate(name).getEncoded())
+        + pem("PRIVATE KEY", store.getKey(name, name.toCharArray()).getEncoded());
+  }
+
+  private static String pem(String label, byte[] der) {
+    return "-----BEGIN %s-----\n%s\n-----END %s-----\n"
+        .formatted(label, Base64.getMimeEncoder().encodeToString(der), label);
+  }
+
+  private static void rehearse(ServerSocket server, String scheme, List<String> flags)
+      throws IOException {
+    try (server;
         var nowhere = new PrintStream(PrintStream.nullOutputStream(), false, UTF_8)) {
-      String url = "http://127.0.0.1:" + server.getLocalPort();
+      String url = scheme + "://127.0.0.1:" + server.getLocalPort();
       Thread.ofPlatform().daemon().start(() -> serve(server, url));
-      for (String command : COMMANDS) {
+      for (String command : flags.isEmpty() ? COMMANDS : TLS_COMMANDS) {
         var in = new ByteArrayInputStream("value\n".getBytes(UTF_8));
         Map<String, String> variables = Map.of("ETCDCTL_ENDPOINTS", url);
-        Conclavectl.run(List.of(command.split(" ")), new Console(in, nowhere, nowhere, variables));
+        List<String> line = new ArrayList<>(flags);
+        line.addAll(List.of(command.split(" ")));
+        Conclavectl.run(line, new Console(in, nowhere, nowhere, variables));
       }
     }
   }

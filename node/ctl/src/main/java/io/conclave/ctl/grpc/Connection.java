@@ -3,9 +3,11 @@ package io.conclave.ctl.grpc;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.conclave.base.Bytes;
+import io.conclave.client.DnsCache;
 import io.conclave.ctl.connection.ConnectionSettings;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Rpc;
+import io.conclave.net.http.IpLiteral;
 import io.conclave.net.tls.SystemAuthorities;
 import io.conclave.net.tls.TlsPolicy;
 import java.io.BufferedInputStream;
@@ -120,6 +122,9 @@ final class Connection implements Channel {
       socket = unix;
       unix.connect(address.host());
       return;
+    }
+    if (IpLiteral.parse(address.host()).isEmpty()) {
+      DnsCache.shorten(); // even a brief command retries a name that does not exist yet
     }
     InetAddress[] all;
     try {

@@ -43,7 +43,19 @@ public final class ApiChoice {
   private static final List<String> V3_TLS_VARIABLES =
       List.of("ETCDCTL_CACERT", "ETCDCTL_CERT", "ETCDCTL_INSECURE_SKIP_TLS_VERIFY");
 
+  private static final Set<String> BRIEF_COMMANDS =
+      Set.of("get", "put", "del", "endpoint", "set", "ls", "rm");
+
   private ApiChoice() {}
+
+  /**
+   * Returns whether the command is one of those that scripts and probes run often, and that end at
+   * once.
+   */
+  public static boolean isBrief(List<String> words) {
+    List<String> names = names(words);
+    return !names.isEmpty() && BRIEF_COMMANDS.contains(names.getFirst());
+  }
 
   /** Returns whether the user has left the choice of the API to the command. */
   static boolean isAutomatic(Console console) {

@@ -43,8 +43,8 @@ public sealed class StoreOptions {
     }
 
     @Override
-    @Nullable Encryptor encryptor() throws IOException {
-      return encrypts() ? new Encryptor(publicKeys) : null;
+    List<Path> publicKeys() {
+      return publicKeys;
     }
   }
 
@@ -61,8 +61,11 @@ public sealed class StoreOptions {
     }
   }
 
-  @Nullable Encryptor encryptor() throws IOException {
-    return null;
+  // No signature may name Encryptor. picocli's reflection would put it into the AOT cache, and
+  // every
+  // command would then begin with a check of Bouncy Castle's signed jar.
+  List<Path> publicKeys() {
+    return List.of();
   }
 
   /** Opens a store without contacting it. */
@@ -74,7 +77,7 @@ public sealed class StoreOptions {
     if (location.isBlank()) {
       throw new IOException("the location is empty: name a directory or s3://BUCKET/PREFIX");
     }
-    Encryptor encryptor = encryptor();
+    Encryptor encryptor = publicKeys().isEmpty() ? null : new Encryptor(publicKeys());
     Decryptor decryptor = secretKeys.isEmpty() ? null : new Decryptor(secretKeys, passphraseFile);
     StreamingStore files =
         URL.matcher(location).lookingAt()
