@@ -23,6 +23,9 @@ public final class BinaryWriter {
   /** Byte sequences of at least this size are kept by reference, not copied into the array. */
   private static final int SHARED_BYTES_MIN = 64 << 10;
 
+  /** The same for {@link #writePayload}. Below it, another part costs more than a copy. */
+  private static final int SHARED_PAYLOAD_BYTES_MIN = 1 << 10;
+
   private byte[] array;
   private int length;
 
@@ -38,9 +41,9 @@ public final class BinaryWriter {
     this.array = new byte[Math.max(16, expectedBytes)];
   }
 
-  /** Returns how many bytes {@link #writeBytes} copies into the array, for a better guess. */
+  /** Returns how many bytes {@link #writePayload} copies into the array, for a better guess. */
   public static int copiedBytes(Bytes bytes) {
-    return bytes.length() < SHARED_BYTES_MIN ? bytes.length() : 0;
+    return bytes.length() < SHARED_PAYLOAD_BYTES_MIN ? bytes.length() : 0;
   }
 
   public BinaryWriter writeByte(int value) {
@@ -79,8 +82,32 @@ public final class BinaryWriter {
 
   /** Writes the length, then the bytes. */
   public BinaryWriter writeBytes(Bytes bytes) {
-    writeVarint(bytes.length());
-    if (bytes.length() >= SHARED_BYTES_MIN) {
+    return writeVarint(bytes.length()).append(bytes, SHARED_BYTES_MIN);
+  }
+
+  /**
+   * Like {@link #writeBytes}, for output that {@link #finish} joins. That is then the only copy of
+   * all but short payloads.
+   */
+  public BinaryWriter writePayload(Bytes bytes) {
+    return writeVarint(bytes.length()).append(bytes, SHARED_PAYLOAD_BYTES_MIN);
+  }
+
+  /** Writes the concatenation of {@code pieces} as one payload. */
+  public BinaryWriter writePayload(List<Bytes> pieces) {
+    long bytes = 0;
+    for (Bytes piece : pieces) {
+      bytes += piece.length();
+    }
+    writeVarint(bytes);
+    for (Bytes piece : pieces) {
+      append(piece, SHARED_PAYLOAD_BYTES_MIN);
+    }
+    return this;
+  }
+
+  private BinaryWriter append(Bytes bytes, int sharedBytesMin) {
+    if (bytes.length() >= sharedBytesMin) {
       endPart();
       addPart(bytes);
       return this;

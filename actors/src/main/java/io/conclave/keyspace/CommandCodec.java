@@ -144,13 +144,7 @@ public final class CommandCodec {
         yield out.finish();
       }
       case Command.WithCaller withCaller -> encodeWithCaller(withCaller);
-      case Command.Operate(KeyOperation operation) -> {
-        boolean leases = operation.attachesLease();
-        CommandVersion version = leases ? CommandVersion.LEASE : CommandVersion.OPERATE;
-        BinaryWriter out = begin(version, OPERATE, 100);
-        OperationCodec.write(out, operation);
-        yield out.finish();
-      }
+      case Command.Operate(KeyOperation operation) -> write(operation).finish();
       case Command.Grant(long lease, long seconds) ->
           begin(CommandVersion.LEASE, GRANT, 0).writeLong(lease).writeVarint(seconds).finish();
       case Command.Revoke(long lease) ->
@@ -190,13 +184,17 @@ public final class CommandCodec {
   }
 
   private static Bytes encodeWithCaller(Command.WithCaller withCaller) {
-    Bytes command = encode(withCaller.command());
+    List<Bytes> command =
+        withCaller.command() instanceof Command.Operate(KeyOperation operation)
+            ? write(operation).finishParts()
+            : List.of(encode(withCaller.command()));
     int flags = (withCaller.slash() ? SLASH : 0) | (withCaller.recursive() ? CALLER_RECURSIVE : 0);
     boolean hasCertificate = !withCaller.certificate().isEmpty();
     flags |= hasCertificate ? CERTIFICATE : 0;
     CommandVersion introduced = hasCertificate ? CommandVersion.ORIGIN : CommandVersion.WITH_CALLER;
-    int version = Math.max(introduced.number, command.at(0));
-    BinaryWriter out = begin(version, WITH_CALLER, 100 + BinaryWriter.copiedBytes(command));
+    int version = Math.max(introduced.number, command.getFirst().at(0));
+    BinaryWriter out =
+        begin(version, WITH_CALLER, 100 + BinaryWriter.copiedBytes(command.getFirst()));
     switch (withCaller.caller()) {
       case Caller.Guest() -> out.writeByte(flags);
       case Caller.Owner() -> out.writeByte(flags | OWNER);
@@ -210,7 +208,14 @@ public final class CommandCodec {
     if (hasCertificate) {
       out.writeBytes(withCaller.certificate());
     }
-    return out.writeBytes(command).finish();
+    return out.writePayload(command).finish();
+  }
+
+  private static BinaryWriter write(KeyOperation operation) {
+    boolean leases = operation.attachesLease();
+    BinaryWriter out = begin(leases ? CommandVersion.LEASE : CommandVersion.OPERATE, OPERATE, 100);
+    OperationCodec.write(out, operation);
+    return out;
   }
 
   private static Command readWithCaller(BinaryReader in) {
@@ -220,7 +225,10 @@ public final class CommandCodec {
             ? new Caller.Known(in.readBytes(), in.readBytes())
             : has(flags, OWNER) ? new Caller.Owner() : new Caller.Guest();
     Bytes certificate = has(flags, CERTIFICATE) ? in.readBytes() : Bytes.EMPTY;
-    Command command = decode(in.readBytes());
+    if (in.readCount(1) != in.remaining()) {
+      throw new MalformedData("unexpected bytes follow the command of a caller");
+    }
+    Command command = readToEnd(in);
     if (command instanceof Command.WithCaller) {
       throw new MalformedData("a command has more than one caller");
     }
@@ -229,7 +237,10 @@ public final class CommandCodec {
   }
 
   public static Command decode(Bytes bytes) {
-    BinaryReader in = new BinaryReader(bytes);
+    return readToEnd(new BinaryReader(bytes));
+  }
+
+  private static Command readToEnd(BinaryReader in) {
     requireReadable(in.readByte());
     Command command = read(in.readByte(), in);
     in.requireEnd();

@@ -67,7 +67,7 @@ final class OperationCodec {
         out.writeByte(PUT)
             .writeByte(flags | (put.previous() ? PREVIOUS : 0) | (put.lease() != 0 ? LEASE : 0))
             .writeBytes(put.key())
-            .writeBytes(put.value());
+            .writePayload(put.value());
         if (put.lease() != 0) {
           out.writeLong(put.lease());
         }

@@ -4,6 +4,8 @@ import io.conclave.base.BinaryWriter;
 import io.conclave.base.Bytes;
 import io.conclave.base.Value;
 import io.conclave.keyspace.key.HeapBytes;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.Consumer;
 
 /**
@@ -22,15 +24,22 @@ interface ValueWriter {
 
   /** Format 3. It passes each large value on once, however many records refer to it. */
   final class Numbering implements ValueWriter {
+    private static final int CHUNK_VALUES = 1 << 10;
+
     private final Consumer<Value> large;
 
     /**
-     * A hash table by identity, with open addressing. An {@code IdentityHashMap} with boxed numbers
-     * would take twice the memory.
+     * The values by their number. Scattered writes to one large array of references would make the
+     * collector scan it again and again, and only a marking of the whole heap would free it.
      */
-    private Value[] values = new Value[64];
+    private final List<Value[]> chunks = new ArrayList<>();
 
-    private int[] numbers = new int[values.length];
+    /**
+     * A hash table with open addressing. A slot is 0, or has a value's identity hash in its upper
+     * half and its number plus one in its lower half. So the table grows without visiting a value.
+     */
+    private long[] slots = new long[64];
+
     private int count;
 
     Numbering(Consumer<Value> large) {
@@ -47,37 +56,42 @@ interface ValueWriter {
     }
 
     private int numberOf(Value value) {
-      if (count > values.length / 4 * 3) {
+      int hash = System.identityHashCode(value);
+      int mask = slots.length - 1;
+      for (int at = hash & mask; slots[at] != 0; at = (at + 1) & mask) {
+        int number = (int) slots[at] - 1;
+        if (slots[at] >> Integer.SIZE == hash
+            && chunks.get(number / CHUNK_VALUES)[number % CHUNK_VALUES] == value) {
+          return number;
+        }
+      }
+      if (count > slots.length / 4 * 3) {
         grow();
       }
-      int slot = slotOf(value);
-      if (values[slot] == null) {
-        values[slot] = value;
-        numbers[slot] = count++;
-        large.accept(value);
+      if (count % CHUNK_VALUES == 0) {
+        chunks.add(new Value[CHUNK_VALUES]);
       }
-      return numbers[slot];
+      chunks.getLast()[count % CHUNK_VALUES] = value;
+      insert(((long) hash << Integer.SIZE) | (count + 1));
+      large.accept(value);
+      return count++;
     }
 
-    private int slotOf(Value value) {
-      int mask = values.length - 1;
-      int slot = System.identityHashCode(value) & mask;
-      while (values[slot] != null && values[slot] != value) {
-        slot = slot + 1 & mask;
+    private void insert(long slot) {
+      int mask = slots.length - 1;
+      int at = (int) (slot >> Integer.SIZE) & mask;
+      while (slots[at] != 0) {
+        at = (at + 1) & mask;
       }
-      return slot;
+      slots[at] = slot;
     }
 
     private void grow() {
-      Value[] oldValues = values;
-      int[] oldNumbers = numbers;
-      values = new Value[2 * oldValues.length];
-      numbers = new int[values.length];
-      for (int i = 0; i < oldValues.length; i++) {
-        if (oldValues[i] != null) {
-          int slot = slotOf(oldValues[i]);
-          values[slot] = oldValues[i];
-          numbers[slot] = oldNumbers[i];
+      long[] old = slots;
+      slots = new long[2 * old.length];
+      for (long slot : old) {
+        if (slot != 0) {
+          insert(slot);
         }
       }
     }

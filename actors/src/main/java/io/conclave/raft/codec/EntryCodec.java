@@ -121,7 +121,10 @@ public final class EntryCodec {
   private static Bytes encodeAppended(JournalEvent.Appended appended) {
     long hint = 64;
     for (LogEntry entry : appended.entries()) {
-      hint += encodedBytesMax(entry);
+      hint +=
+          entry.payload() instanceof LogEntry.Payload.Command(Bytes command)
+              ? ENTRY_OVERHEAD_BYTES_MAX + BinaryWriter.copiedBytes(command)
+              : encodedBytesMax(entry);
     }
     BinaryWriter out = begin(KIND_APPENDED, (int) Math.min(hint, 1 << 30));
     write(out, appended.hardState());
@@ -155,7 +158,7 @@ public final class EntryCodec {
     switch (entry.payload()) {
       case LogEntry.Payload.Empty() -> out.writeByte(PAYLOAD_EMPTY);
       case LogEntry.Payload.Command(Bytes command) ->
-          out.writeByte(PAYLOAD_COMMAND).writeBytes(command);
+          out.writeByte(PAYLOAD_COMMAND).writePayload(command);
       case LogEntry.Payload.Bootstrap bootstrap -> {
         out.writeByte(PAYLOAD_BOOTSTRAP);
         MembershipCodec.write(out, bootstrap.membership());

@@ -2,6 +2,7 @@ package io.conclave.net.grpc;
 
 import io.conclave.base.Bytes;
 import io.conclave.net.http.ResponseBudget;
+import io.conclave.net.transport.EventLoops;
 import io.conclave.net.wire.StreamHandler;
 import io.conclave.net.wire.TransferBudget;
 import io.conclave.net.wire.TransferBudget.Reservation;
@@ -266,6 +267,9 @@ final class GrpcCall implements StreamHandler {
     }
     server.counters().of(method).received();
     server.counters().countReceivedBytes(wantedBytes);
+    if (wantedBytes > EventLoops.LARGE_READ_BYTES) {
+      EventLoops.enlargeReads(context.channel()); // More large requests are likely to follow.
+    }
     calling = true;
     ReadLimits limits = server.limits().forRequest();
     boolean awaitsReply = false;

@@ -73,6 +73,9 @@ public final class EventLoops implements AutoCloseable {
    */
   private static final int READ_BYTES = 4 << 10;
 
+  /** The size of an HTTP/2 frame, of which every such connection may hold an incomplete one. */
+  public static final int LARGE_READ_BYTES = 16 << 10;
+
   /**
    * Limit on the unsent bytes that the kernel buffers for a connection. Without it the kernel would
    * hold 4 MB, outside every budget, for each client that does not read.
@@ -404,23 +407,35 @@ public final class EventLoops implements AutoCloseable {
     }
   }
 
+  /** Lets a connection read {@link #LARGE_READ_BYTES} at a time. Must be called on its loop. */
+  public static void enlargeReads(Channel connection) {
+    if (connection.unsafe().recvBufAllocHandle() instanceof SmallReadAllocator.Reads reads) {
+      reads.large = true;
+    }
+  }
+
   /** A receive buffer allocator that reads small amounts into the loop's reusable buffer. */
   private static final class SmallReadAllocator extends DefaultMaxMessagesRecvByteBufAllocator {
     private static final LoopBuffer BUFFER = new LoopBuffer(READ_BYTES);
+    private static final LoopBuffer LARGE_BUFFER = new LoopBuffer(LARGE_READ_BYTES);
 
     @Override
     public RecvByteBufAllocator.ExtendedHandle newHandle() {
-      return new MaxMessageHandle() {
-        @Override
-        public int guess() {
-          return READ_BYTES;
-        }
+      return new Reads();
+    }
 
-        @Override
-        public ByteBuf allocate(ByteBufAllocator pool) {
-          return BUFFER.take();
-        }
-      };
+    private final class Reads extends MaxMessageHandle {
+      private boolean large;
+
+      @Override
+      public int guess() {
+        return large ? LARGE_READ_BYTES : READ_BYTES;
+      }
+
+      @Override
+      public ByteBuf allocate(ByteBufAllocator pool) {
+        return (large ? LARGE_BUFFER : BUFFER).take();
+      }
     }
   }
 

@@ -3,6 +3,7 @@ package io.conclave.persistence.values;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.ValueStore;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
@@ -13,12 +14,14 @@ final class Appender {
   /** Callers append about this much at a time. */
   static final int BATCH_BYTES = 256 << 10;
 
+  private static final int REUSED_BYTES_MAX = BATCH_BYTES * 3 / 2;
   private static final long UNSYNCED_BYTES_MAX = 4 << 20;
 
   private final ValueFileSet files;
   private final long fileBytes;
   private ValueFile currentOrNull;
   private long unsyncedBytes;
+  private ByteBuffer reused = ByteBuffer.allocate(0);
 
   /**
    * A value to append.
@@ -43,20 +46,39 @@ final class Appender {
    */
   ValueFile append(List<Item> batch, long spareBytesMin) throws IOException {
     syncIfDue();
-    Bytes joined = Bytes.join(batch.stream().map(Item::bytes).toList());
-    files.requireSpace(joined.length() + spareBytesMin);
+    ByteBuffer joined = join(batch);
+    int length = joined.remaining();
+    files.requireSpace(length + spareBytesMin);
     if (currentOrNull == null) {
       currentOrNull = files.create();
     }
     long offset = currentOrNull.size();
-    currentOrNull.append(
-        joined.asBuffer(), batch.stream().mapToLong(Item::logIndex).max().orElse(0));
-    unsyncedBytes += joined.length();
+    currentOrNull.append(joined, batch.stream().mapToLong(Item::logIndex).max().orElse(0));
+    unsyncedBytes += length;
     for (Item item : batch) {
       item.value.moveTo(currentOrNull, offset, Handle.checksumOf(item.bytes));
       offset += item.bytes.length();
     }
     return currentOrNull;
+  }
+
+  /** Returns the bytes of a batch, which are valid until the next call. */
+  private ByteBuffer join(List<Item> batch) {
+    long length = 0;
+    for (Item item : batch) {
+      length += item.bytes.length();
+    }
+    if (length > REUSED_BYTES_MAX) {
+      return Bytes.join(batch.stream().map(Item::bytes).toList()).asBuffer();
+    }
+    if (length > reused.capacity()) {
+      reused = ByteBuffer.allocate((int) length);
+    }
+    reused.clear();
+    for (Item item : batch) {
+      item.bytes.writeTo(reused);
+    }
+    return reused.flip();
   }
 
   private void syncIfDue() throws IOException {
