@@ -20,7 +20,7 @@ import io.netty.util.AsciiString;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.IntConsumer;
 
 /**
  * Writes the response side of one gRPC call: any number of messages, then a status. A call that
@@ -201,17 +201,12 @@ final class GrpcResponseWriter {
       // Not ResourceExhausted: some clients would repeat a transaction that is applied.
       throw new LongReply.Refused(EtcdError.RESPONSE_TOO_LARGE.status());
     }
-    // The prefix waits for the first piece, so that a value that fails early yields a status.
-    AtomicBoolean prefixed = new AtomicBoolean();
+    // The prefix is in the first piece, so that a value that fails early yields a status.
     Protobuf.encode(
+        Bytes.adopt(prefix((int) length)),
         message.loading(body),
-        pieceBytes,
-        piece -> {
-          if (!prefixed.getAndSet(true)) {
-            body.put(Bytes.adopt(prefix((int) length)));
-          }
-          body.put(piece);
-        });
+        body.enlargePieces(pieceBytes, length),
+        body::put);
   }
 
   private static byte[] prefix(int length) {
@@ -241,7 +236,7 @@ final class GrpcResponseWriter {
       }
       server.counters().countSentBytes(piece.get().remaining());
       queued = true;
-      write(Unpooled.wrappedBuffer(piece.get()))
+      write(Unpooled.wrappedBuffer(piece.get()), bodyOrNull::recordProgress)
           .addListener(
               sent -> {
                 queued = false;
@@ -283,9 +278,13 @@ final class GrpcResponseWriter {
       Optional<Http2Headers> head, Bytes message, Optional<Reservation> reservation) {
     head.ifPresent(fields -> write(fields, false));
     ByteBuf data = Unpooled.wrappedBuffer(prefix(message.length()), message.unsafeArray());
+    return write(data, bytes -> reservation.ifPresent(held -> held.recordProgress(bytes)));
+  }
+
+  private ChannelFuture write(ByteBuf data, IntConsumer onProgress) {
     while (data.readableBytes() > PIECE_BYTES_MAX) {
       write(data.readRetainedSlice(PIECE_BYTES_MAX))
-          .addListener(sent -> reservation.ifPresent(held -> held.recordProgress(PIECE_BYTES_MAX)));
+          .addListener(sent -> onProgress.accept(PIECE_BYTES_MAX));
     }
     return write(data);
   }

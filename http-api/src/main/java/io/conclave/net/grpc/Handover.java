@@ -12,6 +12,9 @@ import java.util.concurrent.TimeUnit;
  * IOException} once the response has ended or stalled. Thread-safe.
  */
 public class Handover<T> {
+  /** Lets the writer wait without a timer, which would wake another thread for every part. */
+  static final Duration NO_TIMEOUT = Duration.ofNanos(Long.MAX_VALUE);
+
   private final Runnable wakeUp;
   private final Duration stallTimeout;
 
@@ -55,7 +58,9 @@ public class Handover<T> {
     try {
       while (!isPassedOn(takenSuffices)) {
         long nanos = deadlineNanos - System.nanoTime();
-        if (nanos <= 0 || !changed.tryAcquire(nanos, TimeUnit.NANOSECONDS)) {
+        if (stallTimeout.equals(NO_TIMEOUT)) {
+          changed.acquire();
+        } else if (nanos <= 0 || !changed.tryAcquire(nanos, TimeUnit.NANOSECONDS)) {
           throw new IOException(
               "the client has stopped reading for %d s".formatted(stallTimeout.toSeconds()));
         }

@@ -26,6 +26,12 @@ public final class LongResponses {
   private static final int SMALL_PIECE_BYTES = 4 << 10;
   private static final int PIECE_BYTES = 32 << 10;
 
+  /** Each piece costs two thread switches, and waits for a turn of a busy event loop. */
+  private static final int LARGE_PIECE_BYTES = 256 << 10;
+
+  /** Large pieces are used only while all responses take less than this fraction of the budget. */
+  private static final int LARGE_PIECES_DIVISOR = 8;
+
   /** A reservation of this size is enough to send any response, if need be in small pieces. */
   public static final int SEND_BYTES_MIN = PiecewiseBody.PIECES_IN_MEMORY * SMALL_PIECE_BYTES;
 
@@ -107,6 +113,17 @@ public final class LongResponses {
     return reserved
         .or(() -> budget.reserve(SEND_BYTES_MIN))
         .map(memory -> new PiecewiseBody(this, memory, growForPieces(memory), content));
+  }
+
+  /**
+   * Enlarges the reservation for a long message if memory is plentiful, and returns the size of its
+   * pieces.
+   */
+  static int growForLargePieces(Reservation memory, int pieceBytes, long messageBytes) {
+    long more = (long) PiecewiseBody.PIECES_IN_MEMORY * (LARGE_PIECE_BYTES - pieceBytes);
+    return messageBytes > LARGE_PIECE_BYTES && memory.tryGrow(more, LARGE_PIECES_DIVISOR)
+        ? LARGE_PIECE_BYTES
+        : pieceBytes;
   }
 
   private static int growForPieces(Reservation memory) {

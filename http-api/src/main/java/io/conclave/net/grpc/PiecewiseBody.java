@@ -9,7 +9,6 @@ import io.conclave.reading.ValueLoader;
 import io.conclave.reading.ValueReads;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -41,22 +40,23 @@ public final class PiecewiseBody implements StreamedBody, ValueLoader {
   /** Reported as progress with the first piece, because the client could not read before. */
   private static final int FIRST_PROGRESS_BYTES = 1 << 20;
 
-  /** The connection and the budget end a response that stalls. */
-  private static final Duration NO_TIMEOUT = Duration.ofNanos(Long.MAX_VALUE);
-
   /** A batch ends when it reaches this size. It amortizes the switch to a reading thread. */
   private static final long BATCH_BYTES = 128 << 10;
 
   private static final long BUDGET_WAIT_SECONDS = 30;
 
   private volatile Runnable wakeUp = () -> {};
-  private final Handover<Bytes> pieces = new Handover<>(() -> wakeUp.run(), NO_TIMEOUT);
+
+  /** It needs no timeout, because the connection and the budget end a response that stalls. */
+  private final Handover<Bytes> pieces = new Handover<>(() -> wakeUp.run(), Handover.NO_TIMEOUT);
+
   private final Reservation reservation;
   private final Runnable untrack;
   private final Thread encoder;
   private final LongResponses responses;
   private volatile Reservation batchOrNull;
   private boolean begun;
+  private long batchBytes = BATCH_BYTES;
 
   /** The bytes that the connection has yet to take. It is positive only for measured content. */
   private final AtomicLong untaken = new AtomicLong();
@@ -94,6 +94,22 @@ public final class PiecewiseBody implements StreamedBody, ValueLoader {
   /** Declares the length of the content before its first piece, so that it forms one chunk. */
   void announce(long bytes) {
     untaken.set(bytes);
+  }
+
+  /**
+   * Returns the size of the pieces for content that has been measured. The connection must then
+   * {@linkplain #recordProgress report progress} within each piece.
+   */
+  int enlargePieces(int pieceBytes, long contentBytes) {
+    int enlarged = LongResponses.growForLargePieces(reservation, pieceBytes, contentBytes);
+    batchBytes = Math.max(BATCH_BYTES, enlarged);
+    return enlarged;
+  }
+
+  /** Records that the client has read more, so that it does not count as stalled. */
+  void recordProgress(int bytes) {
+    reservation.recordProgress(bytes);
+    Optional.ofNullable(batchOrNull).ifPresent(batch -> batch.recordProgress(bytes));
   }
 
   /** Blocks until the connection can take the piece. */
@@ -135,7 +151,7 @@ public final class PiecewiseBody implements StreamedBody, ValueLoader {
       private void loadBatch(T first) {
         List<T> batch = new ArrayList<>(List.of(first));
         long bytes = storedBytes.applyAsLong(first);
-        for (long last = bytes; last > 0 && bytes < BATCH_BYTES && elements.hasNext(); ) {
+        for (long last = bytes; last > 0 && bytes < batchBytes && elements.hasNext(); ) {
           batch.add(elements.next());
           last = storedBytes.applyAsLong(batch.getLast());
           bytes += last;
@@ -208,8 +224,7 @@ public final class PiecewiseBody implements StreamedBody, ValueLoader {
       begun = true;
       reservation.awaitReader(FIRST_PROGRESS_BYTES, this::evict);
     }
-    reservation.recordProgress(piece.length());
-    Optional.ofNullable(batchOrNull).ifPresent(batch -> batch.recordProgress(piece.length()));
+    recordProgress(piece.length());
     untaken.addAndGet(-piece.length());
     return Optional.of(ByteBuffer.wrap(piece.unsafeArray()));
   }

@@ -44,9 +44,13 @@ public final class Protobuf {
     return Bytes.adopt(writer.to);
   }
 
-  /** Encodes a message in pieces of {@code pieceBytes}, of which only one exists at a time. */
-  static void encode(Message message, int pieceBytes, Consumer<Bytes> pieces) {
-    Writer writer = new Writer(size(message), pieceBytes, pieces);
+  /**
+   * Encodes a prefix and a message in pieces of {@code pieceBytes}, of which only one exists at a
+   * time.
+   */
+  static void encode(Bytes prefix, Message message, int pieceBytes, Consumer<Bytes> pieces) {
+    Writer writer = new Writer(prefix.length() + size(message), pieceBytes, pieces);
+    writer.copy(prefix);
     writer.write(message);
     pieces.accept(Bytes.adopt(writer.to));
   }
@@ -68,41 +72,50 @@ public final class Protobuf {
 
   /** Returns the encoded size. It is needed twice for each message, so it is cached. */
   static long size(Message message) {
-    if (message.originalOrNull != null) {
-      return size(message.originalOrNull);
+    Message measured = message;
+    while (measured.originalOrNull != null) {
+      measured = measured.originalOrNull;
     }
-    if (message.encodedBytes < 0) {
-      long size = 0;
-      for (Field field : message.type().fields()) {
-        Object value = message.valueOrNull(field);
-        if (value instanceof List<?> list) {
-          int elements = 0;
-          for (Object each : list) {
-            size += size(field, each, true);
-            if (++elements % ELEMENTS_PER_TURN == 0 && message.hasLazyList()) {
-              yieldToOthers();
-            }
-          }
-        } else if (value != null) {
-          size += size(field, value, false);
-        }
-      }
-      message.encodedBytes = size;
+    if (measured.encodedBytes < 0) {
+      measured.encodedBytes = measure(measured);
     }
-    return message.encodedBytes;
+    return measured.encodedBytes;
   }
 
-  private static long size(Field field, Object value, boolean evenIfEmpty) {
+  private static long measure(Message message) {
+    long size = 0;
+    for (Field field : message.type().fields()) {
+      Object value = message.valueOrNull(field);
+      if (field.repeated() && value instanceof List<?> list) {
+        int elements = 0;
+        for (Object each : list) {
+          size += size(field, each);
+          if (++elements % ELEMENTS_PER_TURN == 0 && message.hasLazyList()) {
+            yieldToOthers();
+          }
+        }
+      } else if (value != null && !isDefault(value)) {
+        size += size(field, value);
+      }
+    }
+    return size;
+  }
+
+  /** It recurses in one place only, because the JIT compiler inlines every such place. */
+  private static long size(Field field, Object value) {
     int tag = varintSize((long) field.number() << TAG_BITS);
-    return switch (value) {
-      case Long number -> number == 0 && !evenIfEmpty ? 0 : tag + varintSize(number);
-      case Value bytes ->
-          bytes.length() == 0 && !evenIfEmpty
-              ? 0
-              : tag + varintSize(bytes.length()) + bytes.length();
-      case Message message -> tag + varintSize(size(message)) + size(message);
-      default -> throw new IllegalStateException("a field holds " + value.getClass());
-    };
+    if (value instanceof Long number) {
+      return tag + varintSize(number);
+    }
+    long length = value instanceof Message message ? size(message) : ((Value) value).length();
+    return tag + varintSize(length) + length;
+  }
+
+  /** Whether a field with this value is omitted, unless it is repeated. */
+  private static boolean isDefault(Object value) {
+    return value instanceof Long number
+        ? number == 0
+        : !(value instanceof Message) && ((Value) value).length() == 0;
   }
 
   private static int varintSize(long number) {
@@ -137,9 +150,9 @@ public final class Protobuf {
     private void write(Message message) {
       for (Field field : message.type().fields()) {
         Object value = message.valueOrNull(field);
-        if (value instanceof List<?> list) {
+        if (field.repeated() && value instanceof List<?> list) {
           list.forEach(each -> write(field, each));
-        } else if (value != null && size(field, value, false) > 0) {
+        } else if (value != null && !isDefault(value)) {
           write(field, value);
         }
       }
@@ -147,17 +160,15 @@ public final class Protobuf {
 
     private void write(Field field, Object value) {
       varint((long) field.number() << TAG_BITS | (value instanceof Long ? VARINT : LENGTH));
-      switch (value) {
-        case Long number -> varint(number);
-        case Bytes bytes -> {
-          varint(bytes.length());
-          copy(bytes);
-        }
-        case Message message -> {
-          varint(size(message));
-          write(message);
-        }
-        default -> throw new IllegalStateException("a field holds " + value.getClass());
+      if (value instanceof Long number) {
+        varint(number);
+      } else if (value instanceof Bytes bytes) {
+        varint(bytes.length());
+        copy(bytes);
+      } else {
+        Message message = (Message) value;
+        varint(size(message));
+        write(message);
       }
     }
 

@@ -184,6 +184,14 @@ public final class TransferBudget {
     }
 
     /**
+     * Like {@link #tryGrow(long)}, within a fraction of the budget. It may be called from any
+     * thread, and fails if the reservation has been released.
+     */
+    public synchronized boolean tryGrow(long more, int divisor) {
+      return reserved > 0 && budget.reserved() + more <= bytesMax() / divisor && tryGrow(more);
+    }
+
+    /**
      * Marks a response as waiting for the client to read it, which makes it eligible for eviction.
      *
      * @param discard runs on any thread if the reservation is evicted, and must discard the

@@ -23,6 +23,16 @@ final class TransferBudgetTest {
   private final TransferBudget.Reservation second = guest("second");
 
   @Test
+  void optionalGrowthStaysWithinItsFractionAndEndsWithTheRelease() {
+    TransferBudget.Reservation response = room.reserve(1_000).orElseThrow();
+    assertFalse(response.tryGrow(9_001, 10));
+    assertTrue(response.tryGrow(9_000, 10));
+    response.release();
+    assertFalse(response.tryGrow(1, 10));
+    assertEquals(0, room.reserved());
+  }
+
+  @Test
   void aSmallRequestNeedsNoRoom() {
     assertTrue(first.hold(100_000 + OWN, false));
     assertEquals(100_000, room.reserved());
