@@ -1,8 +1,8 @@
 package io.conclave.member;
 
 import com.typesafe.config.Config;
-import java.util.ArrayDeque;
-import java.util.Deque;
+import java.util.concurrent.BlockingDeque;
+import java.util.concurrent.LinkedBlockingDeque;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadFactory;
@@ -117,62 +117,21 @@ public final class LentThreads extends ExecutorServiceConfigurator {
    * event loop that waited for a hung disk could not even tell its clients of their timeouts.
    */
   static final class Blocking extends ThreadPoolExecutor {
-    /** The queued tasks. Its lock also guards {@link #running}. */
-    private final Deque<Runnable> tasks = new ArrayDeque<>();
-
-    /** Whether the thread is working through the queue. */
-    private boolean running;
+    private final BlockingDeque<Runnable> tasks;
 
     Blocking(ThreadFactory threads) {
-      super(1, 1, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), threads);
+      this(new LinkedBlockingDeque<>(), threads);
+    }
+
+    private Blocking(BlockingDeque<Runnable> tasks, ThreadFactory threads) {
+      super(1, 1, 0, TimeUnit.SECONDS, tasks, threads);
+      this.tasks = tasks;
     }
 
     @Override
-    public void execute(Runnable task) {
-      synchronized (tasks) {
-        tasks.addLast(task);
-        if (running) {
-          return;
-        }
-        running = true;
-      }
-      scheduleNext();
-    }
-
-    private void scheduleNext() {
-      super.execute(
-          () -> {
-            if (CURRENT.get() == null) {
-              lend(this::addFirst);
-            }
-            runNext();
-          });
-    }
-
-    private void runNext() {
-      Runnable next;
-      synchronized (tasks) {
-        next = tasks.removeFirst();
-      }
-      try {
-        next.run();
-      } finally {
-        if (keepRunning()) {
-          scheduleNext();
-        }
-      }
-    }
-
-    private boolean keepRunning() {
-      synchronized (tasks) {
-        running = !tasks.isEmpty();
-        return running;
-      }
-    }
-
-    private void addFirst(Runnable actorRun) {
-      synchronized (tasks) {
-        tasks.addFirst(actorRun);
+    protected void beforeExecute(Thread thread, Runnable task) {
+      if (CURRENT.get() == null) {
+        lend(tasks::addFirst);
       }
     }
   }
