@@ -30,6 +30,7 @@ public final class LeveldbSegment implements Closeable {
   private final Path log;
   private final DB database;
   private final boolean checksLength;
+  private final LogPreloader preloader;
   private long bytes;
   private long last = -1;
   private boolean sealed = true;
@@ -40,6 +41,7 @@ public final class LeveldbSegment implements Closeable {
     this.log = log;
     this.database = database;
     this.checksLength = checksLength;
+    this.preloader = new LogPreloader(log);
   }
 
   /**
@@ -149,6 +151,9 @@ public final class LeveldbSegment implements Closeable {
     }
     if (checksLength && Files.size(log) != bytes) {
       throw new IOException(log + " has " + Files.size(log) + " bytes instead of " + bytes);
+    }
+    if (!checksLength) { // only the native library extends its log in advance
+      preloader.afterWrite(bytes);
     }
     failed = false;
   }
