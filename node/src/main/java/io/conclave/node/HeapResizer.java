@@ -26,6 +26,9 @@ final class HeapResizer {
   /** A member without a quorum does not become ready, but must not keep a large heap. */
   private static final Duration RECOVERY_MAX = Duration.ofSeconds(30);
 
+  /** A larger heap grows as usual, because a busy member would fill the surplus with garbage. */
+  private static final long RECOVERY_HEAP_MAX = 256 << 20;
+
   /** Room for new objects: {@code MaxNewSize} in {@code deploy/jvm.options}. */
   private static final long YOUNG_BYTES = 48 << 20;
 
@@ -94,7 +97,10 @@ final class HeapResizer {
       long liveBytes = old.getCollectionUsage().getUsed(); // 0 before the first marking
       Resize usual =
           liveBytes == 0 ? Resize.KEEP : Resize.of(liveBytes, Runtime.getRuntime().totalMemory());
-      Resize next = recovers.getAsBoolean() ? Resize.RECOVER : usual;
+      Resize next =
+          recovers.getAsBoolean() && Runtime.getRuntime().totalMemory() < RECOVERY_HEAP_MAX
+              ? Resize.RECOVER
+              : usual;
       if (!current.equals(Optional.of(next))) {
         jvm.setVMOption(FREE_MIN, "0"); // the minimum must never exceed the maximum
         jvm.setVMOption(FREE_MAX, Integer.toString(next.freeMax));
