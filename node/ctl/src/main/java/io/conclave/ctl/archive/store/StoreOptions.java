@@ -62,8 +62,7 @@ public sealed class StoreOptions {
   }
 
   // No signature may name Encryptor. picocli's reflection would put it into the AOT cache, and
-  // every
-  // command would then begin with a check of Bouncy Castle's signed jar.
+  // every command would then begin with a check of Bouncy Castle's signed jar.
   List<Path> publicKeys() {
     return List.of();
   }
