@@ -103,7 +103,9 @@ final class BenchRun {
       processorMicros.add(new ArrayList<>());
     }
     for (int round = 0; round < plan.rounds(); round++) {
-      for (int i = 0; i < plan.targets().size(); i++) {
+      for (int turn = 0; turn < plan.targets().size(); turn++) {
+        // A server's background work reaches into the next turn, so the order alternates.
+        int i = round % 2 == 0 ? turn : plan.targets().size() - 1 - turn;
         Target target = plan.targets().get(i);
         double before = target.processorSeconds();
         LoadResult result = load(row, target, plan.round(), plan.seed() + 1 + round);

@@ -39,6 +39,7 @@ record ObjectSections(Servers servers, Scale scale, Origin origin) {
         2000,
         KubernetesRun::measure,
         List.of(
+            Figure.LOAD_RATE,
             Figure.RESIDENT_UPDATED,
             Figure.ANONYMOUS_UPDATED,
             Figure.RESIDENT_PEAK,

@@ -53,7 +53,7 @@ final class PageBench implements Callable<Integer> {
       names = "--directory",
       paramLabel = "DIR",
       description = "where the data directories are created; it must be on a disk")
-  private Path directory = Path.of(System.getProperty("java.io.tmpdir"));
+  private Path directory = Path.of("/var/tmp");
 
   @Option(names = "--smoke", description = "use tiny loads, and write only to target/bench-smoke")
   private boolean smoke;
@@ -99,7 +99,7 @@ final class PageBench implements Callable<Integer> {
     }
     List<Section> failed = new ArrayList<>();
     for (Section section : sections.isEmpty() ? List.of(Section.values()) : sections) {
-      if (skipSlow && section.isSlow()) {
+      if (skipSlow && sections.isEmpty() && section.isSlow()) {
         continue;
       }
       System.err.println("Measuring " + section);

@@ -48,14 +48,16 @@ record RequestSections(Servers servers, Scale scale, Origin origin) {
   Table firstSeconds() throws IOException, InterruptedException {
     putToNewMember(Side.ETCD, 2000); // This compiles the client's code.
     var samples = new Samples();
-    for (Side side : Side.ALL) {
+    for (int turn = 0; turn < scale.count(3) * Side.ALL.size(); turn++) {
+      Side side = Side.ALL.get(turn % Side.ALL.size());
       LoadResult result = putToNewMember(side, 10_000);
       samples.rate("puts a second", side, result.perSecond());
       samples.cost("p99 of a put, ms", side, result.steady().nanosAt(0.99) / 1e6);
     }
     return new Table(
         origin,
-        "As soon as a new member is healthy, 64 connections send v2 puts for ten seconds.",
+        "As soon as a new member is healthy, 64 connections send v2 puts for ten seconds. Each"
+            + " server has three starts.",
         samples.rows());
   }
 
@@ -167,6 +169,9 @@ record RequestSections(Servers servers, Scale scale, Origin origin) {
     List<Comparison> results = new ArrayList<>();
     for (Row row : rows) {
       List<Summary> sides = run.measure(row).summaries();
+      if (!sides.getFirst().failures().isEmpty()) {
+        throw new IOException(label(row) + ": " + Failure.describe(sides.getFirst().failures()));
+      }
       for (Summary side : sides) {
         if (!side.failures().isEmpty()) {
           text.append(

@@ -45,7 +45,7 @@ final class RestartSection {
             side,
             (double) ServerUsage.diskBytes(member.dataDirectory()) / MIB);
         for (int restart = 0; restart < scale.count(RESTARTS); restart++) {
-          restart(side, member);
+          restart(side, member, restart == 0 ? "restart, s" : "second restart, s");
         }
         sampleMemory("memory after the restart, MiB", side, member);
         for (int part = 0; part < DELETES; part++) {
@@ -95,12 +95,13 @@ final class RestartSection {
         + (1_000_000 + key % 1000);
   }
 
-  private void restart(Side side, MemberProcess member) throws IOException, InterruptedException {
+  private void restart(Side side, MemberProcess member, String figure)
+      throws IOException, InterruptedException {
     member.terminate();
     long begun = System.nanoTime();
     Servers.start(List.of(member));
     send(member, WireRequest.get(path(keys - 1) + "?quorum=true"));
-    samples.cost("restart, s", side, (System.nanoTime() - begun) / 1e9);
+    samples.cost(figure, side, (System.nanoTime() - begun) / 1e9);
   }
 
   private void sampleMemory(String figure, Side side, MemberProcess member)
