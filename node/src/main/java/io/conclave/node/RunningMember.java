@@ -54,6 +54,7 @@ public final class RunningMember implements AutoCloseable {
   private static final Duration STOP_MARGIN = Duration.ofMillis(700);
 
   private static final Duration TERMINATE_TIMEOUT = Duration.ofMillis(200);
+  private static final Duration RESTART_TIMEOUT = Duration.ofMinutes(1);
   private static final int PORT_ATTEMPTS = 3;
 
   static final Clocks SYSTEM_CLOCKS = new Clocks(System::nanoTime, System::currentTimeMillis);
@@ -191,7 +192,13 @@ public final class RunningMember implements AutoCloseable {
     replacedSystem = Optional.of(system);
     stop();
     system.terminate();
-    system.getWhenTerminated().toCompletableFuture().join();
+    if (!terminatesWithin(RESTART_TIMEOUT)) {
+      // The directory stays locked until the actors or the process have ended.
+      closing = true;
+      system.getWhenTerminated().thenRunAsync(() -> endAfter(system));
+      host.refuse("cannot restart the member, because its actors do not stop: start it again");
+      return;
+    }
     MemberThreads.awaitClosed(system.classicSystem());
     if (closing) {
       end();
@@ -206,6 +213,15 @@ public final class RunningMember implements AutoCloseable {
       LOG.error("the restart of the member failed", unexpected);
       endStopped("cannot restart the member: " + unexpected);
     }
+  }
+
+  private boolean terminatesWithin(Duration timeout) {
+    return system
+        .getWhenTerminated()
+        .thenApply(done -> true)
+        .toCompletableFuture()
+        .completeOnTimeout(false, timeout.toMillis(), TimeUnit.MILLISECONDS)
+        .join();
   }
 
   private void endStopped(String reason) {
