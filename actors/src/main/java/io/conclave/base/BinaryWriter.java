@@ -23,7 +23,7 @@ public final class BinaryWriter {
   /** Byte sequences of at least this size are kept by reference, not copied into the array. */
   private static final int SHARED_BYTES_MIN = 64 << 10;
 
-  /** The same for {@link #writePayload}. Below it, another part costs more than a copy. */
+  /** {@link #writePayload} copies payloads below this size, which is cheaper than another part. */
   private static final int SHARED_PAYLOAD_BYTES_MIN = 1 << 10;
 
   private byte[] array;
