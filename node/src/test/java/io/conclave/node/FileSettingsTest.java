@@ -108,6 +108,22 @@ final class FileSettingsTest {
   }
 
   @Test
+  void theScrubRepeatsAfterItsInterval() throws Exception {
+    String settings =
+        "persistence.values { file-size = 64 KiB, cache-size = 0, scrub-interval = 1 s }";
+    try (var member = ConfiguredMember.start(directory, settings)) {
+      for (String key : List.of("/first", "/second")) {
+        List<Path> earlier = member.files("values");
+        member.fill(key, 4, 100_000);
+        await("the value files", () -> member.files("values").size() >= earlier.size() + 3);
+        long known = member.gateways().values().usage().damagedValues();
+        damage(member.files("values").get(earlier.size() + 1));
+        await("the damage", () -> member.gateways().values().usage().damagedValues() > known);
+      }
+    }
+  }
+
+  @Test
   void liveValuesAreRewrittenAtTheRate() throws Exception {
     String settings =
         """

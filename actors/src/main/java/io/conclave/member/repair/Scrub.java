@@ -29,8 +29,6 @@ final class Scrub {
   /** The first pass leaves the disk to the start, and to the clients that reconnect. */
   static final long FIRST_PASS_TICKS = 10 * TICKS_PER_SECOND;
 
-  static final long PAUSE_TICKS = 24 * 3600 * TICKS_PER_SECOND;
-
   /** Limit on the bytes of suspected files that one tick verifies; more than a file by default. */
   private static final long SUSPECTED_BYTES_PER_TICK = 48 << 20;
 
@@ -40,6 +38,7 @@ final class Scrub {
   private final ValueStore store;
   private final Supplier<KeySpace> tree;
   private final long bytesPerTick;
+  private final long pauseTicks;
   private final Consumer<Copied> onCopied;
   private final Set<String> suspectedFiles = new HashSet<>();
   private Deque<DiskValue> suspected = new ArrayDeque<>();
@@ -55,20 +54,18 @@ final class Scrub {
   /** A file is damaged or gone, but the member could still read values of it and copies them. */
   record Copied(String file, String finding) {}
 
-  /**
-   * @param bytesPerSecond the rate of a pass; with 0, only suspected files are verified
-   */
-  Scrub(ValueStore store, Supplier<KeySpace> tree, long bytesPerSecond, Consumer<Copied> onCopied) {
+  Scrub(ValueStore store, Supplier<KeySpace> tree, ScrubPace pace, Consumer<Copied> onCopied) {
     this.store = store;
     this.tree = tree;
-    this.bytesPerTick = Math.ceilDiv(bytesPerSecond, TICKS_PER_SECOND);
+    this.bytesPerTick = Math.ceilDiv(pace.bytesPerSecond(), TICKS_PER_SECOND);
+    this.pauseTicks = pace.pause().multipliedBy(TICKS_PER_SECOND).toSeconds();
     this.onCopied = onCopied;
   }
 
   /** Takes the next step, and may block on the disk. */
   void tick() {
     if (bytesPerTick > 0 && pass.isEmpty() && --ticksUntilPass <= 0) {
-      ticksUntilPass = PAUSE_TICKS;
+      ticksUntilPass = pauseTicks;
       pass = valuesIn(any -> true);
     }
     credit = Math.min(credit, 0) + bytesPerTick;

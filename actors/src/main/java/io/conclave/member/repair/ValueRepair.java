@@ -79,17 +79,17 @@ public final class ValueRepair implements ValueFetcher.Port {
       LongConsumer discardHistory) {}
 
   /** Creates a repair that reports nothing to the operator. */
-  public ValueRepair(Environment member, long scrubBytesPerSecond, RandomGenerator random) {
-    this(member, scrubBytesPerSecond, random, new Report() {});
+  public ValueRepair(Environment member, ScrubPace pace, RandomGenerator random) {
+    this(member, pace, random, new Report() {});
   }
 
-  ValueRepair(Environment member, long scrubBytesPerSecond, RandomGenerator random, Report report) {
+  ValueRepair(Environment member, ScrubPace pace, RandomGenerator random, Report report) {
     this.member = member;
     this.random = random;
     this.report = report;
     this.store = member.store;
     this.fetcher = new ValueFetcher(store, this, random.nextLong(1, 1L << 48));
-    this.scrub = new Scrub(store, member.tree, scrubBytesPerSecond, report::copied);
+    this.scrub = new Scrub(store, member.tree, pace, report::copied);
   }
 
   /** Takes the next step, and may block on the disk. */

@@ -48,8 +48,7 @@ public final class ValueRepairActor extends AbstractMatchingBehavior<ValueRepair
     this.timers = timers;
     var report =
         new DamageReport(member.directory().origin().member(), member.store(), settings.list());
-    this.repair =
-        new ValueRepair(member, settings.scrubBytesPerSecond(), new SplittableRandom(), report);
+    this.repair = new ValueRepair(member, settings.scrub(), new SplittableRandom(), report);
     timers.startSingleTimer(Tick.NOW, TICK);
   }
 

@@ -14,6 +14,7 @@ import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.peer.PeerMessage.ValueRequest;
 import io.conclave.member.peer.PeerMessage.ValueResponse;
 import io.conclave.raft.core.MemberId;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -238,7 +239,12 @@ final class ValueRepairTest implements ValueFetcher.Port {
     fill("/k", 10, 2000);
     self.values.get(1).flipped = true;
     self.values.get(9).flipped = true;
-    Scrub scrub = new Scrub(self, this::tree, 2000 * Scrub.TICKS_PER_SECOND, unused -> {});
+    Scrub scrub =
+        new Scrub(
+            self,
+            this::tree,
+            new ScrubPace(2000 * Scrub.TICKS_PER_SECOND, Duration.ofHours(1)),
+            unused -> {});
 
     for (int i = 0; i < Scrub.FIRST_PASS_TICKS; i++) {
       scrub.tick();

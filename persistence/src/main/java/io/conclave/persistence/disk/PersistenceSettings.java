@@ -1,9 +1,11 @@
 package io.conclave.persistence.disk;
 
 import com.typesafe.config.Config;
+import io.conclave.member.repair.ScrubPace;
 import io.conclave.raft.core.Sizes;
 import io.conclave.settings.SettingsReader;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Set;
 import org.apache.pekko.actor.AbstractExtensionId;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
@@ -30,7 +32,7 @@ public record PersistenceSettings(
     implements Extension {
   /** The settings of the value files; see {@code reference.conf}. */
   public record Values(
-      long fileBytes, long cacheBytes, long rewriteBytesPerSecond, long scrubBytesPerSecond) {}
+      long fileBytes, long cacheBytes, long rewriteBytesPerSecond, ScrubPace scrub) {}
 
   /** Persistence id of the only persistent actor that the journal serves. */
   public static final String PERSISTENCE_ID = "raft";
@@ -74,7 +76,10 @@ public record PersistenceSettings(
                 reader.bytes("values.file-size", 64 * KIBIBYTE, 1L << 30),
                 reader.bytes("values.cache-size", 0, 1L << 40),
                 reader.bytes("values.rewrite-rate", 64 * KIBIBYTE, 1L << 40),
-                reader.bytes("values.scrub-rate", 0, 1L << 30)));
+                new ScrubPace(
+                    reader.bytes("values.scrub-rate", 0, 1L << 30),
+                    reader.duration(
+                        "values.scrub-interval", Duration.ofSeconds(1), Duration.ofDays(365)))));
     reader.finish();
     return settings;
   }

@@ -1,5 +1,6 @@
 package io.conclave.persistence.journal;
 
+import io.conclave.member.repair.ScrubPace;
 import io.conclave.persistence.disk.DataFile;
 import io.conclave.persistence.disk.DiskReserve;
 import io.conclave.persistence.disk.DurableFiles;
@@ -10,6 +11,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -19,7 +21,8 @@ import scala.concurrent.ExecutionContext;
 /** Small journals for tests: events whose bytes follow from their sequence number. */
 public final class JournalFixture {
   public static final PersistenceSettings.Values VALUES =
-      new PersistenceSettings.Values(32 << 20, 8 << 20, 32 << 20, 4 << 20);
+      new PersistenceSettings.Values(
+          32 << 20, 8 << 20, 32 << 20, new ScrubPace(4 << 20, Duration.ofDays(1)));
 
   public static final int SEGMENT_BYTES = 64 << 10;
 

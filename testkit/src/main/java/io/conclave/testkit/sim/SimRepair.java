@@ -5,13 +5,15 @@ import io.conclave.member.peer.PeerDirectory;
 import io.conclave.member.peer.PeerEnvelope;
 import io.conclave.member.peer.PeerEnvelopeCodec;
 import io.conclave.member.peer.PeerMessage;
+import io.conclave.member.repair.ScrubPace;
 import io.conclave.member.repair.ValueRepair;
+import java.time.Duration;
 import java.util.TreeSet;
 
 /** Runs the real {@link ValueRepair} in one boot of a simulated member. */
 final class SimRepair {
   private static final long TICK_MICROS = 50_000;
-  private static final long SCRUB_BYTES_PER_SECOND = 128 << 10;
+  private static final ScrubPace SCRUB = new ScrubPace(128 << 10, Duration.ofDays(1));
 
   private final SimHost host;
   private final ProcessScheduler life;
@@ -30,7 +32,7 @@ final class SimRepair {
             unused -> {
               throw new SafetyViolation(host + " discards history that its peers could repair");
             });
-    this.repair = new ValueRepair(member, SCRUB_BYTES_PER_SECOND, host.random());
+    this.repair = new ValueRepair(member, SCRUB, host.random());
     scheduleTick();
   }
 
