@@ -7,6 +7,7 @@ import io.conclave.persistence.disk.DurableFiles;
 import io.conclave.testkit.process.LaunchCommand;
 import io.conclave.testkit.process.MemberProcess;
 import io.conclave.testkit.process.ProcessCluster;
+import io.conclave.testkit.process.ServerUsage;
 import io.conclave.testkit.wire.GrpcClient;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;

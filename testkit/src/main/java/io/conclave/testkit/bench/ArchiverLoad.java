@@ -3,6 +3,7 @@ package io.conclave.testkit.bench;
 import io.conclave.net.grpc.KvService;
 import io.conclave.net.grpc.PutRequest;
 import io.conclave.testkit.process.ProcessCluster;
+import io.conclave.testkit.process.ServerUsage;
 import io.conclave.testkit.wire.GrpcClient;
 import java.io.IOException;
 import java.time.Duration;

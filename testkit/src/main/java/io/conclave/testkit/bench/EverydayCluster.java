@@ -14,6 +14,7 @@ import io.conclave.net.grpc.WatchResponse;
 import io.conclave.net.grpc.WatchService;
 import io.conclave.testkit.process.MemberProcess;
 import io.conclave.testkit.process.ProcessCluster;
+import io.conclave.testkit.process.ServerUsage;
 import io.conclave.testkit.wire.GrpcClient;
 import io.conclave.testkit.wire.GrpcStream;
 import java.io.IOException;

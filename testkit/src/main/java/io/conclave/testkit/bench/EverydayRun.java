@@ -1,5 +1,6 @@
 package io.conclave.testkit.bench;
 
+import io.conclave.testkit.process.ServerUsage;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -3,6 +3,7 @@ package io.conclave.testkit.bench;
 import io.conclave.testkit.bench.page.Origin;
 import io.conclave.testkit.bench.page.Table;
 import io.conclave.testkit.process.MemberProcess;
+import io.conclave.testkit.process.ServerUsage;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
 import java.io.IOException;

@@ -1,4 +1,4 @@
-package io.conclave.testkit.bench;
+package io.conclave.testkit.process;
 
 import java.io.IOException;
 import java.nio.file.FileVisitResult;
@@ -16,7 +16,7 @@ import java.util.concurrent.atomic.AtomicLong;
  *
  * @param writtenBytes bytes that the process has caused to be written to storage
  */
-record ServerUsage(
+public record ServerUsage(
     double processorSeconds,
     double writtenBytes,
     double residentBytes,
@@ -24,7 +24,7 @@ record ServerUsage(
     double peakBytes) {
   private static final int KIB = 1024;
 
-  static ServerUsage of(long pid) throws IOException {
+  public static ServerUsage of(long pid) throws IOException {
     Path process = Path.of("/proc", Long.toString(pid));
     Path status = process.resolve("status");
     return new ServerUsage(
@@ -48,7 +48,7 @@ record ServerUsage(
   }
 
   /** Returns the size of all files below a directory, in which a server may be deleting some. */
-  static long diskBytes(Path directory) throws IOException {
+  public static long diskBytes(Path directory) throws IOException {
     AtomicLong bytes = new AtomicLong();
     Files.walkFileTree(
         directory,

@@ -1,0 +1,227 @@
+package io.conclave.testkit.soak;
+
+import io.conclave.base.Bytes;
+import io.conclave.net.grpc.AuthService;
+import io.conclave.net.grpc.AuthUserAddRequest;
+import io.conclave.net.grpc.AuthUserDeleteRequest;
+import io.conclave.net.grpc.AuthUserGrantRoleRequest;
+import io.conclave.net.grpc.AuthenticateRequest;
+import io.conclave.net.grpc.DeleteRangeRequest;
+import io.conclave.net.grpc.KvService;
+import io.conclave.net.grpc.LeaseGrantRequest;
+import io.conclave.net.grpc.LeaseKeepAliveRequest;
+import io.conclave.net.grpc.LeaseKeepAliveResponse;
+import io.conclave.net.grpc.LeaseRevokeRequest;
+import io.conclave.net.grpc.LeaseService;
+import io.conclave.net.grpc.LockRequest;
+import io.conclave.net.grpc.LockService;
+import io.conclave.net.grpc.PutRequest;
+import io.conclave.net.grpc.RangeRequest;
+import io.conclave.net.grpc.RequestOp;
+import io.conclave.net.grpc.TxnRequest;
+import io.conclave.net.grpc.WatchCancelRequest;
+import io.conclave.net.grpc.WatchCreateRequest;
+import io.conclave.net.grpc.WatchRequest;
+import io.conclave.net.grpc.WatchResponse;
+import io.conclave.net.grpc.WatchService;
+import io.conclave.testkit.wire.GrpcClient;
+import io.conclave.testkit.wire.GrpcStream;
+import io.conclave.testkit.wire.WireConnection;
+import io.conclave.testkit.wire.WireHeader;
+import io.conclave.testkit.wire.WireRequest;
+import io.conclave.testkit.wire.WireResponse;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.SplittableRandom;
+
+/**
+ * The clients of the long run. The amount of their data stays the same, but keys, leases, users and
+ * tokens keep getting new names, so that whatever a member remembers for each name shows as growth.
+ */
+final class Clients implements AutoCloseable {
+  static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+  private static final int WINDOW_BYTES = 1 << 20;
+  private static final int KEYS = 300;
+  private static final int LASTING_TTL_SECONDS = 120;
+  private static final int ABANDONED_TTL_SECONDS = 15;
+  private static final WatchCreateRequest ALL_KEYS =
+      new WatchCreateRequest().key("/app/").rangeEnd("/app0").prevKv(true);
+
+  /** A connection whose streams and lease last for the whole run. */
+  private record Lasting(
+      GrpcClient client,
+      GrpcStream<WatchResponse> watch,
+      GrpcStream<LeaseKeepAliveResponse> renewals,
+      long lease) {}
+
+  private final List<URI> members;
+  private final List<Lasting> lasting = new ArrayList<>();
+
+  Clients(List<URI> members) throws IOException {
+    this.members = List.copyOf(members);
+    for (URI member : members) {
+      GrpcClient client = new GrpcClient(member, TIMEOUT, WINDOW_BYTES);
+      logIn(client, "app");
+      GrpcStream<WatchResponse> watch = watch(client, ALL_KEYS);
+      watch.send(create(new WatchCreateRequest().key("/app/quiet").progressNotify(true)));
+      long lease = grant(client, LASTING_TTL_SECONDS);
+      lasting.add(new Lasting(client, watch, client.open(LeaseService.LEASE_KEEP_ALIVE), lease));
+    }
+  }
+
+  List<Activity> activities() {
+    return List.of(
+        new Activity("writes and reads", Duration.ofMillis(100), this::writeAndRead),
+        new Activity("lasting streams", Duration.ofSeconds(1), this::useLastingStreams),
+        new Activity("short v3 connections", Duration.ofSeconds(1), this::connectWithV3),
+        new Activity("short v2 connections", Duration.ofSeconds(2), this::connectWithV2),
+        new Activity("changes of users", Duration.ofSeconds(20), this::addAndDeleteUser),
+        new Activity("monitoring", Duration.ofSeconds(5), this::monitor));
+  }
+
+  /** Updates a key, adds one and deletes an old one. Some values outlive their value file. */
+  private void writeAndRead(int round) throws IOException {
+    GrpcClient client = lasting.get(round % lasting.size()).client();
+    var random = new SplittableRandom(round);
+    byte[] bytes = new byte[random.nextInt(1, 8000)];
+    random.nextBytes(bytes);
+    Bytes value = Bytes.adopt(bytes);
+    String key = "/app/objects/" + random.nextInt(KEYS);
+    var older = new DeleteRangeRequest().key(queued(0)).rangeEnd(queued(Math.max(1, round - KEYS)));
+    client.call(
+        KvService.TXN,
+        new TxnRequest()
+            .success(
+                List.of(
+                    new RequestOp().requestPut(new PutRequest().key(key).value(value)),
+                    new RequestOp().requestPut(new PutRequest().key(queued(round + 1)).value("x")),
+                    new RequestOp().requestDeleteRange(older))));
+    Bytes read = client.call(KvService.RANGE, new RangeRequest().key(key)).kvs().getFirst().value();
+    Activity.check(read.equals(value), key + " lacks the value that was written");
+  }
+
+  private static String queued(int number) {
+    return "/app/queue/%010d/item".formatted(number);
+  }
+
+  /** Renews a lease, and adds a watch to a stream and cancels it. */
+  private void useLastingStreams(int round) throws IOException {
+    Lasting streams = lasting.get(round % lasting.size());
+    streams.renewals().send(new LeaseKeepAliveRequest().id(streams.lease()));
+    Activity.check(streams.renewals().next().ttl() > 0, "a renewed lease has expired");
+    long id = 100L + round;
+    GrpcStream<WatchResponse> watch = streams.watch();
+    watch.send(create(new WatchCreateRequest().key("/app/watched/" + round).watchId(id)));
+    watch.send(new WatchRequest().cancelRequest(new WatchCancelRequest().watchId(id)));
+    WatchResponse response = watch.next();
+    while (!response.canceled()) {
+      response = watch.next();
+    }
+    Activity.check(response.watchId() == id, "a watch has ended: " + response.cancelReason());
+  }
+
+  /** Disconnects with an open watch, a lock, a valid token and usually a lease. */
+  private void connectWithV3(int round) throws IOException {
+    try (var client = new GrpcClient(member(round), TIMEOUT, WINDOW_BYTES)) {
+      logIn(client, "app");
+      long lease = grant(client, ABANDONED_TTL_SECONDS);
+      String key = "/app/services/" + round;
+      long revision =
+          client
+              .call(KvService.PUT, new PutRequest().key(key).lease(lease))
+              .headerOrEmpty()
+              .revision();
+      var replay = watch(client, new WatchCreateRequest().key(key).startRevision(revision));
+      Activity.check(!replay.next().events().isEmpty(), "a watch missed " + key);
+      client.call(LockService.LOCK, new LockRequest().name("/app/locks/" + round).lease(lease));
+      client.call(
+          KvService.RANGE, new RangeRequest().key("/app/objects/").rangeEnd("/app0").limit(20));
+      if (round % 4 == 0) {
+        client.call(LeaseService.LEASE_REVOKE, new LeaseRevokeRequest().id(lease));
+      }
+    }
+  }
+
+  /** Writes a key with a TTL, and disconnects from a watch that never gets an event. */
+  private void connectWithV2(int round) throws IOException {
+    try (var connection = WireConnection.open(member(round), TIMEOUT)) {
+      String key = "/v2/keys/app/v2/" + round;
+      exchange(connection, WireRequest.form("PUT", key, "value=x&ttl=" + ABANDONED_TTL_SECONDS));
+      connection.send(asRoot(WireRequest.get(key + "-absent?wait=true")));
+      Activity.check(connection.readHead().status() == 200, "a v2 watch was refused");
+    }
+  }
+
+  private void addAndDeleteUser(int round) throws IOException {
+    try (var client = new GrpcClient(member(round), TIMEOUT, WINDOW_BYTES)) {
+      String user = "user" + round;
+      logIn(client, "root");
+      client.call(
+          AuthService.USER_ADD, new AuthUserAddRequest().name(user).password(SoakCluster.PASSWORD));
+      client.call(
+          AuthService.USER_GRANT_ROLE, new AuthUserGrantRoleRequest().user(user).role("app"));
+      logIn(client, user);
+      client.call(KvService.PUT, new PutRequest().key("/app/last-user").value(user));
+      logIn(client, "root");
+      client.call(AuthService.USER_DELETE, new AuthUserDeleteRequest().name(user));
+    }
+  }
+
+  private void monitor(int round) throws IOException {
+    try (var connection = WireConnection.open(member(round), TIMEOUT)) {
+      for (String path : List.of("/metrics", "/health", "/readyz", "/v2/stats/cluster")) {
+        exchange(connection, WireRequest.get(path));
+      }
+    }
+  }
+
+  private URI member(int round) {
+    return members.get(round % members.size());
+  }
+
+  private static void logIn(GrpcClient client, String user) throws IOException {
+    var request = new AuthenticateRequest().name(user).password(SoakCluster.PASSWORD);
+    client.setHeader("token", client.call(AuthService.AUTHENTICATE, request).token());
+  }
+
+  private static long grant(GrpcClient client, int seconds) throws IOException {
+    return client.call(LeaseService.LEASE_GRANT, new LeaseGrantRequest().ttl(seconds)).id();
+  }
+
+  private static WatchRequest create(WatchCreateRequest request) {
+    return new WatchRequest().createRequest(request);
+  }
+
+  private static GrpcStream<WatchResponse> watch(GrpcClient client, WatchCreateRequest request)
+      throws IOException {
+    GrpcStream<WatchResponse> stream =
+        client.start(WatchService.WATCH, List.of(create(request)), false);
+    Activity.check(!stream.next().canceled(), "a watch was refused");
+    return stream;
+  }
+
+  private static void exchange(WireConnection connection, WireRequest request) throws IOException {
+    WireResponse response = connection.exchange(asRoot(request));
+    Activity.check(response.status() / 100 == 2, request.target() + ": " + response.text());
+  }
+
+  private static WireRequest asRoot(WireRequest request) {
+    byte[] credentials = ("root:" + SoakCluster.PASSWORD).getBytes(StandardCharsets.UTF_8);
+    List<WireHeader> headers = new ArrayList<>(request.headers());
+    headers.add(
+        new WireHeader(
+            "Authorization", "Basic " + Base64.getEncoder().encodeToString(credentials)));
+    return new WireRequest(request.method(), request.target(), headers, request.body());
+  }
+
+  @Override
+  public void close() {
+    lasting.forEach(streams -> streams.client().close());
+  }
+}
