@@ -150,6 +150,7 @@ public final class RunningMember implements AutoCloseable {
             ActorSystem.create(
                 NodeGuardian.create(member, modules), PeerAddress.SYSTEM, setup(member, config));
         system = begun;
+        ArteryShutdown.limit(begun.classicSystem());
         begun.getWhenTerminated().thenRun(() -> onTerminated(begun));
         if (closing) {
           begun.terminate(); // the member was abandoned during its restart
@@ -386,7 +387,8 @@ public final class RunningMember implements AutoCloseable {
    * closing, the cause is a bug or a decision of Pekko.
    */
   private void onTerminated(ActorSystem<?> terminated) {
-    if (replacedSystem.filter(terminated::equals).isEmpty()) {
+    // Actor systems of the same name are equal, so this compares their identity.
+    if (replacedSystem.filter(replaced -> replaced == terminated).isEmpty()) {
       Thread.ofPlatform().name("member-end").daemon(false).start(() -> endAfter(terminated));
     }
   }
