@@ -13,7 +13,7 @@ sha() {
 
 # write_checksums DIRECTORY: lists the packages, jars and POMs of a release in its file SHA256SUMS.
 write_checksums() (
-  cd "$1"
+  cd "$1" || exit
   for file in *.tar.gz *.deb repository/io/conclave/*/*/*.jar repository/io/conclave/*/*/*.pom; do
     [ ! -f "$file" ] || sha 256 "$file"
   done >SHA256SUMS
