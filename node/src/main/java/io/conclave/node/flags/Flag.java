@@ -877,6 +877,8 @@ public enum Flag {
           REPORTED_VERSION,
           WATCH_HISTORY,
           HOLD_VERSION,
+          AUTO_JOIN,
+          AUTO_JOIN_SECRET_FILE,
           RESTORE_FROM,
           DROP_V2_DATA,
           DROP_V3_DATA,
