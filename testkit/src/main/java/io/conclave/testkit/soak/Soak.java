@@ -40,6 +40,9 @@ public final class Soak implements Callable<Integer> {
       description = "duration of the run; in less than an hour, the warm-up looks like growth")
   private int minutes;
 
+  @Option(names = "--directory", paramLabel = "DIR", description = "where the run keeps its files")
+  Path parent = Path.of(System.getProperty("java.io.tmpdir"));
+
   @Option(
       names = {"-h", "--help"},
       usageHelp = true,
@@ -62,7 +65,9 @@ public final class Soak implements Callable<Integer> {
       System.err.println("conclave-soak reads /proc, so run it on Linux.");
       return CommandLine.ExitCode.USAGE;
     }
-    Path home = Files.createTempDirectory("conclave-soak");
+    Path home =
+        Files.createTempDirectory(
+            Files.createDirectories(parent.toAbsolutePath()), "conclave-soak");
     System.out.println("The files of the run are in " + home + ".");
     if (!run(Duration.ofMinutes(minutes), home)) {
       System.out.println("The run failed, so its files stay in " + home + ".");
