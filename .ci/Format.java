@@ -21,6 +21,7 @@ final class Format {
   private static final List<String> TREES =
       List.of(
           ".ci",
+          "deploy/package",
           "actors/src",
           "persistence/src",
           "http-api/src",
