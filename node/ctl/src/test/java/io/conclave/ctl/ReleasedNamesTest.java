@@ -12,6 +12,7 @@ import io.conclave.ctl.syntax.Option;
 import io.conclave.ctl.v3.Etcdutl;
 import io.conclave.ctl.v3.Root;
 import io.conclave.loopback.FreePort;
+import io.conclave.member.DifferenceRecord;
 import io.conclave.net.grpc.EtcdApi;
 import io.conclave.node.MemberEnded;
 import io.conclave.node.RunningMember;
@@ -19,6 +20,7 @@ import io.conclave.node.flags.CommandLine;
 import io.conclave.node.flags.FlagNames;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.node.log.CapturedLog;
+import io.conclave.persistence.disk.DataFile;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -125,6 +127,8 @@ final class ReleasedNamesTest {
     }
     addV3(names, "v3-command", Root.allCommands().getCommandSpec());
     addV3(names, "etcdutl", Etcdutl.allCommands().getCommandSpec());
+    add(names, "file", Stream.of(DataFile.values()).map(file -> file.fileName));
+    add(names, "mark", Stream.of(DifferenceRecord.Mark.values()).map(Enum::name));
     add(names, "grpc", EtcdApi.grpcCalls().keySet().stream());
     add(names, "gateway", EtcdApi.gatewayCalls().keySet().stream());
     add(

@@ -20,6 +20,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -75,6 +76,9 @@ final class PinFileTest {
         PINS.withLineage(new Lineage(List.of(new Lineage.Start(new Boot(1, 2), new Known(3, 4)))));
     pins.save(started);
     assertEquals(started, pins.load());
+    assertEquals(
+        "3172fb27010100000000000000020304", // as release 1.2.0 writes it
+        HexFormat.of().formatHex(Files.readAllBytes(directory.member().resolve("starts"))));
     Files.writeString(directory.member().resolve("starts"), "damaged");
     assertEquals(PINS, pins.load());
   }

@@ -191,14 +191,7 @@ class ArchiveRestoreTest {
 
   @Test
   void anArchiveOfRelease110StaysUsable() throws IOException {
-    Path released = Files.createDirectory(home.resolve("released"));
-    try (var zip =
-        new ZipInputStream(Files.newInputStream(Path.of("src/test/resources/archive-1.1.0.zip")))) {
-      for (var entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
-        Files.copy(zip, released.resolve(entry.getName()));
-      }
-    }
-    String from = released.toString();
+    String from = unpackRelease("1.1.0").toString();
     assertContains(run(0, List.of("archive", "verify", from)), "equals the next snapshot");
 
     run(0, List.of("archive", "restore", from, file.toString(), "--to=2026-12-28T07:48:26.700Z"));
@@ -216,6 +209,43 @@ class ArchiveRestoreTest {
         "delete   /app/gone",
         "-old",
         "+newest");
+  }
+
+  /** The script {@code record-archive} has made these files. */
+  @ParameterizedTest
+  @ValueSource(strings = {"archive", "copy"})
+  void anArchiveOfRelease120AndItsEncryptedCopyStayUsable(String part) throws IOException {
+    Path released = unpackRelease("1.2.0");
+    String from = released.resolve(part).toString();
+    String key = "--decrypt-with=" + released.resolve("secret.asc");
+    assertContains(run(0, List.of("archive", "verify", key, from)), "equals the next snapshot");
+
+    run(0, List.of("archive", "restore", key, from, file.toString(), "--to=6"));
+    assertEquals(Bytes.utf8("new"), node("mode").file().value());
+    assertEquals(Bytes.utf8("soon"), node("gone").file().value());
+    assertFalse(restored().auth().user(Bytes.utf8("anna")).isPresent());
+    run(0, List.of("archive", "restore", key, from, file.toString()));
+    assertEquals(Bytes.utf8("newest"), node("mode").file().value());
+    assertEquals(900, restored().lease(node("leased").file().lease()).orElseThrow().seconds());
+    assertTrue(restored().auth().user(Bytes.utf8("anna")).isPresent());
+    assertTrue(node("ttl").expires());
+    assertTrue(nodes().containsKey("empty"));
+    assertFalse(nodes().containsKey("gone"));
+  }
+
+  private Path unpackRelease(String version) throws IOException {
+    Path released = Files.createDirectory(home.resolve("released"));
+    Path packed = Path.of("src/test/resources/archive-" + version + ".zip");
+    try (var zip = new ZipInputStream(Files.newInputStream(packed))) {
+      for (var entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
+        if (entry.isDirectory()) {
+          Files.createDirectories(released.resolve(entry.getName()));
+        } else {
+          Files.copy(zip, released.resolve(entry.getName()));
+        }
+      }
+    }
+    return released;
   }
 
   @Test
