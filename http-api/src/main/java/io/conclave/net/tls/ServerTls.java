@@ -284,6 +284,7 @@ public final class ServerTls implements AutoCloseable {
     SslContextBuilder builder =
         SslContextBuilder.forServer(material.key().orElseThrow(), material.chain())
             .sslProvider(engine)
+            .sessionCacheSize(TlsMaterial.SERVER_SESSIONS_MAX)
             .protocols(policy.versions())
             .ciphers(policy.cipherSuites().isEmpty() ? CipherSuites.DEFAULT : policy.cipherSuites())
             .applicationProtocolConfig(preferred.protocols);

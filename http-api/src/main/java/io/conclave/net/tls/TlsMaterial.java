@@ -28,6 +28,14 @@ public record TlsMaterial(
     Optional<PrivateKey> key,
     List<X509Certificate> authorities,
     List<X509CRL> revoked) {
+  /**
+   * The sessions that a context keeps for resumption. The JDK's default is 20,480 for a day, so
+   * reconnections would enlarge the heap for hours. A server keeps none for a client with tickets.
+   */
+  static final int SERVER_SESSIONS_MAX = 256;
+
+  static final int CLIENT_SESSIONS_MAX = 32;
+
   private static final char[] NO_PASSWORD = new char[0];
 
   public TlsMaterial {
@@ -53,6 +61,8 @@ public record TlsMaterial(
     try {
       SSLContext context = SSLContext.getInstance("TLS");
       context.init(keyManagers(), new TrustManager[] {trust}, null);
+      context.getServerSessionContext().setSessionCacheSize(SERVER_SESSIONS_MAX);
+      context.getClientSessionContext().setSessionCacheSize(CLIENT_SESSIONS_MAX);
       return context;
     } catch (GeneralSecurityException | IOException broken) {
       throw new IllegalStateException("the JVM does not support TLS", broken);

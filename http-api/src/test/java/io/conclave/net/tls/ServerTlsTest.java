@@ -39,6 +39,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -112,6 +113,25 @@ final class ServerTlsTest {
         of.file("m1.key"),
         List.of(of.file("ca.crt")),
         List.of(of.file("revoked.crl")));
+  }
+
+  @Test
+  void aClientKeepsFewOfItsSessions() throws Exception {
+    SSLContext client = filesIn(made).read().context();
+    try (Served served = Served.by(true)) {
+      for (int i = 0; i < TlsMaterial.CLIENT_SESSIONS_MAX + 5; i++) {
+        // A session is resumed only for the same name.
+        var plain = new Socket(InetAddress.getLoopbackAddress(), served.port());
+        try (var socket =
+            (SSLSocket)
+                client.getSocketFactory().createSocket(plain, "host" + i, served.port(), true)) {
+          socket.startHandshake();
+        }
+      }
+    }
+    assertEquals(
+        TlsMaterial.CLIENT_SESSIONS_MAX,
+        Collections.list(client.getClientSessionContext().getIds()).size());
   }
 
   @ParameterizedTest
