@@ -48,6 +48,7 @@ final class SoakCluster implements AutoCloseable {
   private final Path archive;
   private final Path copy;
   private final Certificates certificates;
+  private final Certificates renewed;
   private final ProcessCluster cluster;
   private final URI archiverUrl = URI.create("http://127.0.0.1:" + FreePort.take());
   private volatile @Nullable Process archiver;
@@ -58,11 +59,19 @@ final class SoakCluster implements AutoCloseable {
     copy = Files.createDirectories(home.resolve("archiver/copy"));
     certificates = Certificates.generate(home.resolve("certificates"));
     certificates.use();
+    // A renewal drops the member's TLS sessions and would hide their growth, so only one has it.
+    renewed = new Certificates(Files.createDirectory(home.resolve("renewed")));
+    try (Stream<Path> files = Files.list(certificates.directory())) {
+      for (Path file : files.toList()) {
+        Files.copy(file, renewed.directory().resolve(file.getFileName()));
+      }
+    }
     LaunchCommand member =
         LaunchCommand.installed(LaunchCommand.conclavectl().resolveSibling("conclave"))
-            .secured(certificates)
             .under(List.of("env", "JAVA_OPTS=" + SETTINGS));
-    cluster = ProcessCluster.prepare(member, 3, home);
+    cluster =
+        ProcessCluster.prepare(
+            index -> member.secured(index == 0 ? renewed : certificates), 3, home);
   }
 
   /** Starts the processes. One follower is spared the collections that measure the live heap. */
@@ -116,7 +125,7 @@ final class SoakCluster implements AutoCloseable {
   }
 
   private void renewCertificate() throws IOException, InterruptedException {
-    Certificates.generate(certificates.directory(), List.of("--member", "member"));
+    Certificates.generate(renewed.directory(), List.of("--member", "member"));
   }
 
   /** The archiver merges files once they are ten minutes old, which no flag changes. */
