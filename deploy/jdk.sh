@@ -1,25 +1,64 @@
-# Finds a JDK that is new enough. Sourced by the launchers and by .ci/run; POSIX sh, no other effects.
+# Finds a JDK that is new enough, and its options. Sourced by the launchers and by .ci/run; POSIX sh, no other effects.
 
 CONCLAVE_JDK_NEEDED=21
 # The AOT caches, java25.options and the packages need this version.
 CONCLAVE_JDK_PREFERRED=25
+# Newer versions run without tuning-*.options. Measure a member under load before you raise this.
+CONCLAVE_JDK_TUNED_MAX=25
 
 # jdk_suits HOME: is there a JDK of version $CONCLAVE_JDK_NEEDED or later?
 jdk_suits() {
   [ -x "$1/bin/java" ] && [ -x "$1/bin/javac" ] && java_is_at_least "$1" "$CONCLAVE_JDK_NEEDED"
 }
 
-# java_is_at_least HOME VERSION: reads the release file and starts no process, so that asking costs nothing.
+# read_java_version HOME: sets conclave_version, such as 21.0.2, and conclave_feature, such as 21.
+# It starts a process only for a JDK without a release file. The stub /usr/bin/java of macOS is no JDK.
+read_java_version() {
+  conclave_version=
+  if [ -r "$1/release" ]; then
+    while IFS='=' read -r conclave_key conclave_value; do
+      [ "$conclave_key" != JAVA_VERSION ] || conclave_version=$conclave_value
+    done <"$1/release"
+  elif [ -f "$1/lib/modules" ]; then
+    conclave_version=$("$1/bin/java" -fullversion 2>&1) || return 1
+  fi
+  conclave_version=${conclave_version##*version }
+  conclave_version=${conclave_version#\"}
+  conclave_version=${conclave_version%%[!0-9.]*}
+  conclave_feature=${conclave_version%%.*}
+  [ -n "$conclave_feature" ]
+}
+
+# java_is_at_least HOME FEATURE
 java_is_at_least() {
-  [ -r "$1/release" ] || return 1
-  while IFS='=' read -r conclave_key conclave_value; do
-    [ "$conclave_key" = JAVA_VERSION ] || continue
-    conclave_value=${conclave_value#\"}
-    conclave_value=${conclave_value%%[!0-9]*}
-    [ "${conclave_value:-0}" -ge "$2" ]
-    return
-  done <"$1/release"
-  return 1
+  read_java_version "$1" && [ "$conclave_feature" -ge "$2" ]
+}
+
+# with_options COMMAND FILE ARGUMENT...: runs COMMAND with the options for the version of $CONCLAVE_JDK, then those of
+# FILE in $CONCLAVE_DEPLOY, then the arguments.
+with_options() {
+  conclave_command=$1
+  conclave_options=$2
+  shift 2
+  set -- "@$CONCLAVE_DEPLOY/$conclave_options" "$@"
+  if ! read_java_version "$CONCLAVE_JDK"; then
+    echo "The version of Java in $CONCLAVE_JDK cannot be read: install it again." >&2
+    return 1
+  fi
+  if [ "$conclave_feature" -le "$CONCLAVE_JDK_TUNED_MAX" ]; then
+    [ ! -f "$CONCLAVE_DEPLOY/tuning-$conclave_options" ] || set -- "@$CONCLAVE_DEPLOY/tuning-$conclave_options" "$@"
+    case $conclave_options:$conclave_version in
+      ctl.options:* | *:21 | *:21.0.0*) ;;
+      *) set -- "@$CONCLAVE_DEPLOY/tuning-trim.options" "$@" ;;
+    esac
+    [ "$conclave_feature" -lt "$CONCLAVE_JDK_PREFERRED" ] || set -- "@$CONCLAVE_DEPLOY/tuning-aot.options" "$@"
+  fi
+  if [ "$conclave_feature" -ge "$CONCLAVE_JDK_PREFERRED" ]; then
+    set -- "@$CONCLAVE_DEPLOY/java25.options" "$@"
+  elif [ "$conclave_feature" -eq 24 ]; then
+    set -- --sun-misc-unsafe-memory-access=allow "$@" # the first version that warns of Unsafe
+  fi
+  "$conclave_command" "$@"
 }
 
 # jdk_home_of_path: the home of the java found on PATH.
@@ -51,6 +90,7 @@ find_jdk() {
   done
   for CONCLAVE_JDK in "${JAVA25_HOME:-}" /usr/lib/jvm/* /usr/lib64/jvm/* /usr/java/* \
     /usr/local/openjdk* /opt/java/* /opt/jdk* /opt/homebrew/opt/openjdk*/libexec/openjdk.jdk/Contents/Home \
+    /usr/local/opt/openjdk*/libexec/openjdk.jdk/Contents/Home "${HOME:-}"/Library/Java/JavaVirtualMachines/*/Contents/Home \
     /Library/Java/JavaVirtualMachines/*/Contents/Home "${HOME:-}"/.sdkman/candidates/java/* \
     "${HOME:-}"/.jdks/* "${HOME:-}"/.m2/jdks/* "${HOME:-}"/.gradle/jdks/* "${HOME:-}"/.jenv/versions/* \
     "${HOME:-}"/.jbang/cache/jdks/* "${HOME:-}"/.asdf/installs/java/* "${HOME:-}"/.jabba/jdk/* \

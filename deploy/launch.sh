@@ -25,9 +25,9 @@ launch() {
     fi
   fi
   # In a POSIX locale, and in one that is not installed, Java would lose every letter beyond ASCII in an argument or
-  # path, and two keys could become one.
+  # path, and two keys could become one. On macOS, Java always uses UTF-8, and the locale C.UTF-8 may be missing.
   case $(locale charmap 2>/dev/null) in
-    '' | ANSI_X3.4-1968) export LC_ALL=C.UTF-8 ;;
+    '' | ANSI_X3.4-1968 | US-ASCII) [ -d /System/Library ] || export LC_ALL=C.UTF-8 ;;
   esac
   # A cache of another JDK does not fit; then the JVM goes on without it, and silently. Of newer jars it notices
   # nothing (JDK 25) and would mix their classes with those of the cache.
@@ -36,18 +36,17 @@ launch() {
     [ -n "$(find "$conclave_target/${conclave_module##*/}.jar" "$conclave_target/lib" -name '*.jar' -newer "$conclave_cache")" ]; then
     conclave_cache=
   fi
-  conclave_newer_options=$CONCLAVE_DEPLOY/java25.options
-  if ! java_is_at_least "$CONCLAVE_JDK" "$CONCLAVE_JDK_PREFERRED"; then
-    conclave_newer_options=
-    conclave_cache=
-  fi
+  java_is_at_least "$CONCLAVE_JDK" "$CONCLAVE_JDK_PREFERRED" || conclave_cache=
   name_java
   # JAVA_OPTS is meant to be split into words.
   # shellcheck disable=SC2086
-  exec "$conclave_java" ${conclave_newer_options:+"@$conclave_newer_options"} \
-    "@$CONCLAVE_DEPLOY/${CONCLAVE_JVM_OPTIONS-jvm.options}" ${CONCLAVE_JVM_FLAG-} \
+  with_options become_java "${CONCLAVE_JVM_OPTIONS-jvm.options}" ${CONCLAVE_JVM_FLAG-} \
     ${conclave_cache:+"-XX:AOTCache=$conclave_cache" -Xlog:aot=off -Xlog:cds=off} ${JAVA_OPTS-} \
     -classpath "$conclave_target/${conclave_module##*/}.jar" "$@"
+}
+
+become_java() {
+  exec "$conclave_java" "$@"
 }
 
 # name_java: sets conclave_java to the JVM under the name of the running script, so that pidof, pgrep, killall and
@@ -85,9 +84,12 @@ build() {
   # Maven may run on an older Java; its toolchains plugin looks for others in all variables JAVA*_HOME.
   export JAVA_CONCLAVE_HOME="$CONCLAVE_JDK"
   [ -x "${JAVA_HOME:-}/bin/java" ] || export JAVA_HOME="$CONCLAVE_JDK"
+  exec 9<"$CONCLAVE_DEPLOY/launch.sh"
+  conclave_waiting="Waiting for another launcher that is building Conclave."
   if command -v flock >/dev/null; then
-    exec 9<"$CONCLAVE_DEPLOY/launch.sh"
-    flock -n 9 || { echo "Waiting for another launcher that is building Conclave." >&2; flock 9; }
+    flock -n 9 || { echo "$conclave_waiting" >&2; flock 9; }
+  elif command -v perl >/dev/null; then # macOS has no flock
+    perl -MFcntl=:flock -e 'flock STDIN, LOCK_EX | LOCK_NB or warn "@ARGV\n" and flock STDIN, LOCK_EX' "$conclave_waiting" <&9
   fi
   if ! is_built; then
     echo "Building Conclave; this happens once and takes a few minutes." >&2

@@ -21,6 +21,13 @@ import java.util.stream.Stream;
 final class HeapResizer {
   private static final String FREE_MIN = "MinHeapFreeRatio";
   private static final String FREE_MAX = "MaxHeapFreeRatio";
+
+  /**
+   * The option of {@code deploy/tuning-jvm.options} that leaves the growth of the heap to this
+   * class. The launcher omits it for versions of G1 that may apply the ratios differently.
+   */
+  private static final String TUNED = "-XX:G1ExpandByPercentOfAvailable=0";
+
   private static final Duration INTERVAL = Duration.ofSeconds(1);
 
   /** A member without a quorum does not become ready, but must not keep a large heap. */
@@ -29,7 +36,7 @@ final class HeapResizer {
   /** A larger heap grows as usual, because a busy member would fill the surplus with garbage. */
   private static final long RECOVERY_HEAP_MAX = 256 << 20;
 
-  /** Room for new objects: {@code MaxNewSize} in {@code deploy/jvm.options}. */
+  /** Room for new objects: {@code MaxNewSize} in {@code deploy/tuning-jvm.options}. */
   private static final long YOUNG_BYTES = 48 << 20;
 
   /** A direction, with the percentages of free heap that make G1 take it. */
@@ -62,7 +69,10 @@ final class HeapResizer {
 
   private HeapResizer() {}
 
-  /** Starts the thread. It ends at once under another collector, or if a ratio has been set. */
+  /**
+   * Starts the thread. It ends at once under another collector, without the tuning, or if a ratio
+   * has been set.
+   */
   static HeapResizer start() {
     var resizer = new HeapResizer();
     resizer.thread.start();
@@ -84,6 +94,7 @@ final class HeapResizer {
             .filter(pool -> pool.getName().equals("G1 Old Gen"))
             .findAny();
     if (old.isPresent()
+        && ManagementFactory.getRuntimeMXBean().getInputArguments().contains(TUNED)
         && Stream.of(FREE_MIN, FREE_MAX)
             .allMatch(ratio -> jvm.getVMOption(ratio).getOrigin() == VMOption.Origin.DEFAULT)) {
       steer(jvm, old.get());

@@ -52,10 +52,10 @@ public record LaunchCommand(List<String> words, String scheme) {
 
   /**
    * Returns the command for this build's member: the classes and the Java installation of this JVM,
-   * with the flags of {@code deploy/jvm.options}. The system property {@code conclave.command}
-   * substitutes another program that takes the same flags, given as space-separated words. The
-   * property {@code conclave.launcher} names the {@code bin/conclave} of an installed release,
-   * which then runs with its own Java.
+   * with the launcher's JVM flags. The system property {@code conclave.command} substitutes another
+   * program that takes the same flags, given as space-separated words. The property {@code
+   * conclave.launcher} names the {@code bin/conclave} of an installed release, which then runs with
+   * its own Java.
    */
   public static LaunchCommand member() throws IOException {
     return member(List.of());
@@ -80,10 +80,7 @@ public record LaunchCommand(List<String> words, String scheme) {
       words.addAll(List.of("env", "JAVA_OPTS=" + String.join(" ", options), launcher));
     } else {
       words.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-      if (isJava25()) {
-        words.add("@" + projectRoot().resolve("deploy/java25.options"));
-      }
-      words.add("@" + projectRoot().resolve("deploy/jvm.options"));
+      words.addAll(launcherOptions());
       words.addAll(options);
       words.addAll(classPath());
       words.add("io.conclave.node.Main");
@@ -101,6 +98,30 @@ public record LaunchCommand(List<String> words, String scheme) {
     List<String> words = new ArrayList<>(List.of(launcher.toString()));
     words.addAll(FLAGS);
     return new LaunchCommand(words);
+  }
+
+  /** Asks {@code deploy/jdk.sh} for a member's options on this version of Java. */
+  private static List<String> launcherOptions() throws IOException {
+    String script =
+        """
+        . "$CONCLAVE_DEPLOY/jdk.sh"
+        lines() { printf '%s\\n' "$@"; }
+        with_options lines jvm.options
+        """;
+    var builder = new ProcessBuilder("sh", "-euc", script).redirectErrorStream(true);
+    builder.environment().put("CONCLAVE_DEPLOY", projectRoot().resolve("deploy").toString());
+    builder.environment().put("CONCLAVE_JDK", System.getProperty("java.home"));
+    Process shell = builder.start();
+    try (var output = shell.inputReader()) {
+      List<String> lines = output.lines().toList();
+      if (shell.waitFor() != 0) {
+        throw new IOException("deploy/jdk.sh failed: " + lines);
+      }
+      return lines;
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+      throw new IOException(interrupted);
+    }
   }
 
   /**

@@ -12,8 +12,10 @@ import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests which JDK the launchers choose. */
+/** Tests which JDK the launchers choose, and its options. */
 final class JdkSearchTest {
   @TempDir private Path home;
   private Path ofBuild;
@@ -55,6 +57,34 @@ final class JdkSearchTest {
   void aRuntimeWithoutACompilerDoesNotSuit() throws Exception {
     Files.delete(ofUser.resolve("bin/javac"));
     assertEquals("no", suits(ofUser));
+  }
+
+  @Test
+  void aJdkWithoutAReleaseFileIsAskedForItsVersion() throws Exception {
+    Files.delete(ofUser.resolve("release"));
+    Files.writeString(
+        ofUser.resolve("bin/java"), "echo 'openjdk full version \"21-internal\"' >&2\n");
+    assertEquals("no", suits(ofUser), "a stub that starts another Java");
+    Files.createFile(Files.createDirectory(ofUser.resolve("lib")).resolve("modules"));
+    assertEquals("yes", suits(ofUser));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "21, jvm, tuning-jvm jvm",
+    "21.0.1, proxy, tuning-trim proxy",
+    "24.0.2, ctl, --sun-misc-unsafe-memory-access=allow tuning-ctl ctl",
+    "25, jvm, java25 tuning-aot tuning-trim tuning-jvm jvm",
+    "26-ea, jvm, java25 jvm",
+    "27.0.1, ctl, java25 ctl"
+  })
+  void theOptionsFitTheVersion(String version, String program, String expected) throws Exception {
+    String deploy = ShellScript.root().resolve("deploy").toString();
+    String options =
+        sourced(
+            "with_options echo " + program + ".options",
+            Map.of("CONCLAVE_DEPLOY", deploy, "CONCLAVE_JDK", jdk("any", version).toString()));
+    assertEquals(expected, options.replace("@" + deploy + "/", "").replace(".options", ""));
   }
 
   private String found(String properties, Path javaHome) throws Exception {
