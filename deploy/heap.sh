@@ -17,13 +17,13 @@ heap_for_quota() {
   case $1 in
     '' | *[!-+.0-9a-fA-FxX]*) return 0 ;;
     -*[1-9]*) conclave_bytes=999999999999 ;; # no quota
-    *) conclave_bytes=$(LC_ALL=C printf '%.0f' "$1" 2>/dev/null) || return 0 ;;
+    *) conclave_bytes=$(export LC_ALL=C && printf '%.0f' "$1" 2>/dev/null) || return 0 ;;
   esac
   case $conclave_bytes in
     '' | *[!0-9]*) return 0 ;;
     ?????????????*) conclave_bytes=999999999999 ;;
   esac
-  conclave_mib=$((conclave_bytes / 1048576 * 7 / 2))
+  conclave_mib=$(((conclave_bytes >> 20) * 7 / 2))
   [ "$conclave_mib" -le 7168 ] || echo $((conclave_mib < 29696 ? conclave_mib : 29696))
 }
 

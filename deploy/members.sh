@@ -11,6 +11,11 @@ peer_url() {
   echo "${SCHEME:-http}://127.0.0.1:$((CLUSTER_PORT + 100 * ($1 - 1) + 1))"
 }
 
+# count_lines: the number of lines on standard input, without the spaces that BSD's wc puts before it.
+count_lines() {
+  echo $(($(wc -l)))
+}
+
 # initial_cluster N...: these members as --initial-cluster wants them.
 initial_cluster() {
   list=

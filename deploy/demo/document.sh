@@ -8,14 +8,14 @@
 here() {
   text=$1
   for pair in $PORTS; do
-    text=$(printf '%s\n' "$text" | sed "s/\([: ]\)${pair%=*}\([^0-9]\|\$\)/\1@@${pair#*=}\2/g")
+    text=$(printf '%s\n' "$text" | sed -E "s/([: ])${pair%=*}([^0-9]|\$)/\1@@${pair#*=}\2/g")
   done
   printf '%s\n' "$text" | sed 's/@@//g'
 }
 there() {
   text=$1
   for pair in $PORTS; do
-    text=$(printf '%s\n' "$text" | sed "s/:${pair#*=}\([^0-9]\|\$\)/:@@${pair%=*}\1/g")
+    text=$(printf '%s\n' "$text" | sed -E "s/:${pair#*=}([^0-9]|\$)/:@@${pair%=*}\1/g")
   done
   printf '%s\n' "$text" | sed 's/@@//g'
 }
@@ -31,7 +31,7 @@ type_in() {
   part "\$ $1"
   await "the end of the election" try_command "$1"
   # What -v adds is as long as it is different each time; the handshake is what it was for.
-  ANSWER=$(there "$ANSWER" | sed -E '/^([*<>]|[{}] \[)/{/SSL connection using|alert/!d}')
+  ANSWER=$(there "$ANSWER" | sed -E '/^([*<>]|[{}] \[)/{/SSL connection using|alert/!d;}')
   say "$ANSWER"
   expect "$ANSWER" "$2"
 }

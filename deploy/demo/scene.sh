@@ -1,5 +1,6 @@
 # What the demos share. Sourced; POSIX sh. Each demo runs members of its own in a temporary directory,
 # which stays if a claim fails.
+# shellcheck disable=SC2034 # The demos read these variables.
 set -eu
 self=$(readlink -f "$0")
 CONCLAVE_DEPLOY=${self%/demo/*}
@@ -120,12 +121,13 @@ without() {
   done
 }
 
-first_of() {
-  echo "$1"
-}
-
+# now_ms: the milliseconds since 1970. Where date knows no nanoseconds, as on macOS, Perl reads the clock.
 now_ms() {
-  echo $(($(date +%s%N) / 1000000))
+  nanos=$(date +%s%N)
+  case $nanos in
+    *N) perl -MTime::HiRes=time -e 'printf "%d\n", 1000 * time' ;;
+    *) echo $((nanos / 1000000)) ;;
+  esac
 }
 
 # write_many FROM TO N...: keys kFROM to kTO with their number as value, through these members in turn.

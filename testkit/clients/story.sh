@@ -32,4 +32,4 @@ read -r _
 expect event "$(etcdctl get /sh/w)"
 expect 1 "$(etcdctl set /sh/after 1)"
 etcdctl rm --recursive /sh >/dev/null
-echo done
+echo 'done'

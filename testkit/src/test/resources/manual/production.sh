@@ -88,7 +88,7 @@ without() (
 
 # for_machine N: prints the sed script that adapts a command for member a. Member c moves to machine 9.
 for_machine() {
-  echo "s/--name a/--name $(echo "$1" | tr 123459 abcdec)/; s|urls https://127.0.0.1|urls https://127.0.0.$1|g"
+  echo "s/--name a/--name $(echo "$1" | sed y/123459/abcdec/)/; s|urls https://127.0.0.1|urls https://127.0.0.$1|g"
 }
 
 # become_member N COMMAND [SED-SCRIPT]: the variables have the same meaning for etcd.
@@ -109,7 +109,7 @@ start() {
 # use N...: waits until these members serve, and makes them the operator's endpoints.
 use() {
   MEMBERS=$*
-  ETCDCTL_ENDPOINTS=$(printf 'https://127.0.0.%s:2379\n' "$@" | paste -sd,)
+  ETCDCTL_ENDPOINTS=$(printf 'https://127.0.0.%s:2379\n' "$@" | paste -sd, -)
   export ETCDCTL_ENDPOINTS
   for n; do
     await curl "https://127.0.0.$n:2379/health"

@@ -120,7 +120,7 @@ final class DemoTest {
    * Reserves as many consecutive ports as a demo may use against other tests in this JVM, and
    * returns the first.
    */
-  private static int firstOfManyPorts() {
+  static synchronized int firstOfManyPorts() {
     while (true) {
       int first = FreePort.take();
       int last = first;
