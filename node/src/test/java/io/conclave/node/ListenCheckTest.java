@@ -23,6 +23,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
 final class ListenCheckTest {
   private static void check(String peerUrl, String clientUrl) throws StartRefused {
@@ -46,6 +48,7 @@ final class ListenCheckTest {
   }
 
   @Test
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs several loopback addresses")
   void freePortsAreLetGoAgain() throws Exception {
     check("http://127.0.0.1:0", "http://localhost:0");
     try (var held = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
@@ -67,6 +70,7 @@ final class ListenCheckTest {
   }
 
   @Test
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "expects Linux's rules and texts for bind")
   void twoUrlsThatExcludeEachOtherAreRefused() {
     int port = FreePort.take();
     String text = "listen tcp 127.0.0.1:" + port + ": bind: address already in use";
@@ -103,6 +107,7 @@ final class ListenCheckTest {
   }
 
   @Test
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "expects Linux's rules and texts for bind")
   void anAddressOfAnotherMachineIsNamed() {
     assertEquals(
         "listen tcp 192.0.2.1:1: bind: cannot assign requested address",

@@ -13,6 +13,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -25,12 +27,14 @@ final class SupervisorNoticeTest {
   @TempDir private Path directory;
 
   @Test
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "uses Linux's socket addresses and flags")
   void aSocketWithAFileGetsTheMessage() {
     String path = directory.resolve("notify").toString();
     assertEquals("READY=1", received(path, path + "\0"));
   }
 
   @Test
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "uses Linux's socket addresses and flags")
   void aSocketWithoutAFileGetsTheMessage() {
     String name = "conclave-test-" + ProcessHandle.current().pid();
     assertEquals("READY=1", received("@" + name, "\0" + name));

@@ -149,7 +149,7 @@ final class DiskReserveTest {
     return new PersistenceSettings(
         directory,
         journal,
-        "native",
+        "auto",
         JournalFixture.SEGMENT_BYTES,
         diskReserveBytes,
         5,

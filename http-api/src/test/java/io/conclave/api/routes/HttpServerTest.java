@@ -21,6 +21,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
 /** Limits, stopping and binding of the servers. */
 final class HttpServerTest {
@@ -176,6 +178,7 @@ final class HttpServerTest {
   }
 
   @Test
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs several loopback addresses")
   void allUrlsAreBoundOrNone() throws IOException {
     RequestHandler handler = (request, target) -> Responses.now(Responses.empty(200));
     HttpSettings settings = HttpSettings.from(ConfigFactory.load("test-server"));

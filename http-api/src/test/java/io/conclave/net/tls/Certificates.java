@@ -1,6 +1,7 @@
 package io.conclave.net.tls;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -19,8 +20,10 @@ record Certificates(Path directory) {
     run(command);
   }
 
-  /** Words are separated by one blank. */
+  /** Words are separated by one blank. LibreSSL lacks many of the options, so it skips the test. */
   void openssl(String arguments) throws IOException, InterruptedException {
+    String version = run(List.of("openssl", "version"));
+    assumeFalse(version.startsWith("LibreSSL"), "needs OpenSSL, not " + version);
     run(List.of(("openssl " + arguments).split(" ")));
   }
 
@@ -36,10 +39,11 @@ record Certificates(Path directory) {
     return Files.writeString(directory.resolve(name), text).toString();
   }
 
-  private void run(List<String> command) throws IOException, InterruptedException {
+  private String run(List<String> command) throws IOException, InterruptedException {
     Process process =
         new ProcessBuilder(command).directory(directory.toFile()).redirectErrorStream(true).start();
     String output = new String(process.getInputStream().readAllBytes());
     assertEquals(0, process.waitFor(), command + ": " + output);
+    return output;
   }
 }

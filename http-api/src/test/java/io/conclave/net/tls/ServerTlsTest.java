@@ -62,6 +62,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
@@ -387,6 +389,7 @@ final class ServerTlsTest {
   }
 
   @Test
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs several loopback addresses")
   void aServerForAnotherHostIsNotBelieved() throws Exception {
     try (Served served = Served.by(true)) {
       var failure = assertThrows(NoResponse.class, () -> served.ask("127.1.1.1", made, "alice"));

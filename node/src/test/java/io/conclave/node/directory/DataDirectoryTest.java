@@ -23,6 +23,8 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 final class DataDirectoryTest {
@@ -243,6 +245,7 @@ final class DataDirectoryTest {
   }
 
   @Test
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs /proc")
   void whyADirectoryCanNotBeWrittenIsSaid() {
     root = Path.of("/proc/conclave/data"); // not even root can create a directory there
     var refused = assertThrows(StartRefused.class, () -> DataDirectory.open(settings()));

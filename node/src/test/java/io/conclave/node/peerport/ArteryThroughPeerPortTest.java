@@ -15,9 +15,12 @@ import org.apache.pekko.actor.ActorRef;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
 /** Two actor systems that know only each other's peer port. */
 @Tag("slow")
+@EnabledOnOs(value = OS.LINUX, disabledReason = "needs several loopback addresses")
 final class ArteryThroughPeerPortTest {
   private final List<ArteryMember> members = new ArrayList<>();
 

@@ -40,6 +40,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("slow")
@@ -109,6 +111,7 @@ final class MessageStreamsTest {
   }
 
   @Test
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs several loopback addresses")
   void membersWithCertificatesHearEachOtherAndNobodyElse() throws Exception {
     PeerPort port = port(Optional.of(tls("ours/m1")));
     assertArrive(

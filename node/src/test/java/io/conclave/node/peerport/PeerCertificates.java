@@ -2,6 +2,7 @@ package io.conclave.node.peerport;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,12 +24,15 @@ final class PeerCertificates {
 
   /** Issues a certificate with only this {@code subjectAltName}; the script would add loopback. */
   static void makeFor(Path authority, String name, String hosts) throws Exception {
-    String command =
-        ("openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=%1$s"
-                + " -keyout %1$s.key -out %1$s.crt -CA ca.crt -CAkey ca.key"
-                + " -addext basicConstraints=CA:FALSE -addext subjectAltName=%2$s")
-            .formatted(name, hosts);
-    assertEquals(
-        0, new ProcessBuilder(command.split(" ")).directory(authority.toFile()).start().waitFor());
+    Files.writeString(authority.resolve(name + ".ext"), "subjectAltName=" + hosts + "\n");
+    for (String step :
+        List.of(
+            "ecparam -name prime256v1 -genkey -noout -out NAME.key",
+            "req -new -key NAME.key -subj /CN=NAME -out NAME.csr",
+            "x509 -req -sha256 -in NAME.csr -CA ca.crt -CAkey ca.key -CAcreateserial -extfile"
+                + " NAME.ext -out NAME.crt")) {
+      var command = new ProcessBuilder(("openssl " + step.replace("NAME", name)).split(" "));
+      assertEquals(0, command.directory(authority.toFile()).start().waitFor(), step);
+    }
   }
 }

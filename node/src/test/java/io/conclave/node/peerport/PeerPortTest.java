@@ -51,6 +51,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
@@ -350,6 +352,7 @@ final class PeerPortTest {
   }
 
   @Test
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs several loopback addresses")
   void itListensOnAllAddressesOrOnNone() throws Exception {
     InetSocketAddress taken = port.addresses().getFirst();
     InetSocketAddress first = new InetSocketAddress("127.0.0.2", taken.getPort());

@@ -31,11 +31,14 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Artery over TLS behind the peer port, between whole actor systems. */
 @Tag("slow")
 @Order(1)
+@EnabledOnOs(value = OS.LINUX, disabledReason = "needs several loopback addresses")
 final class PeerTlsTest {
   private static final long PATIENCE_SECONDS = 60;
 

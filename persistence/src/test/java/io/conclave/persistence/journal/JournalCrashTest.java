@@ -112,7 +112,7 @@ final class JournalCrashTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"native", "java"})
+  @ValueSource(strings = {"auto", "java"})
   void imagesTakenWhileWritingHoldEveryAcknowledgedEvent(String engine) throws Exception {
     var live = JournalFixture.settings(temporary.resolve("live"), engine, 64 << 20);
     AtomicLong acknowledged = new AtomicLong();
@@ -162,7 +162,9 @@ final class JournalCrashTest {
     reopenedCopy(settings, "without-header");
     JournalFiles files = JournalFileCheck.read(journal, SegmentReader.EventVisitor.NONE);
     Mark.Header header = new Mark.Header(files.journalId().orElseThrow(), 3, 1);
-    LeveldbSegment.create(journal, LeveldbEngine.NATIVE, header, 1 << 20).close();
+    LeveldbSegment.create(
+            journal, LeveldbEngine.load("auto", temporary.resolve("library")), header, 1 << 20)
+        .close();
     reopenedCopy(settings, "begun");
     files.newest().orElseThrow().close();
     reopenedCopy(settings, "closed");
@@ -187,6 +189,7 @@ final class JournalCrashTest {
   }
 
   private Write interruptedWrite(int count, int length) throws IOException {
+    JournalFixture.assumeAvailable(LeveldbEngine.NATIVE);
     var live = JournalFixture.settings(temporary.resolve("live"), "native", 1 << 20);
     var image = JournalFixture.settings(temporary.resolve("image"));
     byte[] before;

@@ -1,5 +1,7 @@
 package io.conclave.persistence.journal;
 
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
 import io.conclave.member.repair.ScrubPace;
 import io.conclave.persistence.disk.DataFile;
 import io.conclave.persistence.disk.DiskReserve;
@@ -29,12 +31,19 @@ public final class JournalFixture {
   private JournalFixture() {}
 
   public static PersistenceSettings settings(Path directory) {
-    return settings(directory, "native", SEGMENT_BYTES);
+    return settings(directory, "auto", SEGMENT_BYTES);
   }
 
   static PersistenceSettings settings(Path directory, String engine, int segmentBytes) {
     return new PersistenceSettings(
         directory, directory.resolve("journal"), engine, segmentBytes, 0, 5, VALUES);
+  }
+
+  /** Skips the test if it needs the native library on a processor for which there is none. */
+  static void assumeAvailable(LeveldbEngine engine) {
+    assumeTrue(
+        engine == LeveldbEngine.JAVA || System.getProperty("os.arch").matches("amd64|x86_64"),
+        "LevelDB's native library exists only for x86");
   }
 
   public static SegmentedLog open(PersistenceSettings settings) throws IOException {

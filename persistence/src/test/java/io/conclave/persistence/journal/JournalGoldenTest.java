@@ -72,6 +72,7 @@ final class JournalGoldenTest {
   @ParameterizedTest
   @EnumSource
   void segmentIsWrittenAsEver(LeveldbEngine engine) throws IOException {
+    JournalFixture.assumeAvailable(engine);
     List<JournalEvent> events = events();
     try (var segment = LeveldbSegment.create(directory, engine, HEADER, 1 << 20)) {
       for (int i = 0; i < events.size(); i++) {

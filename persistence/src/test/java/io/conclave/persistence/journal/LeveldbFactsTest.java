@@ -75,6 +75,7 @@ final class LeveldbFactsTest {
   @ParameterizedTest
   @EnumSource
   void segmentStaysOneLogFileToItsEnd(LeveldbEngine engine) throws IOException {
+    JournalFixture.assumeAvailable(engine);
     var settings = JournalFixture.settings(journal, "auto", 1 << 20);
     try (LeveldbSegment segment =
         LeveldbSegment.create(journal, engine, HEADER, settings.writeBufferBytes())) {
@@ -92,6 +93,7 @@ final class LeveldbFactsTest {
 
   @Test
   void openLogIsLongerThanItsRecordsAndTheRestIsZeros() throws IOException {
+    JournalFixture.assumeAvailable(LeveldbEngine.NATIVE);
     try (LeveldbSegment segment =
         LeveldbSegment.create(journal, LeveldbEngine.NATIVE, HEADER, 1 << 20)) {
       segment.append(JournalFixture.batch(1, 1, 100));
@@ -148,6 +150,7 @@ final class LeveldbFactsTest {
   }
 
   private Path write(LeveldbEngine engine, int writes, int count, int length) throws IOException {
+    JournalFixture.assumeAvailable(engine);
     try (LeveldbSegment segment = LeveldbSegment.create(journal, engine, HEADER, 8 << 20)) {
       for (int i = 0; i < writes; i++) {
         segment.append(JournalFixture.batch(1 + (long) i * count, count, length));

@@ -21,6 +21,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -29,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
  * traced in two ways, from outside and from within the process, because either may be unavailable.
  */
 @Tag("slow")
+@EnabledOnOs(value = OS.LINUX, disabledReason = "needs strace or LD_PRELOAD")
 class SyncBeforeSuccessTest {
   /** Environment variable: {@code required} where these tests may not be skipped both. */
   private static final String SYSCALLS = "CONCLAVE_SYSCALL_TESTS";

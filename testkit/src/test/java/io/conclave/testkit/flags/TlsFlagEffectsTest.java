@@ -101,7 +101,7 @@ final class TlsFlagEffectsTest {
     Files.writeString(files.directory().resolve("names"), "subjectAltName=IP:127.0.0.9");
     openssl("req -new -key elsewhere.key -subj /CN=elsewhere -out request");
     openssl(
-        "x509 -req -in request -extfile names -CA ca.crt -CAkey ca.key -set_serial 7 -out"
+        "x509 -req -sha256 -in request -extfile names -CA ca.crt -CAkey ca.key -set_serial 7 -out"
             + " elsewhere.crt");
 
     try (var member = trusting()) {

@@ -30,6 +30,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -38,6 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
  * of the recordings.
  */
 @Tag("campaign")
+@EnabledOnOs(value = OS.LINUX, disabledReason = "needs GNU's env")
 class CommandReplayTest {
   private static final Path RECORDINGS = Path.of("src/test/resources/golden/cli");
   private static final Pattern ONLY =

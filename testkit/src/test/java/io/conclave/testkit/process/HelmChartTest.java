@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /**
  * Installs the chart with Helm in a {@link ControlPlane}, and runs its pods as {@link LocalPods}.
  */
-@EnabledOnOs(OS.LINUX)
+@EnabledOnOs(value = OS.LINUX, disabledReason = "needs several loopback addresses")
 @EnabledIfEnvironmentVariable(named = "HELM", matches = ".+")
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 final class HelmChartTest {

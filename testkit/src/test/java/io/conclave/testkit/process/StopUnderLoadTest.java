@@ -26,6 +26,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** SIGTERM in the middle of all that clients do, as a supervisor sends it. */
@@ -106,6 +108,7 @@ class StopUnderLoadTest {
    * logged.
    */
   @Test
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs GNU's tail and timeout")
   void whoReadsTheLogAndStandsStillHoldsUpNobody() throws Exception {
     Path pipe = home.resolve("pipe");
     String unread = "mkfifo %s; tail --pid=$$ -f /dev/null <%s & exec \"$@\" 2>%s";

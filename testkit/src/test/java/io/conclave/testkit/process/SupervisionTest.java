@@ -12,6 +12,8 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests how the process appears to supervisors and scripts that were written for etcd. */
@@ -23,6 +25,7 @@ final class SupervisionTest {
   @TempDir private Path home;
 
   @Test
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs /proc")
   void theProcessIsNamedAsItWasStartedAndDiesOfTheSignalThatStopsIt() throws Exception {
     Path launcher = Path.of("../deploy/bin/etcd").toAbsolutePath().normalize();
     assumeTrue(

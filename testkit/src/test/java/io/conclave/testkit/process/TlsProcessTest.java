@@ -26,6 +26,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
@@ -145,6 +147,7 @@ final class TlsProcessTest {
 
   /** This includes Artery's port behind the peer port, which any local process can reach. */
   @Test
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs /proc")
   void noPortOfASecuredMemberTakesPlainText() throws Exception {
     Certificates certificates = Certificates.generate(home.resolve("certificates"));
     certificates.use();

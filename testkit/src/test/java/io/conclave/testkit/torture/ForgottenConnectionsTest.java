@@ -20,6 +20,8 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -28,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("campaign")
+@EnabledOnOs(value = OS.LINUX, disabledReason = "needs several loopback addresses")
 class ForgottenConnectionsTest {
   private static final Duration PATIENCE = Duration.ofMinutes(3);
   private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(15);
