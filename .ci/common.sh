@@ -1,4 +1,4 @@
-# Finds a JDK and installs the basic tools. .ci/run and .ci/nightly source this file in the root of the project.
+# Finds a JDK and installs the basic tools. The scripts in .ci source this file in the root of the project.
 
 begun=$(date +%s)
 
@@ -17,6 +17,24 @@ need() {
   [ -n "${apt_updated:-}" ] || $as_root apt-get -qq update
   apt_updated=yes
   DEBIAN_FRONTEND=noninteractive $as_root apt-get -qq install -y --no-install-recommends "$2"
+}
+
+# Programs that Debian lacks come from conda-forge. They are kept outside the checkout, where no build deletes them.
+downloads=${XDG_CACHE_HOME:-${HOME:-$(getent passwd "$(id -u)" | cut -d: -f6)}/.cache}/conclave-ci
+
+# from_conda_forge NAME ALTERNATIVE PACKAGE...: installs the packages in $downloads/NAME, unless an earlier run did.
+from_conda_forge() {
+  prefix=$downloads/$1
+  alternative=$2
+  shift 2
+  [ ! -e "$prefix/installed" ] || return 0
+  if ! command -v micromamba >/dev/null; then
+    echo "$0: micromamba is missing. Install it, or set $alternative." >&2
+    exit 1
+  fi
+  rm -rf "$prefix"
+  micromamba create -q -y -p "$prefix" --override-channels -c conda-forge "$@"
+  touch "$prefix/installed"
 }
 
 need mvn maven
