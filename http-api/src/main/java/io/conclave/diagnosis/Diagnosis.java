@@ -41,7 +41,7 @@ public record Diagnosis(State state, String headline, List<String> findings, Lis
   private static final long SYNCS_MIN = 200;
 
   private static final double FULL = 0.8;
-  private static final long LAG_MAX = 1000;
+  static final long LAG_MAX = 1000;
 
   /** The overall health of a cluster. */
   public enum State {
@@ -118,7 +118,7 @@ public record Diagnosis(State state, String headline, List<String> findings, Lis
     return new Diagnosis(State.HEALTHY, text, findings, notes);
   }
 
-  private static boolean hasOtherData(MemberReport member) {
+  static boolean hasOtherData(MemberReport member) {
     return member.current(Figure.DIFFERS).orElse(0) > 0
         || member.current(Figure.NO_MAJORITY).orElse(0) > 0;
   }
@@ -190,8 +190,9 @@ public record Diagnosis(State state, String headline, List<String> findings, Lis
     String name = member.title();
     if (!member.isStarted()) {
       findings.add(
-          ("%s was added but never started: start it with --initial-cluster-state existing, or"
-                  + " remove it with 'member remove %s'.")
+          ("%s was added but never started: start it with --auto-join if the other members have"
+                  + " that flag, and otherwise with --initial-cluster-state existing. Or remove"
+                  + " it with 'member remove %s'.")
               .formatted(name, member.id()));
       return;
     }

@@ -126,6 +126,7 @@ final class DiagnosisTest {
     assertEquals("Healthy: 3 of 3 members reachable, 1 may fail.", diagnosis.headline());
     assertEquals(1, diagnosis.findings().size());
     assertTrue(diagnosis.findings().getFirst().startsWith("d was added but never started"));
+    assertTrue(diagnosis.findings().getFirst().contains("with --auto-join if the other members"));
   }
 
   @Test

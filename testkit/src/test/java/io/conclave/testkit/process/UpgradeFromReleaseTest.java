@@ -131,6 +131,7 @@ final class UpgradeFromReleaseTest {
 
   private void upgradeWithHold(LaunchCommand current) throws Exception {
     for (int i = 0; i < members.size(); i++) {
+      awaitDiagnosis("restart " + String.join(", ", NAMES.subList(i, NAMES.size())) + " with");
       restart(i, current, HOLD);
       awaitWritesOnEachMember();
       changeUsersThrough(members.get(i));
@@ -139,8 +140,17 @@ final class UpgradeFromReleaseTest {
       makeLeader(members.get(i == 0 ? 2 : i));
       awaitWritesOnEachMember();
     }
+    awaitDiagnosis("--hold-version on a, b, c keeps it open");
+  }
+
+  /** Waits until {@code doctor} prints this text and allows the next restart. */
+  private void awaitDiagnosis(String text) throws Exception {
+    long deadline = System.nanoTime() + ProcessCluster.PATIENCE.toNanos();
     String diagnosis = ctl("doctor");
-    assertTrue(diagnosis.contains("--hold-version on a, b, c keeps it open"), diagnosis);
+    while (!diagnosis.contains(text) || !diagnosis.contains("it is safe to stop one member")) {
+      assertTrue(System.nanoTime() - deadline < 0, diagnosis);
+      diagnosis = ctl("doctor");
+    }
   }
 
   private List<String> flags() {

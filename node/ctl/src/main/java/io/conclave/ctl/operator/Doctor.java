@@ -14,6 +14,7 @@ import io.conclave.diagnosis.Diagnosis;
 import io.conclave.diagnosis.MemberReport;
 import io.conclave.diagnosis.Rollback;
 import io.conclave.member.recovery.Wait;
+import io.conclave.node.flags.BuildVersion;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -107,6 +108,9 @@ public final class Doctor {
       notes.addAll(Checklist.notes(listed, members));
       Rollback.note(members).ifPresent(notes::add);
       notes.addAll(Reports.conventions(members, cluster));
+      notes.addAll(
+          UpgradeCheck.notes(
+              members, BuildVersion.conclave(), member -> Reports.etcdVersion(member, cluster)));
     }
     findings.forEach(finding -> console.out().println(TerminalText.line(finding)));
     notes.forEach(note -> console.out().println("note: " + TerminalText.line(note)));

@@ -119,7 +119,7 @@ final class Reports {
 
   /** Returns the waiting states of the member at {@code url}; none if it does not respond. */
   static List<Wait> waitsAt(String url, Cluster cluster) {
-    Json body = diagnosisAt(url, cluster);
+    Json body = jsonAt(url, Diagnosis.PATH, cluster);
     return new Reply("", "", Contact.NONE, body)
         .about(body.at("self").text())
         .flatMap(
@@ -134,7 +134,7 @@ final class Reports {
     for (MemberReport member : members) {
       String text =
           member.contact().responded()
-              ? diagnosisAt(member.contact().url(), cluster).at("conventions").text()
+              ? jsonAt(member.contact().url(), Diagnosis.PATH, cluster).at("conventions").text()
               : "";
       if (!text.isEmpty()) {
         names.computeIfAbsent(text, first -> new ArrayList<>()).add(member.title());
@@ -151,9 +151,16 @@ final class Reports {
     return notes;
   }
 
-  private static Json diagnosisAt(String url, Cluster cluster) {
+  /** Returns the version of etcd that the member reports; empty if it does not respond. */
+  static String etcdVersion(MemberReport member, Cluster cluster) {
+    return member.contact().responded()
+        ? jsonAt(member.contact().url(), "/version", cluster).at("etcdserver").text()
+        : "";
+  }
+
+  private static Json jsonAt(String url, String path, Cluster cluster) {
     try {
-      return Json.parse(cluster.sendTo(url, Request.get(Diagnosis.PATH)).body());
+      return Json.parse(cluster.sendTo(url, Request.get(path)).body());
     } catch (IOException | Failure silent) {
       return Json.NONE;
     }
