@@ -1,4 +1,4 @@
-# Alerts for 'conclavectl archive run --listen-metrics'. What to do about each: docs/archive.md.
+# Alerts for 'conclavectl archive run --listen-metrics'. See docs/archive.md.
 groups:
   - name: conclave-archive
     rules:
@@ -9,7 +9,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "the archive at {{ $labels.instance }} is {{ $value | humanizeDuration }} behind"
+          summary: "the archive at {{ $labels.instance }} is {{ $value | humanizeDuration }} behind: its log names the cause"
       - alert: ConclaveArchiveGone
         expr: >-
           (max_over_time(conclave_archive_timeline[1d]) unless conclave_archive_timeline)
@@ -28,41 +28,41 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "the archive at {{ $labels.instance }} has a new gap, or its cluster was restored"
+          summary: "the archive at {{ $labels.instance }} has a new gap, or its cluster was restored: its log names the cause"
       - alert: ConclaveArchiveSnapshotOverdue
         expr: conclave_archive_snapshot_overdue_seconds > 3600
         for: 15m
         labels:
           severity: warning
         annotations:
-          summary: "the archive at {{ $labels.instance }} gets no new snapshot, so it cannot be pruned"
+          summary: "the archive at {{ $labels.instance }} gets no new snapshot, so it cannot be pruned: check the disk and the user's role"
       - alert: ConclaveArchiveDiskFills
         expr: predict_linear(conclave_archive_disk_free_bytes[6h], 86400) < 0
         for: 1h
         labels:
           severity: warning
         annotations:
-          summary: "the disk of the archive at {{ $labels.instance }} will be full within a day"
+          summary: "the disk of the archive at {{ $labels.instance }} will be full within a day: make room, or run 'archive prune'"
       - alert: ConclaveArchiveUnverified
         expr: time() - conclave_archive_verified_timestamp_seconds > 86400
         for: 1d
         labels:
           severity: warning
         annotations:
-          summary: "the archive at {{ $labels.instance }} has not passed its daily verification"
+          summary: "the archive at {{ $labels.instance }} has not passed its daily verification: run 'archive verify' as the archive's owner"
       - alert: ConclaveArchiveVerificationFailed
         expr: conclave_archive_verification_failed > 0
         labels:
           severity: critical
         annotations:
-          summary: "the archive at {{ $labels.instance }} has failed its verification"
+          summary: "the archive at {{ $labels.instance }} has failed its verification: replace or remove the damaged files, and verify again"
       - alert: ConclaveArchiveFilesMissing
         expr: conclave_archive_missing_ranges > 0
         for: 2m
         labels:
           severity: critical
         annotations:
-          summary: "the archive at {{ $labels.instance }} has lost files"
+          summary: "the archive at {{ $labels.instance }} has lost files: 'archive status' names them"
       - alert: ConclaveArchivePastShrank
         # Ordinary pruning also moves the oldest moment, but leaves what --keep promised before.
         expr: >-
@@ -72,17 +72,17 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "the archive at {{ $labels.instance }} no longer reaches as far back as it should"
+          summary: "the archive at {{ $labels.instance }} no longer reaches as far back as it should: check that the copy has the rest"
       - alert: ConclaveArchiveKeepShortened
         expr: conclave_archive_keep_seconds < max_over_time(conclave_archive_keep_seconds[1d])
         labels:
           severity: warning
         annotations:
-          summary: "the archive at {{ $labels.instance }} will keep only {{ $value | humanizeDuration }}"
+          summary: "the archive at {{ $labels.instance }} will keep only {{ $value | humanizeDuration }}: if that is a mistake, correct --keep before it applies"
       - alert: ConclaveArchiveCopyBehind
         expr: conclave_archive_copy_lag_seconds > 300
         for: 10m
         labels:
           severity: critical
         annotations:
-          summary: "the archive at {{ $labels.instance }} is {{ $value | humanizeDuration }} ahead of its copy"
+          summary: "the archive at {{ $labels.instance }} is {{ $value | humanizeDuration }} ahead of its copy: 'archive status' shows the error"

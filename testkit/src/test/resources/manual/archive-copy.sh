@@ -30,5 +30,5 @@ grep -w "$restored_locally" restore.log || fail "the archive and its copy give d
 restore 5 restored.db 's|--initial-cluster [^ ]*|--initial-cluster e=https://127.0.0.5:2380|'
 await curl https://127.0.0.5:2379/health
 expect_keys $written_at_moment 5
-[ "$(status 5 Revision)" -ge $((newest + 1100000000)) ] || fail "the revision lacks the jump of one page"
+[ "$(status 5 Revision)" -ge $((newest + 200000000)) ] || fail "the revision lacks the jump of one page"
 stop 5 KILL

@@ -94,7 +94,7 @@ for_machine() {
 # become_member N COMMAND [SED-SCRIPT]: the variables have the same meaning for etcd.
 become_member() {
   cd "$TOP/$1"
-  export ETCD_ENABLE_V2=false ETCD_CLIENT_CERT_AUTH=true ETCD_PEER_CLIENT_CERT_AUTH=true \
+  export ETCD_CLIENT_CERT_AUTH=true ETCD_PEER_CLIENT_CERT_AUTH=true \
     ETCD_CERT_FILE="$CERTS/$1.crt" ETCD_KEY_FILE="$CERTS/$1.key" ETCD_TRUSTED_CA_FILE="$CERTS/ca.crt" \
     ETCD_PEER_CERT_FILE="$TOP/peers/$1.crt" ETCD_PEER_KEY_FILE="$TOP/peers/$1.key" \
     ETCD_PEER_TRUSTED_CA_FILE="$TOP/peers/ca.crt"

@@ -47,32 +47,27 @@ final class FlagHelp {
     return usage.toString();
   }
 
-  /** Returns the generated part of docs/configuration.md: one Markdown table for each section. */
-  static String tables() {
+  /** Returns the generated part of docs/configuration.md: each section's flags by outcome. */
+  static String index() {
     var page = new StringBuilder();
     for (Flag.Section section : Flag.Section.values()) {
-      page.append("\n### ")
-          .append(section.title())
-          .append("\n\n| Flag | Default | |\n|---|---|---|\n");
-      // Flags with the same default and description share a row.
-      Map<String, List<String>> rows = new LinkedHashMap<>();
+      page.append("\n### ").append(section.title()).append("\n\n");
+      Map<String, List<String>> groups = new LinkedHashMap<>();
+      Stream.of(FlagOutcome.values()).forEach(one -> groups.put(one.title(), new ArrayList<>()));
       for (Flag flag : flagsOf(section)) {
-        rows.computeIfAbsent(cells(flag), cells -> new ArrayList<>()).addAll(flag.names());
+        groups.get(flag.outcome().title()).add(withDefault(flag));
       }
-      rows.forEach(
-          (cells, names) ->
-              page.append("| `--%s` | %s |\n".formatted(String.join("`, `--", names), cells)));
+      groups.values().removeIf(List::isEmpty);
+      groups.forEach(
+          (title, flags) ->
+              page.append("- **%s:** %s\n".formatted(title, String.join(", ", flags))));
     }
     return page.toString();
   }
 
-  private static String cells(Flag flag) {
-    return (flag.defaultText().isEmpty() ? "" : "`" + flag.defaultText() + "`")
-        + " | "
-        + flag.outcome().describe(flag.description()).replace("<", "\\<").replace("*", "\\*")
-        + (flag.choices().isEmpty()
-            ? ""
-            : " One of `" + String.join("`, `", flag.choices()) + "`.");
+  private static String withDefault(Flag flag) {
+    boolean hasDefault = flag.outcome().isObeyed() && !flag.defaultText().isEmpty();
+    return "`--" + flag.flagName() + (hasDefault ? "=" + flag.defaultText() : "") + "`";
   }
 
   private static List<Flag> flagsOf(Flag.Section section) {

@@ -111,13 +111,12 @@ final class ManualProcedures {
   }
 
   /**
-   * Gives the members TLS and loopback addresses, makes all paths relative, and turns buckets into
+   * Gives the members loopback addresses, makes all paths relative, and turns buckets into
    * directories.
    */
   private String onThisMachine(String command) {
     return withFreePorts(
         command
-            .replaceAll("http(://[\\d.]+:(2379|2380))\\b", "https$1")
             .replace("10.0.0.", "127.0.0.")
             .replace("s3://", "buckets/")
             .replaceAll("(?<=[ =])/", ""));
