@@ -30,10 +30,12 @@
 
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
+    <!-- The time of the entries in the jars. The jar files keep their real times, on which the AOT caches depend. -->
+    <project.build.outputTimestamp>2000-01-01T00:00:00Z</project.build.outputTimestamp>
     <maven.compiler.release>21</maven.compiler.release>
     <!-- The build, the tests and the programs use the newest JDK in this range, and prefer long-term support. -->
     <conclave.jdk>[21,)</conclave.jdk>
-    <conclave.jvm.args>--enable-native-access=ALL-UNNAMED -XX:+IgnoreUnrecognizedVMOptions "@${conclave.root}/deploy/java25.options"</conclave.jvm.args>
+    <conclave.jvm.args>--enable-native-access=ALL-UNNAMED -XX:+IgnoreUnrecognizedVMOptions -XX:+UnlockExperimentalVMOptions "@${conclave.root}/deploy/java25.options"</conclave.jvm.args>
     <scala.binary>2.13</scala.binary>
     <scala.version>2.13.18</scala.version>
     <pekko.version>1.7.0</pekko.version>
@@ -69,6 +71,10 @@
     <conclave.root>${maven.multiModuleProjectDirectory}</conclave.root>
     <!-- Where the profile release writes. -->
     <conclave.release.directory>${conclave.root}/target/release</conclave.release.directory>
+    <!-- true: the profile release writes only the Maven repository -->
+    <conclave.packages.skip>false</conclave.packages.skip>
+    <!-- Only the profiles that make or test the packages list the libraries for the SBOM. -->
+    <conclave.sbom.phase>none</conclave.sbom.phase>
     <!-- true: the module is not part of a release -->
     <conclave.internal>false</conclave.internal>
     <!-- JaCoCo sets this in the profile checks. -->
@@ -637,7 +643,8 @@
             <executions>
               <execution>
                 <id>third-party-notice</id>
-                <phase>package</phase>
+                <!-- In the phase package, this would run after the packages are made. -->
+                <phase>prepare-package</phase>
                 <goals>
                   <goal>add-third-party</goal>
                 </goals>
@@ -660,6 +667,7 @@
       <id>release</id>
       <properties>
         <conclave.jdk>[25,)</conclave.jdk>
+        <conclave.sbom.phase>prepare-package</conclave.sbom.phase>
       </properties>
       <build>
         <plugins>
@@ -724,7 +732,27 @@
                   <additionalJOptions>
                     <option>-J-XX:TieredStopAtLevel=1</option>
                     <option>-J-XX:+UseSerialGC</option>
+                    <option>-J-Duser.language=en</option>
                   </additionalJOptions>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <!-- Maven copies file modes into the jars, and those depend on the umask. This must precede add-artifact. -->
+          <plugin>
+            <groupId>io.github.zlika</groupId>
+            <artifactId>reproducible-build-maven-plugin</artifactId>
+            <version>0.17</version>
+            <executions>
+              <execution>
+                <id>uniform-file-modes</id>
+                <phase>package</phase>
+                <goals>
+                  <goal>strip-jar</goal>
+                </goals>
+                <configuration>
+                  <skip>${conclave.internal}</skip>
+                  <fixZipExternalFileAttributes>true</fixZipExternalFileAttributes>
                 </configuration>
               </execution>
             </executions>
@@ -831,6 +859,7 @@
     <profile>
       <id>campaigns</id>
       <properties>
+        <conclave.sbom.phase>prepare-package</conclave.sbom.phase>
         <groups>campaign</groups>
         <excludedGroups>nightly</excludedGroups>
         <conclave.tests.at-once>${conclave.campaigns.at-once}</conclave.tests.at-once>
@@ -840,6 +869,9 @@
     <!-- Runs the campaigns of each module after its other tests, so that one build serves both. -->
     <profile>
       <id>with-campaigns</id>
+      <properties>
+        <conclave.sbom.phase>prepare-package</conclave.sbom.phase>
+      </properties>
       <build>
         <plugins>
           <plugin>

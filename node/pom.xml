@@ -107,7 +107,7 @@
         <artifactId>exec-maven-plugin</artifactId>
         <executions>
           <!--
-            For the version that people report; an archive of the sources has no commit. Written only if it
+            For the version that people report; a tarball of the sources has no commit. Written only if it
             is another one: the jar is kept then, and the caches that were made with it.
           -->
           <execution>
@@ -121,7 +121,7 @@
               <arguments>
                 <argument>-c</argument>
                 <argument>
-                  commit=$(git rev-parse --short HEAD 2&gt;/dev/null || echo unknown)
+                  commit=$(git rev-parse --short=8 HEAD 2&gt;/dev/null || echo unknown)
                   [ "$(cat "$0" 2&gt;/dev/null)" = "$commit" ] || echo "$commit" &gt;"$0"
                 </argument>
                 <argument>${project.build.outputDirectory}/io/conclave/node/commit</argument>

@@ -97,11 +97,31 @@
           </archive>
         </configuration>
       </plugin>
+      <!-- Writes target/bom.json, from which deploy/package/make derives the SBOM of the packages. -->
+      <plugin>
+        <groupId>org.cyclonedx</groupId>
+        <artifactId>cyclonedx-maven-plugin</artifactId>
+        <version>2.9.1</version>
+        <executions>
+          <execution>
+            <id>sbom</id>
+            <phase>${conclave.sbom.phase}</phase>
+            <goals>
+              <goal>makeBom</goal>
+            </goals>
+            <configuration>
+              <outputFormat>json</outputFormat>
+              <includeBomSerialNumber>false</includeBomSerialNumber>
+              <skipAttach>true</skipAttach>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
     </plugins>
   </build>
 
   <profiles>
-    <!-- The archive and the Debian package, which bring their own Java. -->
+    <!-- The tarball and the Debian package, which bring their own Java. -->
     <profile>
       <id>release</id>
       <build>
@@ -117,6 +137,7 @@
                   <goal>exec</goal>
                 </goals>
                 <configuration>
+                  <skip>${conclave.packages.skip}</skip>
                   <executable>sh</executable>
                   <arguments>
                     <argument>${conclave.root}/deploy/package/make</argument>
