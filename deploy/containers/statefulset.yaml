@@ -1,5 +1,5 @@
 # Three members in any namespace of Kubernetes, rendered from the Helm chart. See docs/containers.md.
-# Put the name of your registry before the image, then run: kubectl apply -f statefulset.yaml
+# If the image names no registry, put yours before it. Then run: kubectl apply -f statefulset.yaml
 # Only members may connect to the peer port.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy

@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.conclave.node.flags.BuildVersion;
 import io.conclave.testkit.deploy.ShellScript.Outcome;
 import io.conclave.testkit.process.LaunchCommand;
@@ -13,10 +15,13 @@ import io.conclave.testkit.process.MemberProcess;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.jar.JarFile;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
@@ -24,6 +29,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfEnvironmentVariable;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks the contents of a release's packages, and that they run elsewhere on their own Java. */
@@ -32,6 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("release")
 final class PackageTest {
   private static final String VERSION = BuildVersion.conclave();
+  private static final String IMAGE = "registry.example.com/team/conclave";
   private static final Pattern LIBRARY = Pattern.compile("(?m)^[\\w.-]+:([\\w.-]+):([\\w.-]+)$");
   private static final Pattern NATIVE_CODE = Pattern.compile(".*\\.(so|dll|jnilib|dylib)");
 
@@ -41,14 +48,19 @@ final class PackageTest {
   @BeforeAll
   static void make() throws Exception {
     String script = ShellScript.root().resolve("deploy/package/make").toString();
-    run(made, script, VERSION, made.toString());
+    Outcome outcome =
+        ShellScript.run(
+            List.of(script, VERSION, made.toString()),
+            made,
+            Map.of("CONCLAVE_IMAGE", IMAGE, "SOURCE_DATE_EPOCH", "1000000000"));
+    assertEquals(0, outcome.exitCode(), outcome.output());
   }
 
   @Test
-  void theArchiveRunsInAnyDirectory() throws Exception {
+  void theTarballRunsInAnyDirectory() throws Exception {
     Path elsewhere = Files.createDirectory(home.resolve("some where"));
-    Path archive = only("*.tar.gz", made);
-    run(elsewhere, "-c", "tar -xzf \"$0\"", archive.toString());
+    Path tarball = only("*.tar.gz", made);
+    run(elsewhere, "-c", "tar -xzf \"$0\"", tarball.toString());
     Path tree = only("conclave*", elsewhere);
     assertServes(tree);
     assertEquals("etcdctl version 2.3.8\n", run(home, tree + "/bin/etcdctl", "--version"));
@@ -64,6 +76,44 @@ final class PackageTest {
         0, Pattern.compile("deploy/bin|mvn |need Maven").matcher(readme).results().count());
     assertExist(tree, "licenses/JAVA-RUNTIME.txt", "runtime/legal/java.base/LICENSE");
     assertNoticeCoversLibraries(tree);
+    assertSbomMatchesJars(tree);
+    assertTrue(Files.readString(tree.resolve("statefulset.yaml")).contains(IMAGE + ":" + VERSION));
+  }
+
+  @Test
+  @EnabledIfEnvironmentVariable(named = "HELM", matches = ".+")
+  void thePackagedChartRunsTheImageOfItsRelease() throws Exception {
+    String chart = made.resolve("conclave-" + VERSION + ".tgz").toString();
+    String objects = run(home, "-c", "\"$HELM\" lint \"$0\" && \"$HELM\" template \"$0\"", chart);
+    assertTrue(objects.contains("image: " + IMAGE + ":" + VERSION + "\n"), objects);
+  }
+
+  @Test
+  void wrongOptionsAreRefusedBeforeTheBuild() throws Exception {
+    // If a check were missing, --help or --merge would still keep Maven from cleaning this build.
+    assertRefused("Use the tag v" + VERSION, "dev", "release", "--tag", "v0.0.1", "--help");
+    assertRefused("without a tag", "dev", "release", "--image", "conclave:1", "--merge");
+    assertRefused("--merge needs --image", "dev", "release", "--tag", "v" + VERSION, "--merge");
+  }
+
+  @Test
+  void theBuildOfOnePlatformIsNotMerged() throws Exception {
+    assertRefused(
+        "images/etcd-linux-aarch64.tar",
+        "deploy/package/merge",
+        VERSION,
+        IMAGE,
+        "all",
+        made.toString());
+    assertFalse(Files.exists(home.resolve("all")));
+  }
+
+  @Test
+  void aDamagedBuildIsNotMerged() throws Exception {
+    Path chart = Files.writeString(home.resolve("conclave.tgz"), "whole");
+    Files.writeString(home.resolve("SHA256SUMS"), digest("SHA-256", chart) + "  conclave.tgz\n");
+    Files.writeString(chart, "half");
+    assertRefused("not an intact result", "deploy/package/merge", VERSION, IMAGE, "all", ".");
   }
 
   @Test
@@ -74,7 +124,12 @@ final class PackageTest {
     String published = "repository/io/conclave/conclave/%1$s/conclave-%1$s.pom".formatted(VERSION);
     assertEquals(digest("SHA-1", pom) + "\n", Files.readString(made.resolve(published + ".sha1")));
     List<String> sums = Files.readAllLines(made.resolve("SHA256SUMS"));
-    for (Path file : List.of(only("*.tar.gz", made), made.resolve(published))) {
+    for (Path file :
+        List.of(
+            only("*.tar.gz", made),
+            only("*.tgz", made),
+            only("*.cdx.json", made),
+            made.resolve(published))) {
       assertTrue(
           sums.contains(digest("SHA-256", file) + "  " + made.relativize(file)), sums::toString);
     }
@@ -123,6 +178,37 @@ final class PackageTest {
       }
     }
     assertExist(only("pekko-actor_*", tree.resolve("licenses/jars")), "META-INF/NOTICE");
+  }
+
+  private static void assertSbomMatchesJars(Path tree) throws Exception {
+    Path file = tree.resolve("licenses/sbom.cdx.json");
+    assertTrue(Files.exists(file), "The SBOM needs a build with -Pcampaigns that is not offline.");
+    assertEquals(-1, Files.mismatch(file, only("*.cdx.json", made)));
+    JsonNode sbom = new ObjectMapper().readTree(file.toFile());
+    assertEquals(VERSION, sbom.at("/metadata/component/version").asText());
+    Set<String> shipped = new HashSet<>();
+    try (var files = Files.walk(tree.resolve("lib"))) {
+      for (Path jar : files.filter(one -> one.toString().endsWith(".jar")).toList()) {
+        shipped.add(digest("SHA-256", jar));
+      }
+    }
+    List<String> listed =
+        sbom.get("components").findParents("alg").stream()
+            .filter(hash -> hash.get("alg").asText().equals("SHA-256"))
+            .map(hash -> hash.get("content").asText())
+            .toList();
+    assertEquals(shipped, Set.copyOf(listed));
+    assertEquals(shipped.size() + 1, sbom.get("components").size(), "the jars and the runtime");
+    Set<String> reached = new HashSet<>(Set.of("conclave"));
+    sbom.findValues("dependsOn").forEach(list -> list.forEach(one -> reached.add(one.asText())));
+    assertEquals(Set.copyOf(sbom.findValuesAsText("bom-ref")), reached);
+  }
+
+  private void assertRefused(String message, String script, String... arguments) throws Exception {
+    List<String> words = new ArrayList<>(List.of(arguments));
+    words.addFirst(ShellScript.root().resolve(script).toString());
+    Outcome outcome = ShellScript.run(words, home, Map.of());
+    assertTrue(outcome.exitCode() > 0 && outcome.output().contains(message), outcome.toString());
   }
 
   private static void assertExist(Path directory, String... files) {

@@ -1,0 +1,105 @@
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.HexFormat;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+
+/**
+ * Turns Maven's CycloneDX list of the command line's libraries into the SBOM of one package. A
+ * package lacks the native libraries of other platforms, and contains a runtime of the JDK that
+ * runs this program. The arguments are Maven's list, the package's jar directory and the output.
+ */
+final class Sbom {
+  private static final String ALGORITHM = "SHA-256";
+  private static final String PRODUCT = "conclave";
+  private static final String RUNTIME = "java-runtime";
+
+  private Sbom() {}
+
+  public static void main(String[] arguments) throws IOException, NoSuchAlgorithmException {
+    var json = new ObjectMapper();
+    var bom = (ObjectNode) json.readTree(new File(arguments[0]));
+    Path jars = Path.of(arguments[1]);
+    describeProduct(bom, hash(jars.resolve("ctl.jar")));
+    keepShippedJars(bom.withArray("components"), jars);
+    describeRuntime(bom.withArray("components").addObject());
+    removeDanglingReferences(bom);
+    bom.put("serialNumber", "urn:uuid:" + UUID.nameUUIDFromBytes(json.writeValueAsBytes(bom)));
+    json.writerWithDefaultPrettyPrinter().writeValue(new File(arguments[2]), bom);
+  }
+
+  /** Makes the whole product the subject, and the command line one of its components. */
+  private static void describeProduct(ObjectNode bom, String ctlHash) {
+    ObjectNode ctl = bom.withObject("/metadata/component");
+    ctl.putArray("hashes").addObject().put("alg", ALGORITHM).put("content", ctlHash);
+    bom.withArray("components").add(ctl);
+    ObjectNode product = bom.withObject("/metadata").putObject("component");
+    product.put("type", "application").put("bom-ref", PRODUCT).put("name", PRODUCT);
+    product.set("version", ctl.required("version"));
+    product.set("licenses", ctl.required("licenses"));
+    ObjectNode edges = bom.withArray("dependencies").addObject().put("ref", PRODUCT);
+    edges.putArray("dependsOn").add(ctl.required("bom-ref")).add(RUNTIME);
+  }
+
+  private static void keepShippedJars(ArrayNode components, Path directory)
+      throws IOException, NoSuchAlgorithmException {
+    Map<String, Path> jars = new HashMap<>();
+    try (var files = Files.walk(directory)) {
+      for (Path jar : files.filter(file -> file.toString().endsWith(".jar")).toList()) {
+        jars.put(hash(jar), jar);
+      }
+    }
+    components.removeIf(component -> !jars.containsKey(listedHash(component)));
+    for (JsonNode component : components) {
+      jars.remove(listedHash(component));
+      // Logback is optional for users of the Maven artifacts, but the programs need it.
+      ((ObjectNode) component).put("scope", "required");
+    }
+    if (!jars.isEmpty()) {
+      throw new IOException(
+          "Maven's list of libraries lacks %s. Build afresh with ./dev release."
+              .formatted(jars.values()));
+    }
+  }
+
+  private static void describeRuntime(ObjectNode runtime) {
+    runtime.put("type", "platform").put("bom-ref", RUNTIME);
+    runtime.put("publisher", System.getProperty("java.vendor"));
+    runtime.put("name", System.getProperty("java.runtime.name"));
+    runtime.put("version", Runtime.version().toString());
+  }
+
+  private static void removeDanglingReferences(ObjectNode bom) {
+    Set<String> known = new HashSet<>(bom.findValuesAsText("bom-ref"));
+    ArrayNode dependencies = bom.withArray("dependencies");
+    dependencies.removeIf(edges -> !known.contains(edges.required("ref").asText()));
+    for (JsonNode edges : dependencies) {
+      edges.withArrayProperty("dependsOn").removeIf(target -> !known.contains(target.asText()));
+    }
+  }
+
+  private static String listedHash(JsonNode component) {
+    for (JsonNode hash : component.path("hashes")) {
+      if (hash.required("alg").asText().equals(ALGORITHM)) {
+        return hash.required("content").asText();
+      }
+    }
+    return "";
+  }
+
+  private static String hash(Path file) throws IOException, NoSuchAlgorithmException {
+    return HexFormat.of()
+        .formatHex(MessageDigest.getInstance(ALGORITHM).digest(Files.readAllBytes(file)));
+  }
+}
