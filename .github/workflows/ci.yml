@@ -4,8 +4,6 @@ on:
   push:
     branches: [main]
   pull_request:
-  schedule:
-    - cron: "17 2 * * *"
   workflow_dispatch:
 
 permissions:
@@ -17,52 +15,36 @@ concurrency:
 
 jobs:
   test:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 120
-    # The tests compare Conclave with the etcd 3.4.23 of Debian 12, and .ci/run installs Debian's packages.
-    container:
-      image: debian:12
-      # Tests kill processes, which an init process has to reap. They also trace system calls and mount small disks.
-      options: --init --privileged --shm-size 1g
-    env:
-      LANG: C.UTF-8
+    uses: ./.github/workflows/debian.yml
+    with:
+      command: .ci/run
+
+  # Most campaigns need Debian's programs, so the other platforms run the ordinary tests and those of the packages.
+  platform:
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [ubuntu-24.04-arm, macos-15]
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 90
     steps:
-      # Without git, the checkout would have no repository, from which the build reads its commit.
-      - name: Install git
-        run: apt-get -qq update && apt-get -qq install -y --no-install-recommends ca-certificates git
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
-          # UpgradeFromReleaseTest builds the last release from the history.
-          fetch-depth: 0
-      - name: Trust the checkout, which belongs to the runner's user
-        run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
           java-version: "25"
-      - uses: mamba-org/setup-micromamba@v3
-        with:
-          condarc: "channels: [conda-forge]"
-          init-shell: none
-          generate-run-shell: false
-      # Java takes the home directory from /etc/passwd, not from the HOME that the runner sets.
-      - uses: actions/cache@v5
-        with:
-          path: /root/.m2/repository
-          key: maven-${{ hashFiles('**/pom.xml') }}
-          restore-keys: maven-
-      - uses: actions/cache@v5
-        with:
-          path: ~/.cache/conclave-ci/release-*
-          key: release-${{ hashFiles('**/ReleasedBuild.java') }}
-      - run: .ci/run
-      - run: .ci/nightly
-        if: ${{ !cancelled() && github.event_name == 'schedule' }}
+          cache: maven
+      - name: Add the loopback addresses that Linux has by default
+        if: runner.os == 'macOS'
+        run: for host in {2..20}; do sudo ifconfig lo0 alias "127.0.0.$host" up; done
+      - run: ./dev test -ntp
+      - run: ./dev campaigns -ntp -Dtest=PackageTest -Dsurefire.failIfNoSpecifiedTests=false
       - name: Keep the test reports
         if: failure()
         uses: actions/upload-artifact@v6
         with:
-          name: test-reports
+          name: test-reports-${{ matrix.runner }}
           path: "**/target/surefire-reports"
           retention-days: 14

@@ -1,0 +1,73 @@
+# The other workflows run the scripts of .ci through this one.
+name: Tests on Debian
+
+on:
+  workflow_call:
+    inputs:
+      command:
+        type: string
+        required: true
+      minutes:
+        type: number
+        default: 120
+      reports:
+        description: The name under which the reports of a failed run are kept.
+        type: string
+        default: test-reports
+
+permissions:
+  contents: read
+
+jobs:
+  test:
+    runs-on: ubuntu-24.04
+    timeout-minutes: ${{ inputs.minutes }}
+    # The tests compare Conclave with the etcd 3.4.23 of Debian 12, and .ci/run installs Debian's packages.
+    container:
+      image: debian:12
+      # Tests kill processes, which an init process has to reap. They also trace system calls and mount small disks.
+      options: --init --privileged --shm-size 1g
+    env:
+      LANG: C.UTF-8
+    steps:
+      # Without git, the checkout would have no repository, from which the build reads its commit.
+      - name: Install git
+        run: apt-get -qq update && apt-get -qq install -y --no-install-recommends ca-certificates git
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+          # UpgradeFromReleaseTest builds the last release from the history.
+          fetch-depth: 0
+      - name: Trust the checkout, which belongs to the runner's user
+        run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: "25"
+      - uses: mamba-org/setup-micromamba@v3
+        with:
+          condarc: "channels: [conda-forge]"
+          init-shell: none
+          generate-run-shell: false
+      # Java takes the home directory from /etc/passwd, not from the HOME that the runner sets.
+      - uses: actions/cache@v5
+        with:
+          path: /root/.m2/repository
+          key: maven-${{ hashFiles('**/pom.xml') }}
+          restore-keys: maven-
+      - uses: actions/cache@v5
+        with:
+          path: ~/.cache/conclave-ci/release-*
+          key: release-${{ hashFiles('**/ReleasedBuild.java') }}
+      - run: sh -c "$COMMAND"
+        env:
+          COMMAND: ${{ inputs.command }}
+      - name: Keep the test reports
+        if: failure()
+        uses: actions/upload-artifact@v6
+        with:
+          name: ${{ inputs.reports }}
+          path: |
+            **/target/surefire-reports
+            target/soak
+          retention-days: 14
