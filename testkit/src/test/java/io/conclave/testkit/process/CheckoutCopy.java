@@ -71,7 +71,7 @@ record CheckoutCopy(Path root) {
     builder.environment().put("JAVA_OPTS", javaOpts);
     Process process = builder.redirectOutput(output.toFile()).start();
     try {
-      assertTrue(process.waitFor(ProcessCluster.PATIENCE.toSeconds(), TimeUnit.SECONDS), program);
+      assertTrue(process.waitFor(10, TimeUnit.MINUTES), program + " has not ended");
     } finally {
       process.destroyForcibly();
     }
