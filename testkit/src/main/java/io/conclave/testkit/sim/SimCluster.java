@@ -50,6 +50,7 @@ final class SimCluster {
   final SafetyChecker checker = new SafetyChecker();
   final PromiseChecker promises = new PromiseChecker();
   final StandbyChecker standbys = new StandbyChecker();
+  final ReconfigurationChecker reconfigurations = new ReconfigurationChecker();
   final History history = new History();
   final KnownChanges changes = new KnownChanges();
   final Optional<LeaseRules> leaseRules;

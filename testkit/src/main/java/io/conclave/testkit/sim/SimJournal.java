@@ -206,6 +206,10 @@ final class SimJournal {
     owner.deliver(MemberLoop::snapshotFailed);
   }
 
+  long lastSyncedIndex() {
+    return fold.lastIndex();
+  }
+
   /** Replaces the witness note. Its values only rise, and never exceed what is on disk. */
   void note(long commit) {
     long highest = Math.max(commit, disk.note().commit());

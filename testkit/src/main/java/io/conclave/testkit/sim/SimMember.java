@@ -209,10 +209,20 @@ final class SimMember implements MemberPort {
     loop.flush();
     SafetyChecker.check(core().commitIndex() >= reportedCommit, "%s: commit goes back", host.id);
     reportedCommit = core().commitIndex();
+    expectDurable(core().durableCommit());
     SafetyChecker.check(
         !loop.isReady() || keySpace.tree().commandVersion() == CommandCodec.VERSION,
         "%s is ready, but takes no command of v3",
         host.id);
+  }
+
+  private void expectDurable(long index) {
+    SafetyChecker.check(
+        index <= journal.lastSyncedIndex(),
+        "%s treats entry %d as durable, but its journal is synced up to %d",
+        host.id,
+        index,
+        journal.lastSyncedIndex());
   }
 
   /** Submits a request to the member. */
@@ -298,6 +308,12 @@ final class SimMember implements MemberPort {
 
   @Override
   public void append(JournalEvent event) {
+    SafetyChecker.check(
+        event.hardState().term() == core().term(),
+        "%s is in term %d, but writes %s",
+        host.id,
+        core().term(),
+        event.hardState());
     journal.append(event, this);
   }
 
@@ -361,6 +377,7 @@ final class SimMember implements MemberPort {
 
   @Override
   public void noteCommit(long commit) {
+    expectDurable(commit);
     journal.note(commit);
   }
 
@@ -478,6 +495,7 @@ final class SimMember implements MemberPort {
   private void appends(JournalEvent.Appended appended) {
     cluster.checker.writes(host.id, appended);
     appended.entries().forEach(cluster.standbys::writes);
+    appended.entries().forEach(entry -> cluster.reconfigurations.writes(core(), entry));
     long last = appended.entries().getLast().index();
     if (appended.before().index() < lastWritten) {
       host.count(CountedEvent.TAIL_OVERWRITTEN);

@@ -1,5 +1,6 @@
 package io.conclave.testkit.sim;
 
+import io.conclave.persistence.values.Handle;
 import io.conclave.persistence.values.ValueDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -155,6 +156,16 @@ final class SimValueDisk implements ValueDisk {
       files.put(number, new SimFile(random.nextBoolean() ? content : Arrays.copyOf(content, at)));
       durableFiles.put(number, files.get(number));
     }
+  }
+
+  /** Whether a power loss would leave the bytes of a value as they are. */
+  boolean isSynced(Handle handle) {
+    SimFile file = durableFiles.get(handle.file());
+    int from = (int) handle.offset();
+    int to = from + handle.length();
+    return file != null
+        && to <= file.durable.length
+        && Arrays.equals(file.durable, from, to, file.cached, from, to);
   }
 
   /** Whether a file with this {@link #name} exists. */

@@ -108,6 +108,7 @@ final class SimValueSave {
       throw new IOException("simulated failure to write a snapshot");
     }
     save.sync();
+    ValueChecks.expectSynced(host, new SimValueSnapshot(pieces));
     then(this::rename);
   }
 

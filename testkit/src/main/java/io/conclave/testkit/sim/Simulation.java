@@ -135,6 +135,11 @@ public final class Simulation {
       expectReadsWithoutSpace(cluster.clock.nowMicros() + pace.recoveryMicros());
     } else if (random.nextInt(ENDS_WITH_ALARMS) == 0) {
       new AlarmTrial(cluster, members(), random).run();
+    } else if (compacts) {
+      members().stream()
+          .filter(SimHost::leads)
+          .findFirst()
+          .ifPresent(leader -> CompactionTrial.run(cluster, leader.member()));
     }
     expectLinearizable();
     return new Result(

@@ -42,6 +42,20 @@ final class ValueChecks {
         });
   }
 
+  /** Checks that the values of a snapshot that is about to get its final name are durable. */
+  static void expectSynced(SimHost host, SimValueSnapshot snapshot) {
+    if (!host.mayCheckValues()) {
+      return;
+    }
+    for (Handle handle : snapshot.handles()) {
+      check(
+          host.valueDisk.isSynced(handle),
+          "%s finishes a snapshot with the unsynced value %s",
+          host.id,
+          handle);
+    }
+  }
+
   /** Checks that no file is deleted while an undamaged snapshot refers to it. */
   static void expectFilesOfSnapshots(SimHost host) {
     if (!host.mayCheckValues()) {
