@@ -160,7 +160,7 @@ record PemFile(String name, String text) {
     try {
       return key(key.label().equals("PRIVATE KEY") ? key.bytes() : toPkcs8(key));
     } catch (GeneralSecurityException | IOException | RuntimeException broken) {
-      throw new UnusableFile(name, "the key is damaged, or neither RSA nor EC");
+      throw new UnusableFile(name, "the key is damaged, or neither RSA nor EC with a named curve");
     }
   }
 

@@ -108,7 +108,8 @@ final class TlsFilesTest {
             .getMessage()
             .startsWith(half + ": a certificate in it is damaged: "));
     String cut = made.write("cut.key", made.text("m1.key").replaceFirst("\n.{20}", "\n"));
-    assertEquals(cut + ": the key is damaged, or neither RSA nor EC", problem(crt, cut));
+    assertEquals(
+        cut + ": the key is damaged, or neither RSA nor EC with a named curve", problem(crt, cut));
     var noList = new TlsFiles("", "", List.of(), List.of(crt));
     assertEquals(
         crt + ": there is no list of revoked certificates (X509 CRL) in it",
