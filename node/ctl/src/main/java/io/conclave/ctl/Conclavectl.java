@@ -36,7 +36,6 @@ import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
@@ -105,9 +104,11 @@ public final class Conclavectl {
     }
 
     private static boolean isPipe() throws IOException {
-      Path output = Path.of("/proc/self/fd/1");
-      return Files.exists(output, LinkOption.NOFOLLOW_LINKS)
-          && Files.readSymbolicLink(output).toString().startsWith("pipe:");
+      Path output = Path.of("/dev/fd/1");
+      int typeBits = 0170000;
+      int fifo = 0010000;
+      return Files.exists(output)
+          && ((int) Files.getAttribute(output, "unix:mode") & typeBits) == fifo;
     }
   }
 
