@@ -30,8 +30,6 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledOnOs;
-import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the commands that etcdctl lacks, against a cluster with faults. */
@@ -293,7 +291,6 @@ final class CommandLineTest {
 
   /** The command runs in a pipeline, after a slow producer and before {@code head}. */
   @Test
-  @EnabledOnOs(value = OS.LINUX, disabledReason = "the command recognizes a pipe by /proc")
   void itIsPatientWithWhoWritesToItAndQuietWhenNobodyReads() throws Exception {
     Path output = home.resolve("piped");
     String script =
