@@ -3,8 +3,6 @@
 CONCLAVE_JDK_NEEDED=21
 # The AOT caches, java25.options and the packages need this version.
 CONCLAVE_JDK_PREFERRED=25
-# Newer versions run without tuning-*.options. Measure a member under load before you raise this.
-CONCLAVE_JDK_TUNED_MAX=25
 
 # jdk_suits HOME: is there a JDK of version $CONCLAVE_JDK_NEEDED or later?
 jdk_suits() {
@@ -34,6 +32,11 @@ java_is_at_least() {
   read_java_version "$1" && [ "$conclave_feature" -ge "$2" ]
 }
 
+# is_tuned FEATURE: other versions run without tuning-*.options. Measure a member under load before you add one.
+is_tuned() {
+  [ "$1" -eq 21 ] || [ "$1" -eq 25 ]
+}
+
 # with_options COMMAND FILE ARGUMENT...: runs COMMAND with the options for the version of $CONCLAVE_JDK, then those of
 # FILE in $CONCLAVE_DEPLOY, then the arguments.
 with_options() {
@@ -45,7 +48,7 @@ with_options() {
     echo "The version of Java in $CONCLAVE_JDK cannot be read: install it again." >&2
     return 1
   fi
-  if [ "$conclave_feature" -le "$CONCLAVE_JDK_TUNED_MAX" ]; then
+  if is_tuned "$conclave_feature"; then
     [ ! -f "$CONCLAVE_DEPLOY/tuning-$conclave_options" ] || set -- "@$CONCLAVE_DEPLOY/tuning-$conclave_options" "$@"
     case $conclave_options:$conclave_version in
       ctl.options:* | *:21 | *:21.0.0*) ;;

@@ -73,7 +73,8 @@ final class JdkSearchTest {
   @CsvSource({
     "21, jvm, tuning-jvm jvm",
     "21.0.1, proxy, tuning-trim proxy",
-    "24.0.2, ctl, --sun-misc-unsafe-memory-access=allow tuning-ctl ctl",
+    "24.0.2, ctl, --sun-misc-unsafe-memory-access=allow ctl",
+    "25.0.1, ctl, java25 tuning-aot tuning-ctl ctl",
     "25, jvm, java25 tuning-aot tuning-trim tuning-jvm jvm",
     "26-ea, jvm, java25 jvm",
     "27.0.1, ctl, java25 ctl"
