@@ -33,6 +33,8 @@ x-environment: &environment
   ETCD_AUTO_JOIN: "true"
   # With CLUSTER_STATE=existing, the members found no new cluster even if all volumes are lost.
   ETCD_INITIAL_CLUSTER_STATE: ${CLUSTER_STATE:-new}
+  # During an upgrade, ETCD_HOLD_VERSION=true keeps the way back open.
+  ETCD_HOLD_VERSION: ${ETCD_HOLD_VERSION:-false}
 
 # The members have neither TLS nor users, so their ports are published only to this machine.
 services:
