@@ -9,9 +9,9 @@ this_platform() {
   echo "$(uname -s)-$(uname -m)" | tr '[:upper:]' '[:lower:]'
 }
 
-# debian_version VERSION: a snapshot must sort before its release.
+# debian_version VERSION: a snapshot or a candidate must sort before its release.
 debian_version() {
-  echo "$1" | sed 's/-SNAPSHOT/~snapshot/'
+  echo "$1" | sed 's/-SNAPSHOT/-snapshot/; s/-/~/'
 }
 
 # pack DIRECTORY TARBALL: files unpacked by root belong to root, not to the user who built them, and all can read them.
