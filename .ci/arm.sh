@@ -3,12 +3,13 @@
 
 # unpack_arm_java DIRECTORY: apt keeps its lists in the directory too, so the system's stay as they are.
 unpack_arm_java() (
+  update_apt
   rm -rf "$1"
   mkdir -p "$1/apt/lists/partial"
   cd "$1/apt" || exit
   # shellcheck disable=SC2016 # apt expands the field.
   mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | head -n 1)
-  : "${mirror:?apt knows no mirror of Debian. Run apt-get update on Debian, or set CONCLAVE_ARM_JDK.}"
+  : "${mirror:?apt knows no mirror of Debian. Set CONCLAVE_ARM_JDK.}"
   echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $mirror trixie main" >sources.list
   set -- -qq -o APT::Architecture=arm64 -o APT::Architectures=arm64 -o "Dir::Cache=$PWD" -o "Dir::State::Lists=$PWD/lists" \
     -o Dir::State::Status=/dev/null -o "Dir::Etc::SourceList=$PWD/sources.list" -o Dir::Etc::SourceParts=/dev/null

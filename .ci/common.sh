@@ -9,13 +9,17 @@ find_jdk node/target/jdk.properties || exit 1
 # Maven may run on an older Java; this name is where its toolchains plugin looks for others.
 export JAVA25_HOME="$CONCLAVE_JDK"
 
-# need COMMAND PACKAGE: installs the Debian package if the command, or the file, is missing.
-need() {
-  { command -v "$1" >/dev/null || [ -e "$1" ]; } && return
+update_apt() {
   as_root=
   [ "$(id -u)" -eq 0 ] || as_root=sudo
   [ -n "${apt_updated:-}" ] || $as_root apt-get -qq update
   apt_updated=yes
+}
+
+# need COMMAND PACKAGE: installs the Debian package if the command, or the file, is missing.
+need() {
+  { command -v "$1" >/dev/null || [ -e "$1" ]; } && return
+  update_apt
   DEBIAN_FRONTEND=noninteractive $as_root apt-get -qq install -y --no-install-recommends "$2"
 }
 
