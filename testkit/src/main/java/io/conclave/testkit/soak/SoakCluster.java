@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -157,7 +158,9 @@ final class SoakCluster implements AutoCloseable {
     Process running = archiver;
     if (running != null) {
       running.destroy();
-      running.waitFor();
+      Activity.check(
+          running.waitFor(ProcessCluster.PATIENCE.toSeconds(), TimeUnit.SECONDS),
+          "the archiver does not stop");
     }
     ctl("archive", "verify", archive.toString());
     ctl("archive", "verify", copy.toString());
