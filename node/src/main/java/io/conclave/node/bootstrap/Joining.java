@@ -72,12 +72,26 @@ public final class Joining {
     if (running.isPresent()
         && (running.get().clusterId() != own.clusterId()
             || running.get().member(own.self()).isEmpty())) {
+      // After a move or a restore, the flags no longer give the ids of the member's own cluster.
+      boolean hasRun =
+          running
+              .get()
+              .memberAt(settings.advertisePeerUrls())
+              .filter(RemoteCluster.Member::hasRun)
+              .isPresent();
+      String replace = "to replace it with a new cluster, stop all of its members first";
       throw new StartRefused(
           StartRefused.REFUSED,
           "another cluster already runs at the peer URLs in --initial-cluster: " + running.get(),
-          List.of(
-              "to join it, add this member to it and use --initial-cluster-state existing",
-              "to replace it with a new cluster, stop all of its members first"));
+          hasRun
+              ? List.of(
+                  replace,
+                  "it has a member at this peer URL, whose data is not in --data-dir: check the"
+                      + " volume, or run member remove and member add, and use"
+                      + " --initial-cluster-state existing")
+              : List.of(
+                  "to join it, add this member to it and use --initial-cluster-state existing",
+                  replace));
     }
     refuseStarted(running.flatMap(cluster -> cluster.member(own.self())));
   }

@@ -149,6 +149,8 @@ final class JoiningTest {
     assertEquals(13, refused.exitCode());
     assertEquals("member 5 has already been bootstrapped", refused.getMessage());
     assertEquals(1, refused.hints().size());
+    var founding = assertThrows(StartRefused.class, () -> begin(cluster(), "new"));
+    assertTrue(founding.hints().getLast().contains("member remove"), founding.hints()::toString);
   }
 
   /** Otherwise the member would silently form a separate cluster. */
