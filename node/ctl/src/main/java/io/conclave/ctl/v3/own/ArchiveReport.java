@@ -80,7 +80,8 @@ record ArchiveReport(
                         verifications
                             .passed()
                             .map(time -> "passed at " + Moment.format(time, zone)))
-                .orElse("none recorded; buckets and encrypted copies keep no result"));
+                .orElse(
+                    "none recorded; archive verify records one only in an unencrypted directory"));
     return lines;
   }
 
