@@ -4,10 +4,10 @@ import java.util.List;
 
 /** A resource of a process, and the rule that decides whether its use has levelled off. */
 enum Resource {
-  LIVE_HEAP("live heap, MiB", 0.5, 0.03),
-  RESIDENT("resident, MiB", 8, 0.05),
-  THREADS("threads", 4, 0),
-  DESCRIPTORS("descriptors", 8, 0),
+  LIVE_HEAP("live heap, MiB", 0.25, 0.02),
+  RESIDENT("resident, MiB", 4, 0.02),
+  THREADS("threads", 2, 0),
+  DESCRIPTORS("descriptors", 6, 0),
   DISK("disk, MiB", 2, 0.15);
 
   /** The medians of the second and of the last third of a run. The first third is the warm-up. */
