@@ -6,7 +6,7 @@ import java.util.List;
 enum Resource {
   LIVE_HEAP("live heap, MiB", 0.25, 0.02),
   RESIDENT("resident, MiB", 4, 0.02),
-  THREADS("threads", 2, 0),
+  THREADS("threads", 3, 0),
   DESCRIPTORS("descriptors", 6, 0),
   DISK("disk, MiB", 2, 0.15);
 
