@@ -8,7 +8,7 @@ export ETCDCTL_ENDPOINTS
 
 # The defaults of a second or two are for machines that do nothing else.
 etcdctl() {
-  command etcdctl --timeout 60s --total-timeout 120s "$@"
+  command "${ETCDCTL:-etcdctl}" --timeout 60s --total-timeout 120s "$@"
 }
 
 expect() {

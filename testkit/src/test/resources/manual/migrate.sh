@@ -1,7 +1,7 @@
 # Follows docs/migrate.md with three members of etcd.
 PATH=$DEPLOY/bin/etcd3:$PATH
 AS_ETCD='s|^conclave|etcd|; s|var/lib/conclave|var/lib/etcd|'
-ORIGINAL='s|^etcd |/usr/bin/etcd |'
+ORIGINAL="s|^etcd |${ETCD:-/usr/bin/etcd} |"
 SECURED="s|compare|& --user $ETCDCTL_USER --cacert $ETCDCTL_CACERT --cert $ETCDCTL_CERT --key $ETCDCTL_KEY|"
 SECURED="$SECURED; s|compare|& --timeout 60s --total-timeout 120s|"
 

@@ -121,7 +121,7 @@ client_as() (
   user=$1
   machine=$2
   shift 2
-  exec env -i ETCDCTL_API=3 /usr/bin/etcdctl --endpoints "https://127.0.0.$machine:2379" --dial-timeout 60s \
+  exec env -i ETCDCTL_API=3 "${ETCDCTL:-/usr/bin/etcdctl}" --endpoints "https://127.0.0.$machine:2379" --dial-timeout 60s \
     --command-timeout 60s --cacert "$CERTS/ca.crt" --cert "$CERTS/$user.crt" --key "$CERTS/$user.key" "$@"
 )
 

@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.conclave.net.grpc.Service;
+import io.conclave.programs.Needs;
+import io.conclave.programs.Program;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,12 +16,11 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfEnvironmentVariable;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Uses the shipped {@code .proto} files with the grpcurl that {@code .ci/run} provides. */
 @Tag("slow")
-@EnabledIfEnvironmentVariable(named = "GRPCURL", matches = ".+")
+@Needs(Program.GRPCURL)
 final class GrpcurlTest {
   @RegisterExtension private static final V3Server V3 = new V3Server();
   private static final Path PROTOS = Path.of("target/classes/proto");
@@ -68,7 +69,7 @@ final class GrpcurlTest {
 
   private static String grpcurl(List<String> arguments) throws Exception {
     List<String> command =
-        new ArrayList<>(List.of(System.getenv("GRPCURL"), "-import-path", PROTOS.toString()));
+        new ArrayList<>(List.of(Program.GRPCURL.command(), "-import-path", PROTOS.toString()));
     command.addAll(arguments);
     Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
     String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);

@@ -3,6 +3,8 @@ package io.conclave.net.tls;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.conclave.programs.Needs;
+import io.conclave.programs.Program;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -37,6 +39,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Makes the certificates of {@code certificates.txt}, and shows each to a server and a client. */
+@Needs(Program.OPENSSL)
 final class CertificateRecipesTest {
   private static final int PATIENCE_MILLIS = 60_000;
 

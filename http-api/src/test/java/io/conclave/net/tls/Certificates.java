@@ -1,8 +1,8 @@
 package io.conclave.net.tls;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
+import io.conclave.programs.Program;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,9 +22,9 @@ record Certificates(Path directory) {
 
   /** Words are separated by one blank. LibreSSL lacks many of the options, so it skips the test. */
   void openssl(String arguments) throws IOException, InterruptedException {
-    String version = run(List.of("openssl", "version"));
-    assumeFalse(version.startsWith("LibreSSL"), "needs OpenSSL, not " + version);
-    run(List.of(("openssl " + arguments).split(" ")));
+    List<String> command = new ArrayList<>(List.of(Program.OPENSSL.command()));
+    command.addAll(List.of(arguments.split(" ")));
+    run(command);
   }
 
   String file(String name) {

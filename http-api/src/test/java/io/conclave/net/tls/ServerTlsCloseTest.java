@@ -17,7 +17,7 @@ final class ServerTlsCloseTest {
 
   @Test
   void theContextOfOpenSslIsFreedWithItsLastConnection() throws Exception {
-    assumeTrue(OpenSsl.isAvailable(), "OpenSSL is missing");
+    assumeTrue(OpenSsl.isAvailable(), "Netty has no native TLS library for this platform");
     new Certificates(directory)
         .openssl(
             "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=a"

@@ -22,6 +22,8 @@ import io.conclave.net.http.ClientAddress;
 import io.conclave.net.http.HttpServer;
 import io.conclave.net.http.HttpSettings;
 import io.conclave.net.http.MemberUrl;
+import io.conclave.programs.Needs;
+import io.conclave.programs.Program;
 import io.netty.handler.ssl.OpenSsl;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -74,6 +76,7 @@ import org.slf4j.LoggerFactory;
 /** HTTPS with client certificates, as our server speaks it with either engine. */
 @Order(1)
 @Tag("slow")
+@Needs(Program.ANY_OPENSSL)
 final class ServerTlsTest {
   private static final int PATIENCE_MILLIS = 60_000;
 

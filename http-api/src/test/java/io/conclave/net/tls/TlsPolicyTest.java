@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.programs.Needs;
+import io.conclave.programs.Program;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -37,6 +39,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Versions, cipher suites and allowed names in real handshakes, with both engines. */
 @Tag("slow")
+@Needs(Program.ANY_OPENSSL)
 final class TlsPolicyTest {
   private static final String GCM = "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256";
   private static final String CBC = "TLS_ECDHE_ECDSA_WITH_AES_256_CBC_SHA";

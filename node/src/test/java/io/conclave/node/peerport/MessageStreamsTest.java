@@ -18,6 +18,8 @@ import io.conclave.net.tls.TlsPolicy;
 import io.conclave.net.transport.EventLoops;
 import io.conclave.node.flags.TlsRules.WrongAddress;
 import io.conclave.node.peerport.PeerPort.ResetReason;
+import io.conclave.programs.Needs;
+import io.conclave.programs.Program;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberId;
 import io.netty.channel.Channel;
@@ -45,6 +47,7 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("slow")
+@Needs(Program.ANY_OPENSSL)
 final class MessageStreamsTest {
   private static final long PATIENCE_SECONDS = 60;
   private static final Boot BOOT = new Boot(8, 9);

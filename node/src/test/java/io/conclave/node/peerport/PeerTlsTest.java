@@ -10,6 +10,8 @@ import io.conclave.net.tls.TlsFiles;
 import io.conclave.net.tls.TlsPolicy;
 import io.conclave.node.flags.TlsRules.WrongAddress;
 import io.conclave.node.peerport.PeerPort.ResetReason;
+import io.conclave.programs.Needs;
+import io.conclave.programs.Program;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -39,6 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 @Order(1)
 @EnabledOnOs(value = OS.LINUX, disabledReason = "needs several loopback addresses")
+@Needs(Program.ANY_OPENSSL)
 final class PeerTlsTest {
   private static final long PATIENCE_SECONDS = 60;
 

@@ -84,6 +84,10 @@ public final class MemberProcess implements AutoCloseable {
     }
     ProcessBuilder builder =
         new ProcessBuilder(command.fill(name, dataDirectory(), clientUrl(), peerUrl(), arguments));
+    // The build sets this for tests. The tools in deploy/bin pass the user's variables on.
+    if (Boolean.getBoolean("conclave.ignore-etcd-variables")) {
+      builder.environment().keySet().removeIf(variable -> variable.startsWith("ETCD_"));
+    }
     builder.environment().putAll(environment);
     builder.redirectErrorStream(true);
     builder.redirectOutput(ProcessBuilder.Redirect.appendTo(logFile().toFile()));

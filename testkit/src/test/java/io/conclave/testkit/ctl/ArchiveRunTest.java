@@ -15,6 +15,9 @@ import io.conclave.ctl.archive.Timeline;
 import io.conclave.junit.ConclaveCluster;
 import io.conclave.loopback.FreePort;
 import io.conclave.net.grpc.Change;
+import io.conclave.programs.Needs;
+import io.conclave.programs.Program;
+import io.conclave.programs.TestProcess;
 import io.conclave.testkit.process.Certificates;
 import io.conclave.testkit.process.ProcessCluster;
 import java.io.IOException;
@@ -36,7 +39,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Tag("slow")
 class ArchiveRunTest {
-  private static final Path ETCD = Path.of("/usr/bin/etcd");
 
   @TempDir private Path home;
   private String endpoint = "";
@@ -151,6 +153,7 @@ class ArchiveRunTest {
   }
 
   @Test
+  @Needs(Program.ANY_OPENSSL)
   void aMissingClientCertificateIsNamed() throws Exception {
     Certificates certificates = Certificates.generate(home.resolve("tls"));
     try (var cluster =
@@ -194,8 +197,8 @@ class ArchiveRunTest {
   }
 
   @Test
+  @Needs(Program.ETCD)
   void etcdGetsANewTimelineAfterALostDeleteAndAfterReusedRevisions() throws Exception {
-    assumeTrue(Files.isExecutable(ETCD), "etcd is missing");
     endpoint = "http://127.0.0.1:" + FreePort.take();
     String peer = "http://127.0.0.1:" + FreePort.take();
     Process etcd = etcd("first", peer);
@@ -228,8 +231,8 @@ class ArchiveRunTest {
   }
 
   private Process etcd(String data, String peer) throws IOException {
-    return new ProcessBuilder(
-            ETCD.toString(),
+    return TestProcess.builder(
+            Program.ETCD.command(),
             "--data-dir=" + home.resolve(data),
             "--listen-client-urls=" + endpoint,
             "--advertise-client-urls=" + endpoint,

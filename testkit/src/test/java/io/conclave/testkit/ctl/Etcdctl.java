@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.ctl.Conclavectl;
 import io.conclave.ctl.process.Console;
+import io.conclave.programs.Program;
+import io.conclave.programs.TestProcess;
 import io.conclave.testkit.process.ProcessCluster;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -14,15 +16,12 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.PrintStream;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 
 /** Runs conclavectl in this JVM, or the machine's etcdctl. Output has one character per byte. */
 public final class Etcdctl {
@@ -77,11 +76,6 @@ public final class Etcdctl {
 
   private Etcdctl() {}
 
-  public static boolean isInstalled() {
-    return Stream.of(System.getenv("PATH").split(":"))
-        .anyMatch(directory -> Files.isExecutable(Path.of(directory, "etcdctl")));
-  }
-
   public static Outcome ours(Map<String, String> variables, String input, List<String> words)
       throws Exception {
     try (var running =
@@ -92,10 +86,9 @@ public final class Etcdctl {
 
   public static Outcome real(Map<String, String> variables, String input, List<String> words)
       throws Exception {
-    List<String> command = new ArrayList<>(List.of("etcdctl"));
+    List<String> command = new ArrayList<>(List.of(Program.ETCDCTL.command()));
     command.addAll(words);
-    var builder = new ProcessBuilder(command);
-    builder.environment().keySet().removeIf(name -> name.startsWith("ETCDCTL_"));
+    var builder = TestProcess.builder(command);
     builder.environment().putAll(variables);
     Process process = builder.start();
     try {

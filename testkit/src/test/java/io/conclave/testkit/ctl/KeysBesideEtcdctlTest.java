@@ -1,5 +1,7 @@
 package io.conclave.testkit.ctl;
 
+import io.conclave.programs.Needs;
+import io.conclave.programs.Program;
 import java.io.IOException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -8,6 +10,7 @@ import org.junit.jupiter.api.Test;
 
 /** Compares the v3 commands for keys, leases and locks with those of etcdctl. */
 @Tag("slow")
+@Needs(Program.ETCDCTL)
 class KeysBesideEtcdctlTest {
   private static SideBySide both;
 

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.conclave.ctl.Conclavectl;
 import io.conclave.junit.ConclaveCluster;
 import io.conclave.junit.Member;
+import io.conclave.programs.TestProcess;
 import io.conclave.testkit.ctl.Etcdctl.Outcome;
 import io.conclave.testkit.ctl.Etcdctl.Running;
 import java.io.InputStream;
@@ -109,7 +110,7 @@ class LongRunningCommandsTest {
   @Test
   void aCommandWhoseWorkerDiesExitsWithAnError() throws Exception {
     Process process =
-        new ProcessBuilder(
+        TestProcess.builder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-cp",
                 System.getProperty("java.class.path"),

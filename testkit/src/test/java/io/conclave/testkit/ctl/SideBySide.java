@@ -1,7 +1,6 @@
 package io.conclave.testkit.ctl;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.conclave.junit.ConclaveCluster;
 import io.conclave.testkit.ctl.Etcdctl.Outcome;
@@ -42,7 +41,6 @@ public final class SideBySide implements AutoCloseable {
    * @param mask replaces further parts of the output that necessarily differ
    */
   public void assertSame(String script, UnaryOperator<String> mask) throws Exception {
-    assumeTrue(Etcdctl.isInstalled(), "there is no etcdctl on this machine");
     List<String> differences = new ArrayList<>();
     for (String line : script.lines().toList()) {
       Outcome expected = real.run(line, mask);

@@ -12,6 +12,9 @@ import io.conclave.net.grpc.AuthService;
 import io.conclave.net.grpc.AuthenticateRequest;
 import io.conclave.net.grpc.KvService;
 import io.conclave.net.grpc.RangeRequest;
+import io.conclave.programs.Needs;
+import io.conclave.programs.Program;
+import io.conclave.programs.TestProcess;
 import io.conclave.testkit.ctl.Etcdctl.Outcome;
 import io.conclave.testkit.ctl.Etcdctl.Running;
 import io.conclave.testkit.process.Certificates;
@@ -270,7 +273,7 @@ class V3CommandLineTest {
             home.resolve("etcdctl"), Path.of("../deploy/bin/etcd3/etcdctl").toRealPath());
     Path input = Files.writeString(home.resolve("txn"), "\ndel none1 none2 --range\n\n\n");
     Process process =
-        new ProcessBuilder(
+        TestProcess.builder(
                 link.toString(),
                 "--endpoints=" + member.clientUrl(),
                 "--dial-timeout=60s",
@@ -396,6 +399,7 @@ class V3CommandLineTest {
   }
 
   @Test
+  @Needs(Program.ANY_OPENSSL)
   void certificatesAndPasswordsAuthenticate() throws Exception {
     Path files = home.resolve("tls");
     Certificates certificates = Certificates.generate(files);

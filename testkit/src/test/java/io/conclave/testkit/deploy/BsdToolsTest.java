@@ -2,9 +2,10 @@ package io.conclave.testkit.deploy;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.conclave.net.tls.TlsFiles;
+import io.conclave.programs.Needs;
+import io.conclave.programs.Program;
 import io.conclave.testkit.deploy.ShellScript.Outcome;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,6 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs scripts with bash as their shell, BSD's awk, and stand-ins for the other tools of macOS. */
 @Tag("campaign")
+@Needs({Program.BSD_AWK, Program.BASH, Program.CURL, Program.OPENSSL})
 final class BsdToolsTest {
   private static final List<String> TOOLS =
       List.of(
@@ -40,7 +42,6 @@ final class BsdToolsTest {
 
   @BeforeEach
   void installTools() throws Exception {
-    assumeTrue(Files.exists(Path.of("/usr/bin/original-awk")), "Debian's original-awk is missing");
     Path tools = Files.createDirectory(home.resolve("tools"));
     for (String tool : TOOLS) {
       Files.copy(Path.of("src/test/resources/scripts/bsd-tool"), tools.resolve(tool));

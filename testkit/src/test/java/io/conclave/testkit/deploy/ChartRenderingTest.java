@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
+import io.conclave.programs.Needs;
+import io.conclave.programs.Program;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,14 +14,13 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfEnvironmentVariable;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Renders the Helm chart without a cluster. */
 @Tag("slow")
-@EnabledIfEnvironmentVariable(named = "HELM", matches = ".+")
+@Needs(Program.HELM)
 final class ChartRenderingTest {
   private static final YAMLMapper YAML = new YAMLMapper();
   private static final Path DEPLOY = ShellScript.root().resolve("deploy");
@@ -97,7 +98,9 @@ final class ChartRenderingTest {
 
   private ShellScript.Outcome run(String command) throws Exception {
     return ShellScript.run(
-        List.of("-c", command + " >rendered"), home, Map.of("DEPLOY", DEPLOY.toString()));
+        List.of("-c", command + " >rendered"),
+        home,
+        Map.of("HELM", Program.HELM.command(), "DEPLOY", DEPLOY.toString()));
   }
 
   private JsonNode object(String kind, String name) throws IOException {

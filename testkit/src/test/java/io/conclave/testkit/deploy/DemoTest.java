@@ -5,9 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.conclave.loopback.FreePort;
+import io.conclave.programs.Needs;
+import io.conclave.programs.Program;
 import io.conclave.testkit.deploy.ShellScript.Outcome;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
@@ -23,21 +26,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class DemoTest {
   private static final Path DEPLOY = ShellScript.root().resolve("deploy");
 
-  private static final Path KUBE_BIN =
-      Path.of(System.getenv().getOrDefault("KUBE_BIN", "/usr/local/bin")).toAbsolutePath();
-
-  private static final Map<String, Path> NEEDED =
+  private static final Map<String, List<Program>> NEEDED =
       Map.of(
-          "restore-from-bucket",
-          Path.of(System.getenv().getOrDefault("S3_SERVERS_BIN", "/usr/local/bin"), "minio"),
-          "move-from-etcd",
-          Path.of("/usr/bin/etcd"),
-          "move-kubernetes",
-          KUBE_BIN.resolve("kube-apiserver"),
-          "undo-kubernetes",
-          KUBE_BIN.resolve("kube-controller-manager"),
-          "from-v2-to-v3",
-          Path.of("/usr/bin/patroni"));
+          "tls", List.of(Program.ANY_OPENSSL, Program.ETCDCTL),
+          "restore-from-bucket", List.of(Program.MINIO, Program.GPG, Program.GPG_AGENT),
+          "move-from-etcd", List.of(Program.ETCD),
+          "move-kubernetes", List.of(Program.KUBE_APISERVER, Program.ETCD, Program.ETCDCTL),
+          "undo-kubernetes", List.of(Program.KUBE_APISERVER),
+          "from-v2-to-v3", List.of(Program.PATRONI));
 
   /** The ports that deploy/members.sh uses for five members, which are 100 apart. */
   private static final int PORTS = 402;
@@ -49,7 +45,7 @@ final class DemoTest {
   void launchersHaveWhatTheyStart() {
     assumeTrue(
         Files.exists(ShellScript.root().resolve("node/ctl/target/jdk.properties")),
-        "node is not packaged");
+        "node is not packaged; run mvn verify");
   }
 
   @ParameterizedTest
@@ -70,9 +66,8 @@ final class DemoTest {
         "first-tutorial",
         "readme-of-etcd-2"
       })
+  @Needs(Program.CURL)
   void whatADemoClaimsHolds(String name) throws Exception {
-    Path needed = NEEDED.getOrDefault(name, DEPLOY);
-    assumeTrue(Files.exists(needed), () -> needed + " is missing");
     Outcome outcome = demo(name, "60000");
     assertEquals(0, outcome.exitCode(), outcome::output);
     assertTrue(outcome.output().lines().toList().getLast().startsWith("OK: "), outcome::output);
@@ -80,12 +75,14 @@ final class DemoTest {
 
   @Test
   @Tag("nightly")
+  @Needs(Program.CURL)
   void wipedMembersReplaceThemselves() throws Exception {
     whatADemoClaimsHolds("wipe-members");
   }
 
   @Test
   @Tag("campaign")
+  @Needs(Program.CURL)
   void aClaimThatDoesNotHoldFails() throws Exception {
     Outcome outcome = demo("kill-leader", "0");
     assertEquals(1, outcome.exitCode(), outcome::output);
@@ -102,18 +99,20 @@ final class DemoTest {
   }
 
   private Outcome demo(String name, String limitMillis) throws Exception {
+    Map<String, String> variables = new HashMap<>();
+    for (Program program : NEEDED.getOrDefault(name, List.of())) {
+      String directory = program.path().getParent().toString();
+      switch (program) {
+        case KUBE_APISERVER -> variables.put("KUBE_BIN", directory);
+        case MINIO -> variables.put("S3_SERVERS_BIN", directory);
+        default -> {}
+      }
+    }
+    variables.put("CLUSTER_PORT", Integer.toString(firstOfManyPorts()));
+    variables.put("LIMIT_MS", limitMillis);
+    variables.put("JAVA_OPTS", "-XX:TieredStopAtLevel=1");
     return ShellScript.run(
-        List.of(DEPLOY.resolve("demo").resolve(name).toString()),
-        home,
-        Map.of(
-            "CLUSTER_PORT",
-            Integer.toString(firstOfManyPorts()),
-            "KUBE_BIN",
-            KUBE_BIN.toString(),
-            "LIMIT_MS",
-            limitMillis,
-            "JAVA_OPTS",
-            "-XX:TieredStopAtLevel=1"));
+        List.of(DEPLOY.resolve("demo").resolve(name).toString()), home, variables);
   }
 
   /**

@@ -3,9 +3,9 @@ package io.conclave.testkit.deploy;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.conclave.node.flags.BuildVersion;
+import io.conclave.programs.Program;
 import io.conclave.testkit.process.LaunchCommand;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -52,8 +52,7 @@ final class ExampleProjectTest {
 
   @Test
   void passesOnJdk21(@TempDir Path project) throws Exception {
-    String jdk = System.getenv("CONCLAVE_JDK21");
-    assumeTrue(jdk != null, "CONCLAVE_JDK21 is not set; .ci/run sets it");
+    String jdk = Program.JAVA_21.path().getParent().getParent().toString();
     assertPasses(project, jdk);
   }
 

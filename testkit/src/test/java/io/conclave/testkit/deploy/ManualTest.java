@@ -4,9 +4,10 @@ import static java.util.stream.Collectors.toSet;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.conclave.loopback.FreePort;
+import io.conclave.programs.Needs;
+import io.conclave.programs.Program;
 import io.conclave.testkit.process.LaunchCommand;
 import io.conclave.testkit.process.MemberProcess;
 import java.io.IOException;
@@ -29,6 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * all those of the pages that {@link ManualProcedures} follows.
  */
 @Tag("campaign")
+@Needs({Program.CURL, Program.ANY_OPENSSL})
 final class ManualTest {
   private static final Pattern COMMANDS = Pattern.compile("```sh\n(.*?)```", Pattern.DOTALL);
 
@@ -102,22 +104,16 @@ final class ManualTest {
   }
 
   @Test
+  @Needs({Program.ETCDCTL, Program.GPG, Program.GPG_AGENT})
   void aProductionClusterIsArchivedRestoredAndResized() throws Exception {
-    assumeInstalled("etcdctl", "gpg", "gpg-agent");
     new ManualProcedures(home)
         .follow("start_cluster", List.of("archive", "archive-copy", "backup", "cluster"));
   }
 
   @Test
+  @Needs({Program.ETCD, Program.ETCDCTL})
   void aProductionClusterMovesFromEtcdAndBack() throws Exception {
-    assumeInstalled("etcdctl", "etcd");
     new ManualProcedures(home).follow("", List.of("migrate"));
-  }
-
-  private static void assumeInstalled(String... programs) {
-    for (String program : programs) {
-      assumeTrue(Files.exists(Path.of("/usr/bin", program)), program + " is missing");
-    }
   }
 
   @Test

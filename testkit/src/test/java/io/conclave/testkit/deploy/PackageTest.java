@@ -4,11 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.conclave.node.flags.BuildVersion;
+import io.conclave.programs.Needs;
+import io.conclave.programs.Program;
 import io.conclave.testkit.deploy.ShellScript.Outcome;
 import io.conclave.testkit.process.LaunchCommand;
 import io.conclave.testkit.process.MemberProcess;
@@ -29,7 +30,6 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfEnvironmentVariable;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks the contents of a release's packages, and that they run elsewhere on their own Java. */
@@ -81,10 +81,15 @@ final class PackageTest {
   }
 
   @Test
-  @EnabledIfEnvironmentVariable(named = "HELM", matches = ".+")
   void thePackagedChartRunsTheImageOfItsRelease() throws Exception {
     String chart = made.resolve("conclave-" + VERSION + ".tgz").toString();
-    String objects = run(home, "-c", "\"$HELM\" lint \"$0\" && \"$HELM\" template \"$0\"", chart);
+    String objects =
+        run(
+            home,
+            "-c",
+            "\"$1\" lint \"$0\" && \"$1\" template \"$0\"",
+            chart,
+            Program.HELM.command());
     assertTrue(objects.contains("image: " + IMAGE + ":" + VERSION + "\n"), objects);
   }
 
@@ -136,8 +141,8 @@ final class PackageTest {
   }
 
   @Test
+  @Needs(Program.DPKG_DEB)
   void theDebianPackageRuns() throws Exception {
-    assumeTrue(Files.exists(Path.of("/usr/bin/dpkg-deb")), "no dpkg-deb");
     Path root = home.resolve("root");
     run(home, "-c", "dpkg-deb -x \"$0\" root", only("*.deb", made).toString());
     // An installation keeps the times of files only.

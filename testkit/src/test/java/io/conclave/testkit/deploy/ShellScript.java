@@ -1,5 +1,6 @@
 package io.conclave.testkit.deploy;
 
+import io.conclave.programs.TestProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,7 +33,7 @@ final class ShellScript {
     command.addAll(words);
     Path output = Files.createTempFile(directory, "output", ".txt");
     ProcessBuilder builder =
-        new ProcessBuilder(command)
+        TestProcess.script(command)
             .directory(directory.toFile())
             .redirectErrorStream(true)
             .redirectOutput(output.toFile());

@@ -36,7 +36,8 @@ final class SmallDisk {
     String refusal =
         run("mount", "-t", "tmpfs", "-o", "size=" + mebibytes + "m", "tmpfs", directory.toString());
     if (!refusal.isEmpty()) {
-      throw new TestAbortedException("needs the right to mount a file system: " + refusal);
+      throw new TestAbortedException(
+          "needs the right to mount a file system; run it as root: " + refusal);
     }
     return new SmallDisk(directory);
   }
@@ -57,7 +58,8 @@ final class SmallDisk {
       refusal = run("mount", "-o", "loop", image.toString(), directory.toString());
     }
     if (!refusal.isEmpty()) {
-      throw new TestAbortedException("needs the right to mount a file system: " + refusal);
+      throw new TestAbortedException(
+          "needs the right to mount a file system; run it as root: " + refusal);
     }
     return new SmallDisk(directory);
   }

@@ -2,8 +2,9 @@ package io.conclave.testkit.durability;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.conclave.programs.Needs;
+import io.conclave.programs.Program;
 import io.conclave.testkit.process.LaunchCommand;
 import io.conclave.testkit.process.MemberProcess;
 import io.conclave.testkit.wire.WireConnection;
@@ -33,9 +34,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 @EnabledOnOs(value = OS.LINUX, disabledReason = "needs strace or LD_PRELOAD")
 class SyncBeforeSuccessTest {
-  /** Environment variable: {@code required} where these tests may not be skipped both. */
-  private static final String SYSCALLS = "CONCLAVE_SYSCALL_TESTS";
-
   private static final int WRITES = 200;
   private static final Duration ANSWER = Duration.ofMinutes(3);
   private static final String KEY = "/v2/keys/synced";
@@ -44,9 +42,9 @@ class SyncBeforeSuccessTest {
   @TempDir private Path home;
 
   @Test
+  @Needs(Program.STRACE)
   void noSuccessLeavesBeforeItsSyncAsTheKernelSeesIt() throws Exception {
     Path trace = home.resolve("trace");
-    watchable(canTrace(), "strace is missing or may not trace", canCompile());
     List<String> strace =
         List.of(
             "strace",
@@ -69,9 +67,9 @@ class SyncBeforeSuccessTest {
 
   @Test
   @Tag("campaign")
+  @Needs(Program.CC)
   void noSuccessLeavesBeforeItsSyncAsTheLibraryCallsIt() throws Exception {
     Path library = home.resolve("syscall_log.so");
-    watchable(canCompile(), "there is no C compiler for the preloaded log", canTrace());
     assertTrue(
         succeeds(
             "cc",
@@ -91,23 +89,6 @@ class SyncBeforeSuccessTest {
     MemberProcess member =
         MemberProcess.prepare(LaunchCommand.member(), preloaded, "preloaded", home);
     assertOrder(member, trace);
-  }
-
-  /** One of the two ways may be closed; where it must be, as in our own CI, one must be open. */
-  private static void watchable(boolean thisWay, String whyNot, boolean otherWay) {
-    boolean required = "required".equals(System.getenv(SYSCALLS));
-    assertTrue(
-        thisWay || otherWay || !required,
-        () -> whyNot + ", nor is there another way to see the calls, and " + SYSCALLS + " is set");
-    assumeTrue(thisWay, whyNot);
-  }
-
-  private boolean canTrace() throws InterruptedException {
-    return succeeds("strace", "-f", "-o", home.resolve("probe").toString(), "true");
-  }
-
-  private static boolean canCompile() throws InterruptedException {
-    return succeeds("cc", "--version");
   }
 
   private static void assertOrder(MemberProcess member, Path trace) throws Exception {

@@ -7,8 +7,8 @@ import static io.conclave.testkit.process.ProcessCluster.PATIENCE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.conclave.programs.Program;
 import io.conclave.testkit.process.LaunchCommand;
 import io.conclave.testkit.process.MemberProcess;
 import io.conclave.testkit.wire.WireConnection;
@@ -31,7 +31,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 @Timeout(600)
 final class DataFlagEffectsTest {
-  private static final Path ETCD = Path.of("/usr/bin/etcd");
   private static final String CHECKED = "etcd_server_state_check_index";
 
   @TempDir private Path home;
@@ -149,9 +148,9 @@ final class DataFlagEffectsTest {
 
   @Test
   void theImportFlagsChooseBetweenEtcdsStores() throws Exception {
-    assumeTrue(Files.isExecutable(ETCD), "etcd is missing");
     String source;
-    try (var etcd = MemberProcess.prepare(LaunchCommand.installed(ETCD), "etcd", home)) {
+    try (var etcd =
+        MemberProcess.prepare(LaunchCommand.installed(Program.ETCD.path()), "etcd", home)) {
       etcd.start(List.of("--enable-v2", "--heartbeat-interval=10", "--election-timeout=100"));
       etcd.awaitReady();
       // Both stores have the key /k, with the values "two" and "three".

@@ -10,6 +10,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.sun.net.httpserver.HttpServer;
+import io.conclave.programs.Needs;
+import io.conclave.programs.Program;
 import io.conclave.testkit.process.Certificates;
 import io.conclave.testkit.process.LaunchCommand;
 import io.conclave.testkit.process.MemberProcess;
@@ -95,6 +97,7 @@ final class ProcessFlagEffectsTest {
 
   /** The timeouts are longer than their defaults, so that a slow machine cannot fail the test. */
   @Test
+  @Needs(Program.ANY_OPENSSL)
   void aProxyUsesTheGivenTimesAndCertificate() throws Exception {
     Certificates files = Certificates.generate(home.resolve("tls"));
     try (var secured = new CertificateRecorder(files);

@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.net.tls.TlsFiles;
+import io.conclave.programs.Needs;
+import io.conclave.programs.Program;
 import io.conclave.testkit.process.Certificates;
 import java.net.Socket;
 import java.net.SocketException;
@@ -31,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Observes whom a member admits under each TLS flag, at its client URL and its peer URL. */
 @Tag("slow")
 @Timeout(600)
+@Needs(Program.ANY_OPENSSL)
 final class TlsFlagEffectsTest {
   private static final String ANONYMOUS = "";
   private static final String AES_128 = "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256";

@@ -4,12 +4,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.conclave.ctl.Conclavectl;
 import io.conclave.ctl.process.Console;
 import io.conclave.junit.ConclaveExtension;
 import io.conclave.node.RunningMember;
+import io.conclave.programs.Program;
+import io.conclave.programs.TestProcess;
 import io.conclave.testkit.process.FreePorts;
 import io.conclave.testkit.process.ProcessCluster;
 import io.conclave.testkit.wire.Readiness;
@@ -274,10 +275,6 @@ class AdminCommandsBesideEtcdctlTest {
   }
 
   private static void compare(String script) throws Exception {
-    assumeTrue(
-        Stream.of(System.getenv("PATH").split(":"))
-            .anyMatch(directory -> Files.isExecutable(Path.of(directory, "etcdctl"))),
-        "there is no etcdctl on this machine");
     List<String> lines = new ArrayList<>();
     for (String line : script.lines().toList()) {
       Stream.of("simple", "json", "table", "fields")
@@ -344,7 +341,7 @@ class AdminCommandsBesideEtcdctlTest {
       throws IOException, InterruptedException {
     Path out = home.resolve("out");
     Path err = home.resolve("err");
-    var builder = new ProcessBuilder(concat(List.of("etcdctl"), words));
+    var builder = TestProcess.builder(concat(List.of(Program.ETCDCTL.command()), words));
     builder.environment().putAll(variables(SERVER.member(0).clientEndpoint(), words));
     builder.redirectInput(Files.writeString(home.resolve("in"), input).toFile());
     int status = builder.redirectOutput(out.toFile()).redirectError(err.toFile()).start().waitFor();

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.conclave.ctl.Conclavectl;
 import io.conclave.ctl.process.Console;
+import io.conclave.programs.TestProcess;
 import io.conclave.testkit.golden.CommandRecording.Outcome;
 import io.conclave.testkit.golden.CommandRecording.Step;
 import io.conclave.testkit.golden.ReplayResult.Mismatch;
@@ -240,8 +241,7 @@ final class CommandReplay implements AutoCloseable {
       words.addAll(PATIENT);
     }
     words.addAll(arguments);
-    var builder = new ProcessBuilder(words).directory(home.resolve("cwd").toFile());
-    builder.environment().keySet().removeIf(name -> name.startsWith("ETCD"));
+    var builder = TestProcess.builder(words).directory(home.resolve("cwd").toFile());
     builder.environment().putAll(variables);
     builder.redirectInput(Redirect.from(Path.of("/dev/null").toFile()));
     builder.redirectOutput(out.toFile()).redirectError(err.toFile());

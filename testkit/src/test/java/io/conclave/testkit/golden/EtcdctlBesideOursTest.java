@@ -2,11 +2,13 @@ package io.conclave.testkit.golden;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.conclave.ctl.Conclavectl;
 import io.conclave.ctl.process.Console;
 import io.conclave.junit.ConclaveExtension;
+import io.conclave.programs.Needs;
+import io.conclave.programs.Program;
+import io.conclave.programs.TestProcess;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -31,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("campaign")
 @EnabledOnOs(value = OS.LINUX, disabledReason = "needs GNU's env")
+@Needs(Program.ETCDCTL)
 class EtcdctlBesideOursTest {
   private static final String STORY =
       """
@@ -91,12 +94,6 @@ class EtcdctlBesideOursTest {
 
   @Test
   void bothSayTheSame() throws Exception {
-    assumeTrue(
-        System.getenv("PATH")
-            .lines()
-            .flatMap(path -> List.of(path.split(":")).stream())
-            .anyMatch(directory -> Files.isExecutable(Path.of(directory, "etcdctl"))),
-        "there is no etcdctl on this machine");
     List<String> differences = new ArrayList<>();
     for (String line : STORY.lines().toList()) {
       boolean differs = line.startsWith("!");
@@ -120,7 +117,7 @@ class EtcdctlBesideOursTest {
   }
 
   private static Outcome theirs(List<String> words) throws IOException, InterruptedException {
-    return process("etcdctl", words);
+    return process(Program.ETCDCTL.command(), words);
   }
 
   private static Outcome ours(List<String> words) throws IOException, InterruptedException {
@@ -145,7 +142,7 @@ class EtcdctlBesideOursTest {
     command.addAll(words);
     Path out = home.resolve("out");
     Path err = home.resolve("err");
-    var builder = new ProcessBuilder(command);
+    var builder = TestProcess.builder(command);
     builder.environment().put("ETCDCTL_API", "2");
     builder.environment().put("ETCDCTL_ENDPOINTS", CLUSTER.member(0).clientEndpoint().toString());
     builder.redirectInput(Redirect.from(Path.of("/dev/null").toFile()));

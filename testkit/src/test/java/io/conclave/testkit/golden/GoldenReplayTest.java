@@ -3,6 +3,8 @@ package io.conclave.testkit.golden;
 import static io.conclave.testkit.golden.ParallelReplays.RECORDINGS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.conclave.programs.Needs;
+import io.conclave.programs.Program;
 import io.conclave.testkit.process.Certificates;
 import io.conclave.testkit.process.LaunchCommand;
 import io.conclave.testkit.process.ReplayedMember;
@@ -51,6 +53,7 @@ class GoldenReplayTest {
   /** TLS does not change the responses. */
   @Test
   @ResourceLock(Certificates.DEFAULT_CONTEXT)
+  @Needs(Program.ANY_OPENSSL)
   void overTlsTheSame(@TempDir Path home) throws Exception {
     Certificates certificates = Certificates.generate(home);
     certificates.use();

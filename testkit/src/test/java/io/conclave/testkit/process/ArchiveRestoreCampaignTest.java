@@ -3,7 +3,6 @@ package io.conclave.testkit.process;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.conclave.base.Bytes;
 import io.conclave.ctl.archive.Archive;
@@ -27,6 +26,9 @@ import io.conclave.net.grpc.RangeRequest;
 import io.conclave.net.grpc.RangeResponse;
 import io.conclave.net.grpc.RequestOp;
 import io.conclave.net.grpc.TxnRequest;
+import io.conclave.programs.Needs;
+import io.conclave.programs.Program;
+import io.conclave.programs.TestProcess;
 import io.conclave.testkit.ctl.Etcdctl;
 import io.conclave.testkit.wire.GrpcClient;
 import java.io.IOException;
@@ -61,7 +63,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("campaign")
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 class ArchiveRestoreCampaignTest {
-  private static final Path ETCD = Path.of("/usr/bin/etcd");
   private static final int ROUNDS = Integer.getInteger("conclave.rounds", 1);
   private static final int MEMBERS = Integer.getInteger("conclave.members", 1);
   private static final int WRITES = 30;
@@ -92,8 +93,8 @@ class ArchiveRestoreCampaignTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
+  @Needs({Program.ETCD, Program.ETCDCTL})
   void restoresEqualTheSource(boolean fromEtcd) throws Exception {
-    assumeTrue(Files.isExecutable(ETCD) && Etcdctl.isInstalled(), "etcd is missing");
     long lost;
     try (var cluster = ProcessCluster.prepare(command(fromEtcd), fromEtcd ? 3 : MEMBERS, home)) {
       cluster.form("--enable-v2");
@@ -260,7 +261,7 @@ class ArchiveRestoreCampaignTest {
             .map(member -> member.clientUrl().toString())
             .collect(Collectors.joining(","));
     var builder =
-        new ProcessBuilder(
+        TestProcess.builder(
             LaunchCommand.conclavectl().toString(),
             "archive",
             "run",
@@ -370,7 +371,7 @@ class ArchiveRestoreCampaignTest {
   }
 
   private static LaunchCommand command(boolean isEtcd) throws IOException {
-    return isEtcd ? LaunchCommand.installed(ETCD) : LaunchCommand.member();
+    return isEtcd ? LaunchCommand.installed(Program.ETCD.path()) : LaunchCommand.member();
   }
 
   private static GrpcClient connect(MemberProcess member) throws IOException {

@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.programs.Needs;
+import io.conclave.programs.Program;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,7 +16,6 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfEnvironmentVariable;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
@@ -24,8 +25,8 @@ import org.junit.jupiter.api.parallel.ResourceLock;
  */
 @Tag("nightly")
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
-@EnabledIfEnvironmentVariable(named = "CONCLAVE_ARM_JDK", matches = ".+")
 @ResourceLock(Certificates.DEFAULT_CONTEXT)
+@Needs({Program.ARM_JAVA, Program.QEMU, Program.ANY_OPENSSL})
 final class ArmMemberTest {
   private static final Path OWN_JDK = Path.of(System.getProperty("java.home"));
   private static final int KEYS = 30;
@@ -141,7 +142,8 @@ final class ArmMemberTest {
   private Path emulatedJdk() throws IOException {
     Path jdk = home.resolve("jdk");
     Path java = Files.createDirectories(jdk.resolve("bin")).resolve("java");
-    Files.copy(Path.of(System.getenv("CONCLAVE_ARM_JDK"), "release"), jdk.resolve("release"));
+    Files.copy(
+        Program.ARM_JAVA.path().getParent().resolveSibling("release"), jdk.resolve("release"));
     Files.writeString(
         java,
         """

@@ -20,7 +20,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 
 /**
  * A headless Chromium with one page, driven over its DevTools protocol. Every host name resolves to
@@ -89,17 +88,6 @@ final class Browser implements AutoCloseable {
     }
     close();
     throw new IOException("the browser has opened no page");
-  }
-
-  /** Finds Chromium on the {@code PATH}, under the names that Debian and others use. */
-  static Optional<Path> program() {
-    return Stream.of(System.getenv("PATH").split(":"))
-        .flatMap(
-            dir ->
-                Stream.of("chromium", "chromium-browser", "google-chrome")
-                    .map(Path.of(dir)::resolve))
-        .filter(Files::isExecutable)
-        .findFirst();
   }
 
   void open(URI address) throws Exception {

@@ -5,10 +5,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.sun.net.httpserver.HttpServer;
 import io.conclave.junit.ConclaveCluster;
+import io.conclave.programs.Needs;
+import io.conclave.programs.Program;
+import io.conclave.programs.TestProcess;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireHeader;
 import io.conclave.testkit.wire.WireRequest;
@@ -23,7 +25,6 @@ import java.time.Duration;
 import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -36,12 +37,12 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * The page at {@code /ui}, and what pages of others can't do (docs/adr/0010-browsers.md), in a real
- * browser. Without one the test is skipped, unless {@code CONCLAVE_CLIENT_TESTS=required}. It
- * leaves pictures in {@code target/pictures}.
+ * browser. It leaves pictures in {@code target/pictures}.
  */
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 @Tag("campaign")
 @Order(3)
+@Needs(Program.CHROMIUM)
 final class BrowserTest {
   private static final Duration PATIENCE = Duration.ofMinutes(1);
   private static final Path PICTURES = Path.of("target/pictures");
@@ -58,12 +59,9 @@ final class BrowserTest {
 
   @BeforeAll
   static void start() throws Exception {
-    Optional<Path> program = Browser.program();
-    boolean required = "required".equals(System.getenv("CONCLAVE_CLIENT_TESTS"));
-    assumeTrue(required || program.isPresent(), "no Chromium on PATH");
     Files.createDirectories(PICTURES);
     cluster = ConclaveCluster.builder().withAdditionalArgs("--bcrypt-cost=4").start();
-    browser = new Browser(program.orElseThrow(), Files.createDirectory(home.resolve("profile")));
+    browser = new Browser(Program.CHROMIUM.path(), Files.createDirectory(home.resolve("profile")));
   }
 
   @AfterAll
@@ -211,7 +209,7 @@ final class BrowserTest {
   /** Runs the offered command in bash, and returns the arguments after the endpoint. */
   private static List<String> pastedArguments() throws Exception {
     awaitText("undo", "conclavectl undo --endpoints=http");
-    Process shell = new ProcessBuilder("bash").redirectErrorStream(true).start();
+    Process shell = TestProcess.builder("bash").redirectErrorStream(true).start();
     try (var input = shell.outputWriter(UTF_8)) {
       input.write("conclavectl() { shift 2; printf '%s\\0' \"$@\"; }\n" + texts("#undo code"));
     }

@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.loopback.FreePort;
 import io.conclave.net.tls.TlsFiles;
+import io.conclave.programs.Needs;
+import io.conclave.programs.Program;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.ClientBuilder;
@@ -35,6 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("slow")
 @Timeout(180)
+@Needs(Program.ANY_OPENSSL)
 final class CertificateUsersTest {
   private static final String RANGE = "{'key':'YQ=='}";
   private static final String NO_USER = "user name is empty";

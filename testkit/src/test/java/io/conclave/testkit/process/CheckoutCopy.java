@@ -3,6 +3,7 @@ package io.conclave.testkit.process;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.programs.TestProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -67,7 +68,7 @@ record CheckoutCopy(Path root) {
     List<String> words = new ArrayList<>(List.of(arguments));
     words.addFirst(root.resolve("deploy/bin").resolve(program).toString());
     Path output = root.resolve("output");
-    var builder = new ProcessBuilder(words).redirectErrorStream(true);
+    var builder = TestProcess.builder(words).redirectErrorStream(true);
     builder.environment().put("JAVA_OPTS", javaOpts);
     Process process = builder.redirectOutput(output.toFile()).start();
     try {

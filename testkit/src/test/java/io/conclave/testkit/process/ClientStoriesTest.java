@@ -1,8 +1,10 @@
 package io.conclave.testkit.process;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.conclave.programs.Needs;
+import io.conclave.programs.Program;
+import io.conclave.programs.TestProcess;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -23,8 +25,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Clients that people use, each with a story of its own in {@code testkit/clients}. In its middle
- * the first of the client's endpoints dies. {@code testkit/clients/fetch} gets the libraries; what
- * it did not get is skipped, unless {@code CONCLAVE_CLIENT_TESTS=required}.
+ * the first of the client's endpoints dies. {@code testkit/clients/fetch} gets the libraries.
  */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("campaign")
@@ -51,15 +52,16 @@ final class ClientStoriesTest {
   }
 
   @Test
+  @Needs(Program.PYTHON_WITH_ETCD)
   void pythonEtcd() throws Exception {
-    require(Path.of("/usr/lib/python3/dist-packages/etcd"));
-    tell("/usr/bin/python3", CLIENTS.resolve("story.py").toString());
+    tell(Program.PYTHON_WITH_ETCD.command(), CLIENTS.resolve("story.py").toString());
   }
 
   @ParameterizedTest
   @CsvSource({"node-etcd, story.js", "etcd3, story-v3.js"})
+  @Needs(Program.NODE)
   void node(String client, String file) throws Exception {
-    require(FETCHED.resolve("node_modules").resolve(client));
+    Program.needClientLibrary(FETCHED.resolve("node_modules").resolve(client));
     Path story = Files.copy(CLIENTS.resolve(file), FETCHED.resolve(home.getFileName() + ".js"));
     try {
       tell("node", story.toString());
@@ -70,7 +72,7 @@ final class ClientStoriesTest {
 
   @Test
   void etcd4j() throws Exception {
-    require(FETCHED.resolve("etcd4j"));
+    Program.needClientLibrary(FETCHED.resolve("etcd4j"));
     String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
     tell(
         java,
@@ -81,16 +83,9 @@ final class ClientStoriesTest {
   }
 
   @Test
+  @Needs(Program.ETCDCTL)
   void etcdctlOfDebian() throws Exception {
-    require(Path.of("/usr/bin/etcdctl"));
     tell("sh", CLIENTS.resolve("story.sh").toString());
-  }
-
-  private static void require(Path client) {
-    boolean there = Files.exists(client);
-    assumeTrue(
-        there || "required".equals(System.getenv("CONCLAVE_CLIENT_TESTS")),
-        () -> client + " is missing");
   }
 
   private static void tell(String... command) throws Exception {
@@ -100,7 +95,7 @@ final class ClientStoriesTest {
             .map(member -> member.clientUrl().getAuthority())
             .collect(Collectors.joining(",")));
     Path errors = home.resolve("errors.txt");
-    Process story = new ProcessBuilder(words).redirectError(errors.toFile()).start();
+    Process story = TestProcess.script(words).redirectError(errors.toFile()).start();
     try (BufferedReader said = story.inputReader()) {
       List<String> lines = new ArrayList<>();
       for (String line = said.readLine(); line != null; line = said.readLine()) {

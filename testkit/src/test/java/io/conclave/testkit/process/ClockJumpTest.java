@@ -1,7 +1,7 @@
 package io.conclave.testkit.process;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
+import static org.junit.jupiter.api.Assumptions.abort;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.conclave.ctl.Conclavectl;
@@ -84,8 +84,7 @@ final class ClockJumpTest {
         }
       }
     }
-    assumeTrue(false, "there is no libfaketime");
-    return Path.of("");
+    return abort("The test needs libfaketime. Install Debian's faketime.");
   }
 
   private static int ttl(MemberProcess member, String key) throws IOException {

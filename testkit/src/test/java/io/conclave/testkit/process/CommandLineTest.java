@@ -4,11 +4,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.conclave.ctl.Conclavectl;
 import io.conclave.ctl.process.Console;
 import io.conclave.loopback.FreePort;
+import io.conclave.programs.Needs;
+import io.conclave.programs.Program;
+import io.conclave.programs.TestProcess;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -30,11 +32,14 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the commands that etcdctl lacks, against a cluster with faults. */
 @Order(2)
 @Tag("slow")
+@EnabledIf(value = "isPackaged", disabledReason = "node is not packaged; run mvn verify")
+@Needs(Program.BASH)
 final class CommandLineTest {
   private static final List<String> PATIENT = List.of("--timeout", "30s");
   private static final int HISTORY = 50;
@@ -48,11 +53,13 @@ final class CommandLineTest {
 
   private record Outcome(int status, String output) {}
 
+  /** Without the packaged jars, the launcher would start a build within this one. */
+  static boolean isPackaged() {
+    return Files.exists(Path.of("../node/ctl/target/jdk.properties"));
+  }
+
   @BeforeAll
   static void formCluster() throws Exception {
-    assumeTrue(
-        Files.exists(Path.of("../node/ctl/target/jdk.properties")),
-        "node is not packaged, and the launcher would start a build within this one");
     cluster = ProcessCluster.prepare(LaunchCommand.member(PERSIAN), 3, home);
     cluster.form("--watch-history", Integer.toString(HISTORY));
   }
@@ -300,7 +307,7 @@ final class CommandLineTest {
         echo " ${PIPESTATUS[0]}"
         """;
     String program = Path.of("../deploy/bin/conclavectl").toRealPath().toString();
-    var builder = new ProcessBuilder("bash", "-c", script, program).redirectErrorStream(true);
+    var builder = TestProcess.builder("bash", "-c", script, program).redirectErrorStream(true);
     builder.environment().put("ETCDCTL_ENDPOINTS", cluster.member(1).clientUrl().toString());
     Process process = builder.redirectOutput(output.toFile()).start();
     started.add(process);
@@ -316,7 +323,7 @@ final class CommandLineTest {
             + typed
             + "); COMP_CWORD=$((${#COMP_WORDS[@]} - 1));"
             + " _conclavectl; echo ${COMPREPLY[@]}";
-    Process bash = new ProcessBuilder("bash", "-c", command).redirectErrorStream(true).start();
+    Process bash = TestProcess.builder("bash", "-c", command).redirectErrorStream(true).start();
     String output = new String(bash.getInputStream().readAllBytes(), UTF_8);
     bash.waitFor();
     return output.strip();
@@ -345,7 +352,7 @@ final class CommandLineTest {
     List<String> command = new ArrayList<>(List.of(program));
     command.addAll(PATIENT);
     command.addAll(List.of(words));
-    var builder = new ProcessBuilder(command).redirectErrorStream(true);
+    var builder = TestProcess.builder(command).redirectErrorStream(true);
     builder.redirectOutput(output.toFile());
     builder.environment().put("ETCDCTL_ENDPOINTS", member.clientUrl().toString());
     builder.environment().put("ROOT", "/own"); // the launcher might have such a name, too

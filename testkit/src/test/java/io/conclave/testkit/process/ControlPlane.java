@@ -3,6 +3,7 @@ package io.conclave.testkit.process;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.conclave.net.tls.TlsFiles;
+import io.conclave.programs.Program;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -24,7 +25,7 @@ final class ControlPlane implements AutoCloseable {
   private static final ObjectMapper JSON = new ObjectMapper();
 
   private final Path home;
-  private final Path programs = Path.of(System.getenv().getOrDefault("KUBE_BIN", "/usr/local/bin"));
+  private final Path programs = Program.KUBE_APISERVER.path().getParent();
   private final String token = UUID.randomUUID().toString();
   private final int port = FreePorts.take().clientUrl().getPort();
   private final List<MemberProcess> servers = new ArrayList<>();
@@ -150,7 +151,7 @@ final class ControlPlane implements AutoCloseable {
   }
 
   String helm(String arguments) throws Exception {
-    return run(Path.of(System.getenv("HELM")), arguments);
+    return run(Program.HELM.path(), arguments);
   }
 
   /**

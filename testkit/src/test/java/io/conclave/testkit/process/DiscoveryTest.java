@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.sun.net.httpserver.HttpServer;
 import io.conclave.client.ClusterClient;
@@ -14,6 +13,7 @@ import io.conclave.net.http.MemberUrl;
 import io.conclave.node.bootstrap.Discovery;
 import io.conclave.node.bootstrap.Discovery.ClusterIsFull;
 import io.conclave.node.flags.StartRefused;
+import io.conclave.programs.Program;
 import io.conclave.raft.core.MemberId;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
@@ -176,8 +176,7 @@ final class DiscoveryTest {
 
   @Test
   void foundersFindEachOtherThroughDns() throws Exception {
-    Path server = Path.of("/usr/sbin/dnsmasq");
-    assumeTrue(Files.exists(server), "there is no dnsmasq");
+    Path server = Program.DNSMASQ.path();
     int port = FreePort.take();
     List<String> jvm = List.of("-Djava.naming.provider.url=dns://127.0.0.1:" + port);
     try (MemberProcess one = prepare("one", jvm);

@@ -6,9 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.conclave.junit.ConclaveExtension;
+import io.conclave.programs.Needs;
+import io.conclave.programs.Program;
+import io.conclave.programs.TestProcess;
 import io.etcd.jetcd.Auth;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
@@ -33,10 +35,8 @@ import io.etcd.jetcd.options.PutOption;
 import io.etcd.jetcd.options.WatchOption;
 import io.etcd.jetcd.support.Observers;
 import io.etcd.jetcd.watch.WatchResponse;
-import java.io.File;
 import java.io.IOException;
 import java.net.URI;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -48,7 +48,6 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -63,21 +62,16 @@ class EtcdThreeClientsTest {
   static final ConclaveExtension etcd =
       ConclaveExtension.builder().withNodes(3).withAdditionalArgs("--bcrypt-cost=4").build();
 
-  static boolean isInstalled(String tool) {
-    return Stream.of(System.getenv("PATH").split(File.pathSeparator))
-        .anyMatch(directory -> Files.isExecutable(Path.of(directory, tool)));
-  }
-
   private static List<String> urls() {
     return etcd.clientEndpoints().stream().map(URI::toString).toList();
   }
 
   @Test
+  @Needs({Program.ETCDCTL, Program.CURL})
   void etcdctlAndCurlChangeTheKeysOfBothApis() throws IOException, InterruptedException {
-    assumeTrue(isInstalled("etcdctl") && isInstalled("curl"), "etcdctl or curl is missing");
     List<String> command = new ArrayList<>(List.of("sh", SCRIPT.toString()));
     command.addAll(urls());
-    Process script = new ProcessBuilder(command).redirectErrorStream(true).start();
+    Process script = TestProcess.script(command).redirectErrorStream(true).start();
     String told = new String(script.getInputStream().readAllBytes(), UTF_8);
     assertEquals(0, script.waitFor(), told);
   }
@@ -181,8 +175,8 @@ class EtcdThreeClientsTest {
 
   /** etcdctl prints the kind of event, the key and the value, each on a line. */
   @Test
+  @Needs(Program.ETCDCTL)
   void etcdctlWatchesFromARevisionOn() throws Exception {
-    assumeTrue(isInstalled("etcdctl"), "etcdctl is missing");
     Process watch = etcdctl("watch", "--rev", "1", "--prefix", "/ctl/");
     try (var told = watch.inputReader()) {
       etcdctl("put", "/ctl/a", "1").waitFor();
@@ -197,8 +191,8 @@ class EtcdThreeClientsTest {
   }
 
   @Test
+  @Needs(Program.ETCDCTL)
   void etcdctlMovesTheLeader() throws Exception {
-    assumeTrue(isInstalled("etcdctl"), "etcdctl is missing");
     for (String member : etcdctl("member", "list").inputReader().lines().toList()) {
       String id = member.split(",")[0];
       String told = "";
@@ -213,10 +207,11 @@ class EtcdThreeClientsTest {
   }
 
   private static Process etcdctl(String... words) throws IOException {
-    List<String> command = new ArrayList<>(List.of("etcdctl", "--endpoints", urls().getLast()));
+    List<String> command =
+        new ArrayList<>(List.of(Program.ETCDCTL.command(), "--endpoints", urls().getLast()));
     command.addAll(List.of("--dial-timeout", "60s", "--command-timeout", "60s"));
     command.addAll(List.of(words));
-    ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
+    ProcessBuilder builder = TestProcess.builder(command).redirectErrorStream(true);
     builder.environment().put("ETCDCTL_API", "3");
     return builder.start();
   }

@@ -5,9 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.conclave.junit.ConclaveCluster;
+import io.conclave.programs.Needs;
+import io.conclave.programs.Program;
+import io.conclave.programs.TestProcess;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
 import java.io.IOException;
@@ -19,7 +21,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -28,20 +29,17 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests the operator commands of {@code etcdctl} v3: members, status, hashes and alarms. */
 @Order(2)
 @Tag("campaign")
+@Needs(Program.ETCDCTL)
 class EtcdThreeOperatorTest {
   @TempDir private Path home;
-
-  @BeforeAll
-  static void needsEtcdctl() {
-    assumeTrue(EtcdThreeClientsTest.isInstalled("etcdctl"), "etcdctl is missing");
-  }
 
   /** Runs etcdctl and returns its output, including errors. */
   private static String etcdctl(URI at, String... words) {
     List<String> command =
-        new ArrayList<>(List.of("etcdctl", "--command-timeout=60s", "--endpoints=" + at));
+        new ArrayList<>(
+            List.of(Program.ETCDCTL.command(), "--command-timeout=60s", "--endpoints=" + at));
     command.addAll(List.of(words));
-    ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
+    ProcessBuilder builder = TestProcess.builder(command).redirectErrorStream(true);
     builder.environment().put("ETCDCTL_API", "3");
     try (var printed = builder.start().getInputStream()) {
       return new String(printed.readAllBytes(), UTF_8).strip();

@@ -2,11 +2,12 @@ package io.conclave.testkit.process;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.conclave.programs.Needs;
+import io.conclave.programs.Program;
+import io.conclave.programs.TestProcess;
 import java.io.BufferedReader;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,8 +25,8 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("campaign")
+@Needs(Program.ETCDCTL)
 class HeldThroughKillsTest {
-  private static final Path ETCDCTL = Path.of("/usr/bin/etcdctl");
 
   /** The TTL. All kills together take longer, so no lease survives without renewals. */
   private static final String SECONDS = "20";
@@ -36,7 +37,6 @@ class HeldThroughKillsTest {
 
   @BeforeEach
   void form() throws Exception {
-    assumeTrue(Files.isExecutable(ETCDCTL), "etcdctl is missing");
     cluster = ProcessCluster.prepare(LaunchCommand.member(), 3, home);
     cluster.form();
   }
@@ -52,11 +52,11 @@ class HeldThroughKillsTest {
   private Process etcdctl(String... arguments) throws IOException {
     List<String> urls =
         cluster.members().stream().map(member -> member.clientUrl().toString()).toList();
-    List<String> command = new ArrayList<>(List.of(ETCDCTL.toString(), "--endpoints"));
+    List<String> command = new ArrayList<>(List.of(Program.ETCDCTL.command(), "--endpoints"));
     command.add(String.join(",", urls));
     command.addAll(List.of(arguments));
     ProcessBuilder builder =
-        new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT);
+        TestProcess.builder(command).redirectError(ProcessBuilder.Redirect.INHERIT);
     builder.environment().put("ETCDCTL_API", "3");
     Process process = builder.start();
     started.add(process);

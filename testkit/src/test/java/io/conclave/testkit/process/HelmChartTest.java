@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.conclave.programs.Needs;
+import io.conclave.programs.Program;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -17,7 +19,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfEnvironmentVariable;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -31,8 +32,8 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Installs the chart with Helm in a {@link ControlPlane}, and runs its pods as {@link LocalPods}.
  */
 @EnabledOnOs(value = OS.LINUX, disabledReason = "needs several loopback addresses")
-@EnabledIfEnvironmentVariable(named = "HELM", matches = ".+")
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
+@Needs({Program.HELM, Program.KUBE_APISERVER, Program.ANY_OPENSSL})
 final class HelmChartTest {
   private static final String AUTH = "auth.existingSecret=auth";
   private static final String CLIENT_TLS = "tls.client.enabled=true,tls.client.existingSecret=tls";
@@ -150,6 +151,7 @@ final class HelmChartTest {
 
   @Test
   @Tag("nightly")
+  @Needs({Program.MINIO, Program.GPG, Program.GPG_AGENT})
   void aNewInstallationBeginsWithTheEncryptedBucketOfARunningOne() throws Exception {
     createPassword();
     createBucketAndKeys();
@@ -286,8 +288,7 @@ final class HelmChartTest {
         "MINIO_ROOT_PASSWORD=test-secret",
         "MINIO_UPDATE=off",
         "MINIO_BROWSER=off",
-        Path.of(System.getenv().getOrDefault("S3_SERVERS_BIN", "/usr/local/bin"), "minio")
-            .toString(),
+        Program.MINIO.command(),
         "server",
         buckets.toString(),
         "--address=" + url.getAuthority());
@@ -295,7 +296,7 @@ final class HelmChartTest {
         home.resolve("s3.env"),
         "AWS_ACCESS_KEY_ID=test\nAWS_SECRET_ACCESS_KEY=test-secret\nAWS_ENDPOINT_URL=" + url);
     api.kubectl("create secret generic s3 --from-env-file=s3.env");
-    Path gpg = Path.of("gpg");
+    Path gpg = Program.GPG.path();
     try {
       api.run(
           gpg,

@@ -33,6 +33,8 @@ import io.conclave.net.grpc.RangeRequest;
 import io.conclave.net.grpc.Rpc;
 import io.conclave.net.grpc.TxnRequest;
 import io.conclave.net.grpc.TxnResponse;
+import io.conclave.programs.Needs;
+import io.conclave.programs.Program;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
@@ -63,6 +65,7 @@ import org.junit.jupiter.api.io.TempDir;
  * A member with authentication whose transactions hold four keys, and helpers that write keys and
  * run {@code history} and {@code undo}. Each test has a prefix of its own.
  */
+@Needs(Program.ANY_OPENSSL)
 abstract class HistoryFixture {
   static final Duration PATIENCE = Duration.ofMinutes(1);
   static final String SECURED = "https://127.0.0.1:" + FreePort.take();

@@ -2,7 +2,6 @@ package io.conclave.testkit.process;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import at.favre.lib.crypto.bcrypt.BCrypt;
 import com.fasterxml.jackson.databind.JsonNode;
@@ -20,6 +19,7 @@ import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.lease.Lease;
 import io.conclave.keyspace.state.KeySpace;
+import io.conclave.programs.Program;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -42,7 +42,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @Tag("campaign")
 class KilledEtcdTest {
-  private static final Path ETCD = Path.of(System.getProperty("etcd", "/usr/bin/etcd"));
   private static final String ALL_KEYS = "'key':'AA==','range_end':'AA=='";
   private static final int REQUESTS = 300;
 
@@ -66,9 +65,10 @@ class KilledEtcdTest {
   @ParameterizedTest
   @MethodSource("seeds")
   void theImportHasWhatEtcdServed(long seed) throws Exception {
-    assumeTrue(Files.isExecutable(ETCD), "etcd is missing");
+    String chosen = System.getProperty("etcd", "");
+    var command = LaunchCommand.installed(chosen.isEmpty() ? Program.ETCD.path() : Path.of(chosen));
     boolean restarts = seed % 2 == 0;
-    try (var etcd = MemberProcess.prepare(LaunchCommand.installed(ETCD), SETTINGS, "etcd", home)) {
+    try (var etcd = MemberProcess.prepare(command, SETTINGS, "etcd", home)) {
       start(etcd);
       var client = new RandomEtcdClient(etcd.clientUrl(), seed, !restarts);
       client.prepareUsers();

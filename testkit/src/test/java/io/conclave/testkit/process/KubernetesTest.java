@@ -3,12 +3,13 @@ package io.conclave.testkit.process;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import io.conclave.net.tls.TlsFiles;
+import io.conclave.programs.Needs;
+import io.conclave.programs.Program;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -37,14 +38,12 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * A real kube-apiserver on a member with the default heap, and with the flags and certificates that
- * kubeadm generates. The programs are in {@code $KUBE_BIN}, which {@code .ci/run} sets. The test is
- * skipped without them, unless {@code CONCLAVE_KUBERNETES_TESTS=required}.
+ * kubeadm generates.
  */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("campaign")
+@Needs(Program.KUBE_APISERVER)
 final class KubernetesTest {
-  private static final Path PROGRAMS =
-      Path.of(System.getenv().getOrDefault("KUBE_BIN", "/usr/local/bin")).toAbsolutePath();
 
   private static final int OBJECTS = 500;
   private static final int OBJECT_BYTES = 200_000;
@@ -70,16 +69,12 @@ final class KubernetesTest {
 
   @BeforeEach
   void prepare() throws Exception {
-    assumeTrue(
-        Files.exists(PROGRAMS.resolve("kube-apiserver"))
-            || "required".equals(System.getenv("CONCLAVE_KUBERNETES_TESTS")),
-        "kube-apiserver is not in " + PROGRAMS);
     manifest = generateManifest("");
     // The options come a second time, and so replace the small heap of other tests.
     String options = "@" + LaunchCommand.projectRoot().resolve("deploy/jvm.options");
     var secured = new LaunchCommand(LaunchCommand.member(List.of(options)).words(), "https");
     member = MemberProcess.prepare(secured, "etcd", Files.createDirectory(home.resolve("etcd")));
-    var program = List.of(PROGRAMS.resolve("kube-apiserver").toString(), "{args}");
+    var program = List.of(Program.KUBE_APISERVER.command(), "{args}");
     apiServer = MemberProcess.prepare(new LaunchCommand(program, "https"), "kube-apiserver", home);
     var trust = TlsFiles.of("", "", pki("etcd/ca.crt")).read().context();
     client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).sslContext(trust).build();
@@ -213,7 +208,9 @@ final class KubernetesTest {
   }
 
   private String kubeadm(String... arguments) throws Exception {
-    List<String> command = new ArrayList<>(List.of(PROGRAMS.resolve("kubeadm").toString()));
+    List<String> command =
+        new ArrayList<>(
+            List.of(Program.KUBE_APISERVER.path().resolveSibling("kubeadm").toString()));
     command.addAll(List.of(arguments));
     Path output = home.resolve("kubeadm.out");
     Path errors = home.resolve("kubeadm.err");

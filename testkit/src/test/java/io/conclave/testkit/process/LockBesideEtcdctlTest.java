@@ -3,13 +3,15 @@ package io.conclave.testkit.process;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.conclave.base.Bytes;
 import io.conclave.ctl.Conclavectl;
 import io.conclave.junit.ConclaveExtension;
+import io.conclave.programs.Needs;
+import io.conclave.programs.Program;
+import io.conclave.programs.TestProcess;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireHeader;
 import io.conclave.testkit.wire.WireRequest;
@@ -37,6 +39,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** {@code conclavectl lock} and the real {@code etcdctl lock} of v3, with authentication on. */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("slow")
+@Needs(Program.ETCDCTL)
 final class LockBesideEtcdctlTest {
   private static final String ROOT = "root:secret";
   private static final String APP = "app:secret";
@@ -56,7 +59,6 @@ final class LockBesideEtcdctlTest {
 
   @BeforeAll
   static void start() throws Exception {
-    assumeTrue(EtcdThreeClientsTest.isInstalled("etcdctl"), "etcdctl is missing");
     for (String step :
         List.of(
             "user add " + ROOT,
@@ -114,7 +116,7 @@ final class LockBesideEtcdctlTest {
               "lock",
               "proxied",
               "true"));
-      Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+      Process process = TestProcess.builder(command).redirectErrorStream(true).start();
       String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
       assertEquals(4, process.waitFor(), output);
       assertTrue(output.contains("use '/proxied' in all clients"), output);
@@ -218,7 +220,7 @@ final class LockBesideEtcdctlTest {
     command.addAll(List.of("--timeout=60s", "--username=" + user));
     command.addAll(List.of("--endpoints=" + etcd.member(0).clientEndpoint(), "lock", name));
     command.addAll(job(holder));
-    return start(new ProcessBuilder(command), holder);
+    return start(TestProcess.builder(command), holder);
   }
 
   /** Returns the launcher if node is packaged, because its AOT cache makes each start cheap. */
@@ -255,7 +257,9 @@ final class LockBesideEtcdctlTest {
   }
 
   private static ProcessBuilder etcdctl(List<String> words) {
-    var builder = new ProcessBuilder("etcdctl", "--dial-timeout=60s", "--command-timeout=60s");
+    var builder =
+        TestProcess.builder(
+            Program.ETCDCTL.command(), "--dial-timeout=60s", "--command-timeout=60s");
     builder.command().add("--endpoints=" + etcd.member(0).clientEndpoint());
     builder.command().addAll(words);
     builder.environment().put("ETCDCTL_API", "3");

@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.net.tls.TlsFiles;
+import io.conclave.programs.Needs;
+import io.conclave.programs.Program;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -43,6 +45,7 @@ final class MetricsUrlsTest {
   }
 
   @Test
+  @Needs(Program.ANY_OPENSSL)
   void httpNeedsNoCertificateAndHttpsHasTheRulesOfTheClientUrls() throws Exception {
     FreePorts ports = FreePorts.take();
     String http = ports.clientUrl().toString();

@@ -3,10 +3,12 @@ package io.conclave.testkit.process;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.conclave.programs.Needs;
+import io.conclave.programs.Program;
+import io.conclave.programs.TestProcess;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -23,9 +25,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** Starts a real etcd on the output of {@code backup --for-etcd 3}, and compares the responses. */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("slow")
+@Needs({Program.ETCD, Program.ETCDCTL})
 class MoveBackToEtcd3Test {
-  private static final Path ETCD = Path.of("/usr/bin/etcd");
-  private static final Path ETCDCTL = Path.of("/usr/bin/etcdctl");
   private static final ObjectMapper JSON = new ObjectMapper();
 
   @TempDir private Path home;
@@ -36,8 +37,7 @@ class MoveBackToEtcd3Test {
 
   @Test
   void etcdServesTheSameAndGoesOn() throws Exception {
-    assumeTrue(Files.isExecutable(ETCD) && Files.isExecutable(ETCDCTL), "etcd is missing");
-    LaunchCommand theirs = LaunchCommand.installed(ETCD);
+    LaunchCommand theirs = LaunchCommand.installed(Program.ETCD.path());
     try (MemberProcess ours = MemberProcess.prepare(LaunchCommand.member(), "m", home("ours"));
         MemberProcess etcd = MemberProcess.prepare(theirs, "m", home("etcd"))) {
       start(ours, "--v3=on");
@@ -145,10 +145,10 @@ class MoveBackToEtcd3Test {
   }
 
   private Process launch(String... arguments) throws IOException {
-    List<String> command = new ArrayList<>(List.of(ETCDCTL.toString()));
+    List<String> command = new ArrayList<>(List.of(Program.ETCDCTL.command()));
     command.addAll(List.of("--endpoints=" + server.clientUrl(), "--command-timeout=60s"));
     command.addAll(List.of(arguments));
-    var builder = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT);
+    var builder = TestProcess.builder(command).redirectError(ProcessBuilder.Redirect.INHERIT);
     builder.environment().put("ETCDCTL_API", "3");
     return builder.start();
   }

@@ -3,6 +3,8 @@ package io.conclave.testkit.process;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.programs.Needs;
+import io.conclave.programs.Program;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -11,12 +13,11 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfEnvironmentVariable;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Starts the programs on the oldest JDK. The property {@code jdk} names the home of another. */
 @Tag("campaign")
-@EnabledIfEnvironmentVariable(named = "CONCLAVE_JDK21", matches = ".+")
+@Needs(Program.JAVA_21)
 final class OldestJdkTest {
   private static final Pattern JVM_WARNING =
       Pattern.compile("(?m)^WARNING: |VM warning|\\[warning *]");
@@ -26,7 +27,8 @@ final class OldestJdkTest {
 
   @BeforeEach
   void copyLaunchers() throws Exception {
-    Path jdk = Path.of(System.getProperty("jdk", System.getenv("CONCLAVE_JDK21"))).toRealPath();
+    Path oldest = Program.JAVA_21.path().getParent().getParent();
+    Path jdk = Path.of(System.getProperty("jdk", oldest.toString())).toRealPath();
     copy = CheckoutCopy.create(home.resolve("checkout"), jdk);
     String settings = copy.run(0, "-XshowSettings:properties -version", "conclave");
     assertTrue(settings.contains("java.home = " + jdk + "\n"), settings);

@@ -4,9 +4,11 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.conclave.programs.Needs;
+import io.conclave.programs.Program;
+import io.conclave.programs.TestProcess;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -23,16 +25,14 @@ import org.junit.jupiter.api.io.TempDir;
 /** Replaces the members of a real etcd, whose logs end at different entries. */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("campaign")
+@Needs({Program.ETCD, Program.ETCDCTL})
 class TakeOverInPlaceTest {
-  private static final Path ETCD = Path.of("/usr/bin/etcd");
-  private static final Path ETCDCTL = Path.of("/usr/bin/etcdctl");
 
   @TempDir private Path home;
 
   @Test
   void aMemberWithAnOlderLogReceivesTheAcknowledgedWrites() throws Exception {
-    assumeTrue(Files.isExecutable(ETCD) && Files.isExecutable(ETCDCTL), "etcd is missing");
-    try (var etcd = ProcessCluster.prepare(LaunchCommand.installed(ETCD), 3, home)) {
+    try (var etcd = ProcessCluster.prepare(LaunchCommand.installed(Program.ETCD.path()), 3, home)) {
       etcd.form("--enable-v2");
       etcdctl(etcd.member(1), "put", "early", "1");
       etcd.member(1).terminate();
@@ -66,9 +66,8 @@ class TakeOverInPlaceTest {
 
   @Test
   void aMemberWhoseSourceIsLostSaysSoAndFollowsAnother() throws Exception {
-    assumeTrue(Files.isExecutable(ETCD) && Files.isExecutable(ETCDCTL), "etcd is missing");
     // Two of five members elect no leader, so the first one cannot receive the data of the second.
-    try (var etcd = ProcessCluster.prepare(LaunchCommand.installed(ETCD), 5, home)) {
+    try (var etcd = ProcessCluster.prepare(LaunchCommand.installed(Program.ETCD.path()), 5, home)) {
       etcd.form("--enable-v2");
       for (int i = 1; i <= 2; i++) {
         etcd.member(i).terminate();
@@ -106,8 +105,7 @@ class TakeOverInPlaceTest {
 
   @Test
   void aDamagedMemberWithALongerLogReceivesTheMajoritysData() throws Exception {
-    assumeTrue(Files.isExecutable(ETCD) && Files.isExecutable(ETCDCTL), "etcd is missing");
-    try (var etcd = ProcessCluster.prepare(LaunchCommand.installed(ETCD), 3, home)) {
+    try (var etcd = ProcessCluster.prepare(LaunchCommand.installed(Program.ETCD.path()), 3, home)) {
       etcd.form("--enable-v2");
       etcdctl(etcd.member(1), "put", "balance", "amount=100");
       etcd.member(1).terminate();
@@ -136,8 +134,8 @@ class TakeOverInPlaceTest {
 
   @Test
   void theStartWaitsForAnEtcdThatKeepsWriting() throws Exception {
-    assumeTrue(Files.isExecutable(ETCD) && Files.isExecutable(ETCDCTL), "etcd is missing");
-    try (var cluster = ProcessCluster.prepare(LaunchCommand.installed(ETCD), 1, home)) {
+    try (var cluster =
+        ProcessCluster.prepare(LaunchCommand.installed(Program.ETCD.path()), 1, home)) {
       cluster.form("--enable-v2", "--backend-batch-limit=1");
       MemberProcess etcd = cluster.member(1);
       var client = new RandomEtcdClient(etcd.clientUrl(), 0, false);
@@ -175,10 +173,11 @@ class TakeOverInPlaceTest {
   }
 
   private static String etcdctl(MemberProcess member, String... arguments) throws Exception {
-    List<String> words = new ArrayList<>(List.of(ETCDCTL.toString(), "--command-timeout=60s"));
+    List<String> words =
+        new ArrayList<>(List.of(Program.ETCDCTL.command(), "--command-timeout=60s"));
     words.addAll(List.of("--dial-timeout=60s", "--endpoints=" + member.clientUrl()));
     words.addAll(List.of(arguments));
-    Process process = new ProcessBuilder(words).redirectErrorStream(true).start();
+    Process process = TestProcess.builder(words).redirectErrorStream(true).start();
     String output = new String(process.getInputStream().readAllBytes(), UTF_8);
     assertEquals(0, process.waitFor(), output);
     return output;

@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.management.UnixOperatingSystemMXBean;
+import io.conclave.programs.Needs;
+import io.conclave.programs.Program;
 import io.conclave.testkit.wire.ConnectionDropped;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
@@ -35,6 +37,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("campaign")
 @ResourceLock(Certificates.DEFAULT_CONTEXT)
+@Needs(Program.ANY_OPENSSL)
 final class TlsProcessTest {
   private static final int HANDSHAKES_MAX = 10_000;
 

@@ -2,10 +2,10 @@ package io.conclave.testkit.process;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.conclave.ctl.archive.Archive;
 import io.conclave.junit.ConclaveCluster;
+import io.conclave.programs.Program;
 import io.conclave.testkit.ctl.Etcdctl;
 import io.conclave.testkit.ctl.SideBySide;
 import java.io.IOException;
@@ -25,7 +25,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Runs {@code history} and {@code undo} with an archive or a snapshot, on Conclave and on etcd. */
 @Tag("campaign")
 class UndoSourcesTest {
-  private static final Path ETCD = Path.of("/usr/bin/etcd");
 
   @TempDir Path home;
   private String endpoint = "";
@@ -217,10 +216,11 @@ class UndoSourcesTest {
   }
 
   private MemberProcess etcd(String name) throws Exception {
-    assumeTrue(Files.isExecutable(ETCD), "etcd is missing");
     var etcd =
         MemberProcess.prepare(
-            LaunchCommand.installed(ETCD), name, Files.createDirectory(home.resolve(name)));
+            LaunchCommand.installed(Program.ETCD.path()),
+            name,
+            Files.createDirectory(home.resolve(name)));
     etcd.start(
         List.of(
             "--enable-v2",

@@ -1,9 +1,9 @@
 package io.conclave.testkit.process;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.conclave.junit.ConclaveCluster;
+import io.conclave.programs.Program;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.net.URI;
@@ -11,7 +11,6 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -26,7 +25,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** The same watches in JSON at a member and at etcd 3, which must tell the same. */
 @Tag("slow")
 class WatchesBesideEtcdTest {
-  private static final Path ETCD = Path.of("/usr/bin/etcd");
   private static final Pattern REVISION = Pattern.compile("(_revision\":\")(\\d+)");
 
   /** They differ between any two clusters, and ours counts each change of a transaction. */
@@ -157,8 +155,7 @@ class WatchesBesideEtcdTest {
 
   @Test
   void bothTellTheSame() throws Exception {
-    assumeTrue(Files.isExecutable(ETCD), "etcd is missing");
-    LaunchCommand theirs = LaunchCommand.installed(ETCD);
+    LaunchCommand theirs = LaunchCommand.installed(Program.ETCD.path());
     try (var ours = ConclaveCluster.builder().withAdditionalArgs("--v3=on").start();
         MemberProcess etcd = MemberProcess.prepare(theirs, "etcd", home)) {
       etcd.start(List.of("--enable-v2")); // by which it tells that it is ready

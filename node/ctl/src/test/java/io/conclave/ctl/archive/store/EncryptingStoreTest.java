@@ -3,8 +3,9 @@ package io.conclave.ctl.archive.store;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.conclave.programs.Needs;
+import io.conclave.programs.Program;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,14 +21,13 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Uses keys that gpg made, and lets gpg read the files. */
 @Tag("slow")
+@Needs({Program.GPG, Program.GPG_AGENT})
 final class EncryptingStoreTest {
   @TempDir private static Path keys;
   @TempDir private Path scratch;
 
   @BeforeAll
   static void makeKeys() throws Exception {
-    assumeTrue(
-        new ProcessBuilder("sh", "-c", "command -v gpg-agent").start().waitFor() == 0, "no gpg");
     withGpg(
         """
         echo s2k-count 65536 >gpg-agent.conf

@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.loopback.FreePort;
+import io.conclave.programs.Needs;
+import io.conclave.programs.Program;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,7 +17,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfEnvironmentVariable;
 import org.junit.jupiter.api.io.TempDir;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
@@ -24,7 +25,6 @@ import software.amazon.awssdk.services.s3.S3Client;
 /** Runs the store against MinIO and SeaweedFS on the loopback address. */
 @Tag("slow")
 @Timeout(300)
-@EnabledIfEnvironmentVariable(named = "S3_SERVERS_BIN", matches = ".+")
 final class S3ServersTest {
   private static final String SECRET = "archive-secret";
   private static final int TWO_PARTS = S3Upload.PART_BYTES + 1000;
@@ -49,8 +49,8 @@ final class S3ServersTest {
     return new S3Access(new S3Options(), variables()).client();
   }
 
-  private void start(String command) throws Exception {
-    var builder = new ProcessBuilder("sh", "-c", "exec \"$S3_SERVERS_BIN\"/" + command);
+  private void start(Program program, String arguments) throws Exception {
+    var builder = new ProcessBuilder("sh", "-c", "exec \"$0\" " + arguments, program.command());
     builder.environment().putAll(variables());
     builder
         .environment()
@@ -98,9 +98,10 @@ final class S3ServersTest {
   }
 
   @Test
+  @Needs(Program.MINIO)
   void minioTakesPartsAndReturnsAfterAnOutage() throws Exception {
-    String minio = "minio server data --quiet --address 127.0.0.1:" + port;
-    start(minio);
+    String minio = "server data --quiet --address 127.0.0.1:" + port;
+    start(Program.MINIO, minio);
     try (ObjectStore store = Stores.open("s3://bucket/a b/c", variables());
         ObjectStore absent = Stores.open("s3://absent", variables());
         S3Client client = client()) {
@@ -116,17 +117,18 @@ final class S3ServersTest {
       Path content = Stores.randomFile(home, 10);
       kill();
       Stores.assertFails("cannot write s3://bucket/a b/c/late", () -> store.put("late", content));
-      start(minio);
+      start(Program.MINIO, minio);
       store.put("late", content);
       Stores.assertHolds(store, "late", content);
     }
   }
 
   @Test
+  @Needs(Program.SEAWEEDFS)
   void seaweedTakesPartsAndListsInPages() throws Exception {
     var weed =
         new StringBuilder(
-            "weed server -dir=. -ip=127.0.0.1 -ip.bind=127.0.0.1 -master.telemetry=false"
+            "server -dir=. -ip=127.0.0.1 -ip.bind=127.0.0.1 -master.telemetry=false"
                 + " -master.peers=none -master.volumeSizeLimitMB=64 -volume.max=30"
                 + " -volume.minFreeSpace=0 -filer.localSocket=filer.sock -s3"
                 + " -s3.localSocket=s3.sock -s3.port.iceberg=0");
@@ -135,7 +137,7 @@ final class S3ServersTest {
           " -%1$s.port=%2$s -%1$s.port.grpc=%3$s"
               .formatted(part, part.equals("s3") ? port : FreePort.take(), FreePort.take()));
     }
-    start(weed.toString());
+    start(Program.SEAWEEDFS, weed.toString());
     try (ObjectStore store = Stores.open("s3://bucket/a b/c", variables())) {
       Stores.assertContract(store, home, TWO_PARTS);
       List<String> names =
