@@ -3,10 +3,8 @@ package io.conclave.programs;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -18,7 +16,7 @@ final class ProgramTest {
   @TempDir private Path home;
 
   @Test
-  void aSuitableEtcdIsFoundBehindOthers() throws IOException {
+  void aSuitableEtcdIsFoundBehindOthers() throws Exception {
     install("new/etcd", "etcd Version: 3.7.1");
     Path old = install("old/etcd", "etcd Version: 3.4.23");
     String path = "../deploy/bin:" + home.resolve("new") + ":" + old.getParent();
@@ -27,7 +25,7 @@ final class ProgramTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"2.3.8", "3.4.2", "3.4.37", "3.5.16", "3.7.1"})
-  void anotherEtcdIsRefusedWithItsVersionAndTheRemedy(String version) throws IOException {
+  void anotherEtcdIsRefusedWithItsVersionAndTheRemedy(String version) throws Exception {
     Path etcd = install("etcd", "etcd Version: " + version);
     assertRefused(
         version + "'. Install it, and set ETCD to its path.",
@@ -43,7 +41,7 @@ final class ProgramTest {
   }
 
   @Test
-  void aProgramThatScriptsRunByNameMustComeFirst() throws IOException {
+  void aProgramThatScriptsRunByNameMustComeFirst() throws Exception {
     install("a/openssl", "LibreSSL 3.3.6");
     install("b/openssl", "OpenSSL 3.0.19");
     Map<String, String> variables = Map.of("PATH", home.resolve("a") + ":" + home.resolve("b"));
@@ -52,7 +50,7 @@ final class ProgramTest {
   }
 
   @Test
-  void aVariableChoosesAnyVersionByNameOrDirectory() throws IOException {
+  void aVariableChoosesAnyVersionByNameOrDirectory() throws Exception {
     Path helm = install("helm", "v3.1.0");
     Path weed = install("weed", "version 30GB 3.80 linux");
     String bin = home.toString();
@@ -68,10 +66,13 @@ final class ProgramTest {
     assertTrue(search.reason().contains(reason), search.reason());
   }
 
-  private Path install(String name, String version) throws IOException {
+  /** A shell writes the script: in this JVM, a child of another test could keep it busy. */
+  private Path install(String name, String version) throws Exception {
     Path file = home.resolve(name);
     Files.createDirectories(file.getParent());
-    Files.writeString(file, "#!/bin/sh\necho '" + version + "'\n");
-    return Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwx------"));
+    String write = "printf '#!/bin/sh\\necho %s\\n' \"$1\" >\"$0\" && chmod +x \"$0\"";
+    assertEquals(
+        0, TestProcess.builder("sh", "-c", write, file.toString(), version).start().waitFor());
+    return file;
   }
 }

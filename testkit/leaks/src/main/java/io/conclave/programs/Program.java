@@ -28,14 +28,14 @@ public enum Program {
       "etcd /usr/bin/etcd",
       "ETCD",
       "--version",
-      Program.ETCD_VERSIONS,
-      "etcd 3.4.16 to 3.4.23 (etcd-server of Debian 12, or etcd of conda-forge)"),
+      Program.ETCD_VERSION,
+      "etcd 3.4.23 (etcd-server of Debian 12)"),
   ETCDCTL(
       "etcdctl /usr/bin/etcdctl",
       "ETCDCTL",
       "version",
-      Program.ETCD_VERSIONS,
-      "etcdctl 3.4.16 to 3.4.23 (etcd-client of Debian 12, or etcd of conda-forge)"),
+      Program.ETCD_VERSION,
+      "etcdctl 3.4.23 (etcd-client of Debian 12)"),
   /** Suffices for {@code deploy/tls/make-certificates}. */
   ANY_OPENSSL(
       "openssl",
@@ -83,7 +83,9 @@ public enum Program {
   ARM_JAVA("", "CONCLAVE_ARM_JDK/bin/java", "", "", "a Java for Arm, as .ci/arm.sh provides it"),
   QEMU("qemu-aarch64-static", "", "--version", "", "qemu-user-static");
 
-  private static final String ETCD_VERSIONS = "[Vv]ersion: 3\\.4\\.(1[6-9]|2[0-3])$";
+  /** Even the patch releases of 3.4 differ in what the tests compare. */
+  private static final String ETCD_VERSION = "[Vv]ersion: 3\\.4\\.23$";
+
   private static final int SCRIPT_BYTES_MAX = 4096;
   private static final Map<Program, Search> SEARCHES = new ConcurrentHashMap<>();
 
