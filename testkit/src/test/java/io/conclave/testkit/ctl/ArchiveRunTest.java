@@ -2,7 +2,6 @@ package io.conclave.testkit.ctl;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.conclave.base.Bytes;
 import io.conclave.ctl.archive.Archive;
@@ -39,6 +38,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Tag("slow")
 class ArchiveRunTest {
+
+  /** A member retains compacted changes for at least this long. */
+  private static final Duration RETAINED = Duration.ofSeconds(10);
 
   @TempDir private Path home;
   private String endpoint = "";
@@ -160,19 +162,19 @@ class ArchiveRunTest {
         ConclaveCluster.builder().withAdditionalArgs(certificates.flags().subList(0, 4)).start()) {
       endpoint = "https://" + cluster.member(0).clientEndpoint().getAuthority();
       ctl("get k " + String.join(" ", certificates.clientFlags()));
-      var shortTimeout = new HashMap<>(variables("3"));
-      shortTimeout.put("ETCDCTL_COMMAND_TIMEOUT", "3s");
-      String error =
-          Etcdctl.ours(
-                  shortTimeout,
-                  "",
-                  List.of(
-                      "archive",
-                      "run",
-                      home.resolve("archive").toString(),
-                      certificates.clientFlags().getFirst()))
-              .err();
-      assumeTrue(!error.contains("no response in time"), "the handshake took too long");
+      // The command retries until its timeout. If that ends a handshake, the cause stays unknown.
+      String error;
+      int seconds = 3;
+      do {
+        var shortTimeout = new HashMap<>(variables("3"));
+        shortTimeout.put("ETCDCTL_COMMAND_TIMEOUT", seconds + "s");
+        String authority = certificates.clientFlags().getFirst();
+        List<String> words =
+            List.of("archive", "run", home.resolve("archive").toString(), authority);
+        error = Etcdctl.ours(shortTimeout, "", words).err();
+        seconds *= 2;
+      } while (error.contains("no response in time")
+          && seconds < ProcessCluster.PATIENCE.toSeconds());
       assertTrue(error.contains("client certificate (--cert, --key)"), error);
     }
   }
@@ -181,17 +183,22 @@ class ArchiveRunTest {
   void aCompactionToTheCurrentRevisionOfConclaveLeavesNoGap() throws Exception {
     try (var cluster = ConclaveCluster.builder().start()) {
       endpoint = cluster.member(0).clientEndpoint().toString();
-      archiveUntil(timeline -> true);
-      for (int i = 0; i < 3; i++) {
-        ctl("put k " + "v".repeat(2000));
-      }
-      long start = System.nanoTime();
-      long revision = cluster.compact();
-      Timeline reached = archiveUntil(timeline -> timeline.last() >= revision);
-      assumeTrue(
-          Duration.ofNanos(System.nanoTime() - start).toSeconds() < 10,
-          "the member no longer had to retain the changes");
-      assertEquals(1, reached.number());
+      long deadline = System.nanoTime() + ProcessCluster.PATIENCE.toNanos();
+      Timeline reached = archiveUntil(timeline -> true);
+      Timeline before;
+      boolean wasLate;
+      // An archiver that came too late has rightly begun an empty timeline, and gets another try.
+      do {
+        before = reached;
+        for (int i = 0; i < 3; i++) {
+          ctl("put k " + "v".repeat(2000));
+        }
+        long start = System.nanoTime();
+        long revision = cluster.compact();
+        reached = archiveUntil(timeline -> timeline.last() >= revision);
+        wasLate = System.nanoTime() - start >= RETAINED.toNanos();
+      } while (wasLate && reached.number() > before.number() && System.nanoTime() < deadline);
+      assertEquals(before.number(), reached.number());
       assertEquals(3, entries(reached).size());
     }
   }
