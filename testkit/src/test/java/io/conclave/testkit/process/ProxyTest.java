@@ -30,6 +30,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -46,6 +47,9 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 final class ProxyTest {
   private static final String ENDPOINTS = "/v2/config/local/proxy";
+
+  /** The proxy resumes only a watch that has lasted this long. */
+  private static final Duration RESUMED_AFTER = Duration.ofMillis(100);
 
   @TempDir private static Path home;
   private static ProcessCluster cluster;
@@ -169,15 +173,18 @@ final class ProxyTest {
   @Tag("campaign")
   void aQuietWatchGoesOnWithAnotherMember() throws Exception {
     MemberProcess asked = firstAsked();
+    awaitWatches(asked, 0);
     // The index as clients in Go send it; they mean from now on.
     try (WireConnection watch = watch(proxy, "/v2/keys/late?wait=true&waitIndex=0");
         WireConnection silent = WireConnection.open(proxy.clientUrl(), ProcessCluster.PATIENCE)) {
       silent.send(WireRequest.get("/v1/watch/late")); // its resume index is unknown
-      Thread.sleep(200); // one that is cut at once stays so
+      awaitWatches(asked, 2);
+      long resumable = System.nanoTime() + RESUMED_AFTER.toNanos();
       proxy.pause();
       asked.kill();
       cluster.awaitLeader();
       Keys.of(cluster.others(asked).getFirst()).set("late", "1");
+      cluster.awaitFact("watches that are old enough", () -> System.nanoTime() > resumable);
       proxy.resume();
       assertTrue(watch.readBody().utf8().contains("\"key\":\"/late\""));
       assertCut(silent::readHead);
@@ -186,6 +193,12 @@ final class ProxyTest {
       cluster.start(asked);
       asked.awaitReady();
     }
+  }
+
+  private static void awaitWatches(MemberProcess member, int count) throws Exception {
+    cluster.awaitFact(
+        count + " watches",
+        () -> ProcessCluster.ask(member, "/v2/stats/store").contains("\"watchers\":" + count));
   }
 
   private static boolean tellsItsHead(String target) {
@@ -345,9 +358,10 @@ final class ProxyTest {
   void allMembersAreReplacedWhileAClientWrites() throws Exception {
     AtomicBoolean done = new AtomicBoolean();
     Map<String, Integer> refusals = new ConcurrentHashMap<>();
-    CompletableFuture<Integer> written =
-        CompletableFuture.supplyAsync(
-            () -> writeUntil(done, refusals), thread -> new Thread(thread).start());
+    AtomicInteger written = new AtomicInteger();
+    CompletableFuture<Void> writer =
+        CompletableFuture.runAsync(
+            () -> writeUntil(done, written, refusals), thread -> new Thread(thread).start());
     String endpoints = ProcessCluster.ask(proxy, ENDPOINTS);
     List<MemberProcess> founders = new ArrayList<>(cluster.members());
     founders.sort(Comparator.comparing(member -> first(endpoints, member)));
@@ -361,8 +375,13 @@ final class ProxyTest {
       Members.of(other).remove(old);
       assertEquals(OptionalInt.of(0), old.awaitExit(ProcessCluster.PATIENCE), old::logTail);
     }
-    Thread.sleep(1_000);
-    done.set(true);
+    int enough = written.get() + 100;
+    try {
+      cluster.awaitFact("writes through the new members", () -> written.get() > enough);
+    } finally {
+      done.set(true);
+    }
+    writer.get();
     int count = written.get();
     System.out.println(
         "written while all members were replaced: " + count + ", refused: " + refusals);
@@ -381,24 +400,23 @@ final class ProxyTest {
   }
 
   /** Writes keys one by one, and retries each until it is acknowledged. */
-  private static int writeUntil(AtomicBoolean done, Map<String, Integer> refusals) {
-    int number = 0;
+  private static void writeUntil(
+      AtomicBoolean done, AtomicInteger written, Map<String, Integer> refusals) {
     while (!done.get()) {
       String problem;
       try {
-        WireResponse response = Keys.of(proxy).trySet("replaced/" + number, "1");
+        WireResponse response = Keys.of(proxy).trySet("replaced/" + written.get(), "1");
         int status = response.head().status();
         problem = status <= 201 ? "" : status + " " + response.body().utf8();
       } catch (IOException broken) {
         problem = broken.toString();
       }
       if (problem.isEmpty()) {
-        number++;
+        written.incrementAndGet();
       } else {
         refusals.merge(problem, 1, Integer::sum);
       }
     }
-    return number;
   }
 
   private static MemberProcess prepare(String name) throws IOException {
