@@ -267,7 +267,7 @@ public final class MemberProcess implements AutoCloseable {
 
   private void signal(String signal) throws IOException, InterruptedException {
     requireAlive();
-    Process kill = new ProcessBuilder("kill", "-" + signal, Long.toString(pid())).start();
+    Process kill = new ProcessBuilder("sh", "-c", "kill -" + signal + " " + pid()).start();
     if (kill.waitFor() != 0) {
       throw new IOException("cannot send SIG" + signal + " to " + name);
     }

@@ -260,7 +260,7 @@ final class CommandReplay implements AutoCloseable {
   private static void signal(Process process, String signal)
       throws IOException, InterruptedException {
     if (process.isAlive()) {
-      new ProcessBuilder("kill", "-" + signal, Long.toString(process.pid())).start().waitFor();
+      new ProcessBuilder("sh", "-c", "kill -" + signal + " " + process.pid()).start().waitFor();
     }
   }
 
