@@ -33,7 +33,8 @@ public final class Admissions {
   private static final long CONSENT_MILLIS = 600_000;
   private static final String NO_PROOF =
       "a joining member must prove itself: give all members the same --auto-join-secret-file, or"
-          + " instead peer certificates of a CA";
+          + " instead peer certificates of a CA; or admit it with member add, after member"
+          + " remove if it has an entry";
 
   private final Map<String, List<String>> initialCluster;
   private final Port port;
@@ -118,13 +119,8 @@ public final class Admissions {
       }
       if (facts.members().stream()
           .anyMatch(entry -> JoinRules.isUnusedAt(entry, process.peerUrls()))) {
-        // An operator has made its entry, so it needs only the proof.
-        verdicts.add(
-            new Verdict(
-                process.ticket(),
-                MemberId.NONE,
-                false,
-                lacksProof(facts, candidate) ? NO_PROOF : ""));
+        // An operator has made its entry. A process of release 1.2.0 still waits for this consent.
+        verdicts.add(new Verdict(process.ticket(), MemberId.NONE, false, ""));
         continue;
       }
       Verdict verdict = judge(facts, candidate);
@@ -194,7 +190,7 @@ public final class Admissions {
     if (!isDeclared(facts, process)) {
       return "this peer URL is declared for a member with another --name";
     }
-    if (lacksProof(facts, candidate)) {
+    if (facts.needsProof() && !candidate.proven()) {
       return NO_PROOF;
     }
     if (facts.entryAt(process.peerUrls()).isEmpty()) {
@@ -219,10 +215,6 @@ public final class Admissions {
       }
     }
     return "";
-  }
-
-  private static boolean lacksProof(Facts facts, Candidate candidate) {
-    return facts.needsProof() && !candidate.proven();
   }
 
   private boolean isDeclared(Facts facts, Empty process) {

@@ -57,7 +57,7 @@ public final class JoinRules {
     Optional<Running> leader = running.stream().filter(Running::leads).findFirst();
     if (leader.isPresent()) {
       return leader.get().members().stream()
-          .filter(entry -> isFor(entry, self, leader.get()))
+          .filter(entry -> isFor(entry, self))
           .<Step>map(entry -> new Step.Join(entry.id(), leader.get()))
           .findFirst()
           .orElseGet(() -> new Step.Hold(Wait.JOIN_NOT_ADMITTED, objections(self, peers)));
@@ -101,11 +101,12 @@ public final class JoinRules {
         .anyMatch(entry -> entry.peerUrls().equals(peerUrls));
   }
 
-  /** Whether {@code process} may start under the id of {@code entry}. */
-  private static boolean isFor(ClusterMember entry, Empty process, Running leader) {
-    return entry.id().equals(process.ticket())
-        || (isUnusedAt(entry, process.peerUrls())
-            && leader.verdictOn(process.ticket()).filter(Verdict::consents).isPresent());
+  /**
+   * Whether {@code process} may start under the id of {@code entry}. An operator's entry needs no
+   * verdict, as it needs none without {@code --auto-join}.
+   */
+  private static boolean isFor(ClusterMember entry, Empty process) {
+    return entry.id().equals(process.ticket()) || isUnusedAt(entry, process.peerUrls());
   }
 
   /** Only the entries of {@code member add} lack a name, and they get one before they may vote. */

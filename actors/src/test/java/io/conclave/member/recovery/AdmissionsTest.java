@@ -73,15 +73,19 @@ final class AdmissionsTest {
   }
 
   @Test
-  void anOperatorsEntryNeedsOnlyTheProof() {
+  void anOperatorsEntryNeedsNoProof() {
     membership =
         Membership.of(List.of(voter(1), voter(2), new Membership.Member(OLD, "", urls(3), true)));
-    for (boolean proven : List.of(false, true)) {
-      isProven = proven;
-      var report =
-          new JoinReport.Running(1, new MemberId(1), true, "", members(), Set.of(), refused());
-      assertEquals(
-          proven, JoinRules.next(process, true, true, Map.of("m1", report)) instanceof Step.Join);
+    isProven = false;
+    assertTrue(refused().getFirst().consents(), "a process of 1.2.0 waits for the consent");
+    var ofOlderLeader = new Verdict(process.ticket(), MemberId.NONE, false, "no proof");
+    for (List<Verdict> verdicts : List.of(List.<Verdict>of(), List.of(ofOlderLeader))) {
+      var report = new Running(1, new MemberId(1), true, "", members(), Set.of(), verdicts);
+      Map<String, JoinReport> peers = Map.of("m1", report);
+      assertEquals(new Step.Join(OLD, report), JoinRules.next(process, false, true, peers));
+      for (Empty other : List.of(process("m2", 2, 20), process("m3", 4, 40))) {
+        assertInstanceOf(Step.Hold.class, JoinRules.next(other, false, true, peers));
+      }
     }
   }
 

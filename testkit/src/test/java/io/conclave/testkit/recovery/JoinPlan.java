@@ -10,17 +10,25 @@ import java.util.stream.Stream;
  * One case for members with {@code --auto-join}.
  *
  * @param directories the directory that each machine finds, in the order of the starts
- * @param isListed false if the empty members are declared only by their entries in the cluster
  * @param step the number of decisions and disk writes, on all machines, after which the mishap hits
  *     the victim
  */
 record JoinPlan(
-    List<Kind> directories, Start start, boolean isListed, Mishap mishap, int victim, int step) {
+    List<Kind> directories, Start start, Admission admission, Mishap mishap, int victim, int step) {
   enum Start {
     TOGETHER,
     ONE_BY_ONE,
     /** The cluster is running when the directories are exchanged. */
     RUNNING
+  }
+
+  /** What entitles the empty members to join. */
+  enum Admission {
+    LISTED,
+    /** They are declared only by their entries in the cluster. */
+    UNLISTED,
+    /** They lack the secret, and an operator replaces their entries. */
+    BY_OPERATOR
   }
 
   enum Mishap {
@@ -55,10 +63,15 @@ record JoinPlan(
       int empty = Collections.frequency(directories, Kind.EMPTY);
       if (empty > 0 && Collections.frequency(directories, Kind.OLD_COPY) <= size / 2) {
         for (Start start : Start.values()) {
-          plans.add(new JoinPlan(directories, start, true, Mishap.NONE, 0, 0));
+          plans.add(new JoinPlan(directories, start, Admission.LISTED, Mishap.NONE, 0, 0));
         }
         if (empty <= size / 2) {
-          plans.add(new JoinPlan(directories, Start.RUNNING, false, Mishap.NONE, 0, 0));
+          plans.add(
+              new JoinPlan(directories, Start.RUNNING, Admission.UNLISTED, Mishap.NONE, 0, 0));
+        }
+        if (empty == 1 && !directories.contains(Kind.OLD_COPY)) {
+          plans.add(
+              new JoinPlan(directories, Start.RUNNING, Admission.BY_OPERATOR, Mishap.NONE, 0, 0));
         }
       }
     }
@@ -78,7 +91,7 @@ record JoinPlan(
               case CRASH, OUTAGE, PARTITION, WIPE -> true;
             };
         for (int at = 0; applies && at <= steps; at++) {
-          plans.add(new JoinPlan(directories, start, isListed, each, place, at));
+          plans.add(new JoinPlan(directories, start, admission, each, place, at));
         }
       }
     }

@@ -26,6 +26,7 @@ final class JoinTrial {
   private final JoiningMachines cluster;
   private final List<String> acknowledged = new ArrayList<>();
   private List<Volume> originals = List.of();
+  private long nextId = 0x100;
   private int firstStep;
   private boolean hasStruck;
 
@@ -65,7 +66,7 @@ final class JoinTrial {
 
   private void start() {
     places()
-        .filter(place -> !plan.isListed() && is(place, Kind.EMPTY))
+        .filter(place -> plan.admission() == JoinPlan.Admission.UNLISTED && is(place, Kind.EMPTY))
         .forEach(cluster.unlisted::add);
     boolean isRunning = plan.start() == JoinPlan.Start.RUNNING;
     if (isRunning) {
@@ -88,6 +89,13 @@ final class JoinTrial {
       if (!isRunning || !is(place, Kind.CURRENT)) {
         cluster.start(place);
       }
+    }
+    if (plan.admission() == JoinPlan.Admission.BY_OPERATOR) {
+      int place = plan.directories().indexOf(Kind.EMPTY);
+      cluster.unproven.add(place);
+      machines.run(TARGET_SECONDS);
+      require(cluster.joined.isEmpty(), "a process has joined without the secret");
+      replaceEntry(place);
     }
     firstStep = cluster.steps();
     machines.afterTask = this::disturb;
@@ -185,6 +193,7 @@ final class JoinTrial {
     }
     if (keepsQuorum()) {
       addForgottenMembers();
+      repeatOperatorsSteps();
       require(
           places().allMatch(this::isSettled), "a member does not vote, exits " + machines.exits);
     }
@@ -207,18 +216,47 @@ final class JoinTrial {
             || (plan.mishap() != Mishap.NONE && !cluster.unlisted.equals(Set.of(plan.victim())));
     for (int place : cluster.unlisted) {
       if (hasVoterFailed && cluster.empty.contains(place)) {
-        var entry =
-            new Membership.Member(
-                new MemberId(0x100L + place), "", JoiningMachines.urls(place), true);
-        machines
-            .running
-            .values()
-            .iterator()
-            .next()
-            .propose(new Proposal.Change(new Change.Add(entry)));
+        addEntry(place);
         machines.run(PAUSE_SECONDS);
       }
     }
+  }
+
+  /** The operator starts over if the addition was lost, or the new member's directory. */
+  private void repeatOperatorsSteps() {
+    for (int place : cluster.unproven) {
+      if (entryAt(place).isEmpty()
+          ? cluster.empty.contains(place)
+          : plan.hits(Mishap.WIPE, place) && !machines.running.containsKey(place)) {
+        cluster.empty.add(place);
+        cluster.start(place);
+        replaceEntry(place);
+        machines.run(PAUSE_SECONDS);
+      }
+    }
+  }
+
+  private void replaceEntry(int place) {
+    entryAt(place).ifPresent(id -> anyMember().propose(new Proposal.Change(new Change.Remove(id))));
+    machines.run(1);
+    addEntry(place);
+  }
+
+  private void addEntry(int place) {
+    var entry =
+        new Membership.Member(new MemberId(nextId++), "", JoiningMachines.urls(place), true);
+    anyMember().propose(new Proposal.Change(new Change.Add(entry)));
+  }
+
+  private Optional<MemberId> entryAt(int place) {
+    return anyMember().tree().membership().members().values().stream()
+        .filter(entry -> entry.peerUrls().equals(JoiningMachines.urls(place)))
+        .map(Membership.Member::id)
+        .findFirst();
+  }
+
+  private MemberRun anyMember() {
+    return machines.running.values().iterator().next();
   }
 
   /** Whether the member votes, or has stopped because its directory is outdated. */

@@ -30,6 +30,9 @@ final class JoiningMachines {
   /** The places that only their own {@code --initial-cluster} lists. */
   final Set<Integer> unlisted = new TreeSet<>();
 
+  /** The places whose processes lack the secret. */
+  final Set<Integer> unproven = new TreeSet<>();
+
   /** The ids under which processes have joined, in order. */
   final List<MemberId> joined = new ArrayList<>();
 
@@ -114,7 +117,7 @@ final class JoiningMachines {
       return Optional.empty();
     }
     waiting.get(placeOf(urls)).challengedMillis = millis();
-    return Optional.of(new Candidate(process, true));
+    return Optional.of(new Candidate(process, !unproven.contains(placeOf(urls))));
   }
 
   /** Each process has a turn at every second tick on average, so their order varies. */
@@ -154,6 +157,12 @@ final class JoiningMachines {
             Optional.of(Volume.founder(place, machines.volumes.size(), false, machines.random));
       }
       case Step.Join(MemberId id, Running cluster) -> {
+        // An operator's entry outlives a process that ends before it has become a voter.
+        if (unproven.contains(place)
+            && machines.running.values().stream()
+                .noneMatch(member -> member.loop.core().membership().isVoter(id))) {
+          joined.remove(id);
+        }
         joined.add(id);
         process.decided = Optional.of(Volume.joiner(cluster.clusterId(), id, machines.random));
       }
