@@ -95,6 +95,21 @@ public record Console(
     return Optional.of(Words.of(Bytes.adopt(line.toByteArray())));
   }
 
+  /** Returns whether standard input has ended. It waits for a pipe, but consumes nothing. */
+  public boolean lacksInput() {
+    if (!in.markSupported() || terminal()) {
+      return false;
+    }
+    try {
+      in.mark(1);
+      boolean hasEnded = in.read() < 0;
+      in.reset();
+      return hasEnded;
+    } catch (IOException closed) {
+      return true;
+    }
+  }
+
   /** Returns this console with an empty standard input. */
   public Console withoutInput() {
     return new Console(InputStream.nullInputStream(), out, err, variables, isEtcd37);

@@ -1,0 +1,50 @@
+package io.conclave.ctl.http;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.conclave.client.ClusterClient.Credentials;
+import io.conclave.ctl.process.Console;
+import io.conclave.ctl.process.Failure;
+import io.conclave.ctl.syntax.Arguments;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+final class ConnectionOptionsTest {
+  @ParameterizedTest
+  @CsvSource({
+    "root,       app,      variable, piped|value, piped,    value",
+    "root,       app:own,  variable, piped|value, piped,    value",
+    "root,       root:own, '',       piped|value, piped,    value",
+    "root,       app,      variable, '',          variable, ''",
+    "root,       root,     variable, value,       variable, value",
+    "root,       root:own, variable, value,       variable, value",
+    "root,       '',       variable, value,       variable, value",
+    "root:given, app,      variable, value,       given,    value"
+  })
+  void theVariablesOfAnotherUserYieldToAPipedPassword(
+      String flag, String user, String password, String input, String chosen, String unread)
+      throws Failure {
+    var printed = new ByteArrayOutputStream();
+    var out = new PrintStream(printed, true, UTF_8);
+    var console =
+        new Console(
+            new ByteArrayInputStream(input.replace('|', '\n').getBytes(UTF_8)),
+            out,
+            out,
+            Map.of("ETCDCTL_USER", user, "ETCDCTL_PASSWORD", password));
+    Arguments arguments = Arguments.parse(List.of("-u", flag, "set", "/key"));
+    for (int connection = 0; connection < 2; connection++) {
+      assertEquals(
+          new Credentials("root", chosen),
+          ConnectionOptions.credentials(arguments, console).orElseThrow());
+    }
+    assertEquals(unread, console.rest().utf8());
+    assertEquals(chosen.equals("piped") ? "Password:" : "", printed.toString(UTF_8).strip());
+  }
+}
