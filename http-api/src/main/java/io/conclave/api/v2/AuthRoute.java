@@ -10,6 +10,7 @@ import io.conclave.auth.AuthChange;
 import io.conclave.auth.AuthChange.Reason;
 import io.conclave.auth.AuthChange.Result;
 import io.conclave.auth.AuthState;
+import io.conclave.auth.GuestChanges;
 import io.conclave.auth.Role;
 import io.conclave.auth.User;
 import io.conclave.base.Bytes;
@@ -277,9 +278,32 @@ public final class AuthRoute {
     Optional<Result.Refused> refusal = access.refusalOf(access.auth(), change);
     return refusal.isPresent()
         ? Responses.now(changed(refusal.get()))
-        : access
-            .propose(request, allowed, new Command.ChangeAuth(change), this::propose)
-            .thenApply(this::changed);
+        : propose(change, request, allowed)
+            .thenCompose(reply -> complete(change, reply, request, allowed));
+  }
+
+  /** Responds with the outcome of a change, unless {@link GuestChanges} overrules its refusal. */
+  private CompletionStage<HttpResponse> complete(
+      AuthChange change, MemberReply<Outcome> reply, HttpRequest request, Access allowed) {
+    if (!(reply instanceof MemberReply.Done(Outcome.AuthChanged(Result.Refused refusal), var at))) {
+      return Responses.now(changed(reply));
+    }
+    if (GuestChanges.needsCreation(access.auth(), change, refusal.reason())) {
+      // The creation is refused if a concurrent grant was faster, and this grant still applies.
+      return propose(GuestChanges.CREATION, request, allowed)
+          .thenCompose(
+              created ->
+                  created instanceof MemberReply.Done
+                      ? propose(change, request, allowed).thenApply(this::changed)
+                      : Responses.now(changed(created)));
+    }
+    return Responses.now(
+        changed(GuestChanges.alreadyDone(access.auth(), change, refusal.reason()).orElse(refusal)));
+  }
+
+  private CompletionStage<MemberReply<Outcome>> propose(
+      AuthChange change, HttpRequest request, Access allowed) {
+    return access.propose(request, allowed, new Command.ChangeAuth(change), this::propose);
   }
 
   private CompletionStage<MemberReply<Outcome>> propose(Command command) {

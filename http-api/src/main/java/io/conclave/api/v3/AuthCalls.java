@@ -10,6 +10,7 @@ import io.conclave.auth.AuthChange;
 import io.conclave.auth.AuthChange.Result;
 import io.conclave.auth.AuthState;
 import io.conclave.auth.EtcdTokens;
+import io.conclave.auth.GuestChanges;
 import io.conclave.auth.Role;
 import io.conclave.auth.Role.Names;
 import io.conclave.auth.Role.Permissions;
@@ -422,7 +423,7 @@ public final class AuthCalls implements Calls {
     return gateways
         .member()
         .propose(CommandCodec.encode(command), gateways.deadlineNanos())
-        .thenApply(reply -> changed(context, reply, response));
+        .thenApply(reply -> changed(context, change, reply, response));
   }
 
   /**
@@ -444,10 +445,13 @@ public final class AuthCalls implements Calls {
         : change;
   }
 
-  private Reply changed(CallContext context, MemberReply<Outcome> reply, Response response) {
+  private Reply changed(
+      CallContext context, AuthChange change, MemberReply<Outcome> reply, Response response) {
     return switch (reply) {
       case MemberReply.Done(Outcome.AuthChanged(Result.Refused refusal), var at) ->
-          refused(context, refusal, response);
+          GuestChanges.alreadyDone(access.shared().auth(), change, refusal.reason()).isPresent()
+              ? done(response)
+              : refused(context, refusal, response);
       case MemberReply.Done(Outcome.Forbidden(), LogPosition at) ->
           new Reply.Failed(V3Access.refusal(context.caller));
       case MemberReply.Done(Outcome.AuthChanged changed, var at) -> done(response);

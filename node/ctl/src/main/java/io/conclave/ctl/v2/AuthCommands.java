@@ -25,6 +25,9 @@ public final class AuthCommands {
   private static final String USERS = "/v2/auth/users";
   private static final String ROLES = "/v2/auth/roles";
   private static final String ENABLE = "/v2/auth/enable";
+  private static final String GUEST = "guest";
+  private static final String NO_GUEST =
+      "There is no role guest, so anonymous clients have no access at all.";
 
   private final Arguments arguments;
   private final Console console;
@@ -147,7 +150,9 @@ public final class AuthCommands {
   public void removeRole() throws Failure {
     String name = role();
     Cluster cluster = connect();
-    if (!isGuestOfClosedStore(name, cluster)) {
+    if (isGuestOfClosedStore(name, cluster)) {
+      console.err().println(NO_GUEST);
+    } else {
       change(cluster, new Request("DELETE", at(ROLES, name), Map.of(), Bytes.EMPTY));
     }
     out.println("Role " + name + " removed");
@@ -177,11 +182,11 @@ public final class AuthCommands {
     }
     String name = role();
     Cluster cluster = connect();
-    if (change.equals("revoke") && isGuestOfClosedStore(name, cluster)) {
-      out.println("Role " + name + " updated");
-      return;
+    Response known = cluster.send(Request.get(at(ROLES, name)), true);
+    boolean lacksGuest = name.equals(GUEST) && known.status() == 404;
+    if (!lacksGuest) {
+      MemberCommands.json(known);
     }
-    get(cluster, at(ROLES, name));
     String list = Json.list(List.of(path));
     String keys =
         "{\"kv\":{\"read\":"
@@ -189,23 +194,43 @@ public final class AuthCommands {
             + ",\"write\":"
             + (write || both ? list : "null")
             + "}}";
-    String body = "{\"role\":" + Json.quote(name) + ",\"" + change + "\":" + keys + "}";
-    put(cluster, at(ROLES, name), body);
+    boolean grants = change.equals("grant");
+    boolean isClosed = lacksGuest && isGuestOfClosedStore(name, cluster);
+    if (grants || !isClosed) {
+      String field = isClosed ? "permissions" : change; // The former creates the role.
+      String body = "{\"role\":" + Json.quote(name) + ",\"" + field + "\":" + keys + "}";
+      put(cluster, at(ROLES, name), body);
+    }
+    if (lacksGuest && !grants) {
+      console
+          .err()
+          .println(NO_GUEST + " To let them read, run: role grant guest --path '/*' --read");
+    }
     out.println("Role " + name + " updated");
   }
 
-  /** Scripts restrict the role guest after {@link #enable}, and must not fail if it made none. */
+  /**
+   * Scripts change the role guest after {@link #enable}, and must not fail if it made none. Members
+   * up to release 1.2.0 refuse such changes.
+   */
   private boolean isGuestOfClosedStore(String name, Cluster cluster) throws Failure {
     Cluster quiet = cluster.withoutDebug();
-    boolean isClosed =
-        name.equals("guest")
-            && ApiChoice.isAutomatic(console)
-            && quiet.send(Request.get(at(ROLES, name)), true).status() == 404
-            && get(quiet, ENABLE).at("enabled").isTrue();
-    if (isClosed) {
-      console.err().println("There is no role guest, so anonymous clients have no access at all.");
-    }
-    return isClosed;
+    return name.equals(GUEST)
+        && ApiChoice.isAutomatic(console)
+        && quiet.send(Request.get(at(ROLES, name)), true).status() == 404
+        && get(quiet, ENABLE).at("enabled").isTrue();
+  }
+
+  /** Whether an operator has chosen what guests may do. The default role may write all keys. */
+  private static boolean hasRestrictedGuest(Cluster cluster) throws Failure {
+    Response guest = cluster.send(Request.get(at(ROLES, GUEST)), true);
+    return guest.status() == 200
+        && !MemberCommands.json(guest)
+            .at("permissions")
+            .at("kv")
+            .at("write")
+            .texts()
+            .contains("/*");
   }
 
   public void enable() throws Failure {
@@ -240,6 +265,7 @@ public final class AuthCommands {
       try {
         if (!cluster.hasOneStore()
             || get(cluster, ENABLE).at("enabled").isTrue()
+            || hasRestrictedGuest(cluster)
             || !client.reachesMember()) {
           return false;
         }
