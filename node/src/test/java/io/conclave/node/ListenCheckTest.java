@@ -110,8 +110,8 @@ final class ListenCheckTest {
   @EnabledOnOs(value = OS.LINUX, disabledReason = "expects Linux's rules and texts for bind")
   void anAddressOfAnotherMachineIsNamed() {
     assertEquals(
-        "listen tcp 192.0.2.1:1: bind: cannot assign requested address",
-        refused("http://192.0.2.1:1", "http://127.0.0.1:0"));
+        "listen tcp 192.0.2.1:2379: bind: cannot assign requested address",
+        refused("http://192.0.2.1:2379", "http://127.0.0.1:0"));
   }
 
   @Test
