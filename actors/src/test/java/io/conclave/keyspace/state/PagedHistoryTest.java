@@ -262,6 +262,16 @@ final class PagedHistoryTest {
   }
 
   @Test
+  void aCompactionIntoAPageKeepsItsLaterRevisions() {
+    long first = tree.revision() + 1;
+    updateOften("a", 200);
+    for (int i = 0; i < 200; i++) {
+      apply(new Command.Compact(first + i));
+      assertEquals(200 - i, watch(restarted(tree).changes(), first + i).size());
+    }
+  }
+
+  @Test
   void aReadLoadsNoPagesForTheChangesOfOtherKeys() {
     apply(put("/a/changed", "old"));
     apply(put("/a/deleted", "old"));

@@ -14,6 +14,7 @@ import io.conclave.member.peer.Incarnation;
 import io.conclave.member.peer.Origin;
 import io.conclave.raft.core.Effect;
 import io.conclave.raft.core.Input;
+import io.conclave.raft.core.LogEntry;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
@@ -25,7 +26,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Proposals that wait for the founders of a new cluster, or for an upgrade. */
+/** Proposals that wait for the founders of a new cluster, for an upgrade, or for the key space. */
 final class RequestsTest {
   private static final MemberId SELF = new MemberId(1);
 
@@ -67,6 +68,27 @@ final class RequestsTest {
     Failure notYet =
         new Failure.NotYet(old.unsupportedVersionMessage(CommandVersion.STANDBY.number));
     assertEquals(List.of(notYet, notYet, notYet), failures);
+  }
+
+  @Test
+  void aSnapshotDoesNotFailWhatTheKeySpaceIsAboutToAnswer() {
+    Requests requests =
+        new Requests(new Origin(7, SELF, new Incarnation(1, 1), new Boot(1, 7), 1), 1 << 20, 0);
+    requests.roleChanged(new Effect.RoleChanged(Role.FOLLOWER, 2, new MemberId(2)));
+    Client client = new Client(false, new ArrayList<>());
+    var command = CommandCodec.encode(new Command.Sync());
+    requests.propose(new Request.Propose(command, 100, client), KeySpace.initial(10));
+    List<Input> attempts = new ArrayList<>();
+    requests.attempt(attempts::add);
+    var id = ((Input.Propose) attempts.getFirst()).proposal().id();
+    requests.attachReplies(
+        List.of(
+            new LogEntry(
+                new LogPosition(2, 1), id, Stamp.ZERO, new LogEntry.Payload.Command(command))));
+    requests.snapshotInstalled();
+    assertEquals(List.of(), client.failures());
+    requests.abandon();
+    assertEquals(List.of(new Failure.Stopped()), client.failures());
   }
 
   @Test

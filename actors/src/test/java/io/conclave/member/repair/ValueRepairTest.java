@@ -11,6 +11,8 @@ import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.state.KeySpace;
+import io.conclave.member.peer.LocalPeer;
+import io.conclave.member.peer.PeerLane;
 import io.conclave.member.peer.PeerMessage.ValueRequest;
 import io.conclave.member.peer.PeerMessage.ValueResponse;
 import io.conclave.raft.core.MemberId;
@@ -21,6 +23,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Random;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** The repair protocol, the scrub and the survey, on trees with fake value files. */
@@ -121,6 +124,22 @@ final class ValueRepairTest implements ValueFetcher.Port {
     assertEquals(one.export(), self.export());
     assertEquals(self.damaged().size(), survey().unused().size());
     assertFalse(fetcher.isInRound());
+  }
+
+  @Test
+  void damageThatNoClientAwaitsIsRequestedFromAPeer() {
+    fill("/k", 1, 2000);
+    self.values.getFirst().damage();
+    LocalPeer own = new LocalPeer(3);
+    LocalPeer peer = new LocalPeer(1);
+    own.meet(peer);
+    var member =
+        new ValueRepair.Environment(
+            self, own.directory(), this::tree, () -> true, () -> Set.of(peer.id()), index -> {});
+    new ValueRepair(member, new ScrubPace(1 << 20, Duration.ofHours(1)), random).tick();
+    assertTrue(
+        peer.received(PeerLane.VALUES).stream()
+            .anyMatch(sent -> sent.message() instanceof ValueRequest));
   }
 
   @Test

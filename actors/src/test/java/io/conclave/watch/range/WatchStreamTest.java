@@ -153,6 +153,27 @@ final class WatchStreamTest {
   }
 
   @Test
+  void aWatchIsCanceledIfASnapshotSkipsItsChanges() {
+    watch(wish(7, KeyRange.of(Bytes.utf8("a"))), 0);
+    for (String key : List.of("a", "b", "c")) {
+      tree = tree.apply(new Command.Operate(put(key)), Stamp.ZERO).after();
+    }
+    long border = tree.index();
+    tree = tree.apply(new Command.Compact(border), Stamp.ZERO).after();
+    tree = tree.apply(new Command.Sync(), new Stamp(60_000, 0)).after();
+    watches.advance(tree);
+    assertEquals(Optional.of(new WatchResponse.Canceled(7, border, border, "")), stream.next());
+  }
+
+  @Test
+  void aWatchThatIsAheadOfThisMemberIsNotToldAnOlderRevision() {
+    watch(new WatchSpec(1, KeyRange.ALL, true, true, false, false, true), tree.index() + 5);
+    stream.notifyOfProgress();
+    stream.requestProgress();
+    assertEquals(Optional.empty(), stream.next());
+  }
+
+  @Test
   void progressIsToldBehindAllEvents() {
     watch(wish(0, KeyRange.ALL), 0);
     puts("a");
