@@ -24,6 +24,11 @@ public final class SafetyViolation extends AssertionError {
     return seed;
   }
 
+  /** Returns a line with the command that repeats the failed run. */
+  public String howToRepeat() {
+    return "run it again: deploy/bin/conclave-simulate --seed " + seed + " --seeds 1 --trace";
+  }
+
   /** Returns the last events before the failure, one per line. */
   public String trace() {
     return trace;

@@ -10,10 +10,14 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-final class SimulationTest {
-  private static final long FIRST_SEED = 1;
+public final class SimulationTest {
+  /** The first of the ordinary seeds, which each run of CI simulates. */
+  public static final long FIRST_SEED = 1;
+
+  /** The number of ordinary seeds. */
+  public static final long CAMPAIGN_SEEDS = 300;
+
   private static final long SEEDS = 1800;
-  private static final long CAMPAIGN_SEEDS = 300;
   private static final long FEW_SEEDS = 50;
   private static final long FEW_SEEDS_FROM = 5001;
   private static final long SOME_SEED = 7;
@@ -30,31 +34,36 @@ final class SimulationTest {
     run(FIRST_SEED, CAMPAIGN_SEEDS);
   }
 
-  /** Also shows that each fault and each rare path is really met. */
+  /**
+   * Starts at the seed {@code conclave.seed}. Also shows that each fault and each rare path is
+   * really met.
+   */
   @Test
   @Tag("nightly")
   void promisesHoldUnderEveryFaultAndProgressReturnsAfterwards() throws InterruptedException {
-    Campaign campaign = run(FIRST_SEED, SEEDS);
-    assertEquals(SEEDS, campaign.seeds());
-    assertEquals(List.of(), campaign.tally().missing());
+    long first = Long.getLong("conclave.seed", FIRST_SEED);
+    Campaign campaign = run(first, SEEDS);
+    assertEquals(
+        List.of(),
+        campaign.tally().missing(),
+        "run it again: deploy/bin/conclave-simulate --seed " + first + " --seeds " + SEEDS);
   }
 
   private static Campaign run(long firstSeed, long seeds) throws InterruptedException {
+    System.out.println("simulating from seed " + firstSeed + " on");
     long begun = System.nanoTime();
     Campaign campaign = new Campaign(firstSeed, seeds, begun + NANOS_MAX);
     campaign.run(Runtime.getRuntime().availableProcessors());
     double seconds = (System.nanoTime() - begun) / 1e9;
     System.out.printf("%s in %.1f s%n%s", campaign.summary(), seconds, campaign.tally());
     campaign.violation().ifPresent(SimulationTest::fail);
+    assertEquals(seeds, campaign.seeds(), "the time ended before the last seed");
     return campaign;
   }
 
   private static void fail(SafetyViolation violation) {
     System.out.println(violation.trace());
-    System.out.printf(
-        "run it again: deploy/bin/conclave-simulate --seed %d --seeds 1 --trace%n",
-        violation.seed());
-    throw violation;
+    throw new AssertionError(violation.howToRepeat() + "\n" + violation.getMessage(), violation);
   }
 
   /** Nothing but the seed decides, not even the process: hash codes and orders may differ there. */
