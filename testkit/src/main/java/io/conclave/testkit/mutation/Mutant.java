@@ -39,6 +39,13 @@ public final class Mutant {
   public static Mutant compile(
       SourcePatch patch, Path root, Class<? extends LongFunction<Optional<String>>> check)
       throws IOException {
+    MutantLoader loader = new MutantLoader(changedClasses(patch, root), check.getClassLoader());
+    return new Mutant(load(loader, check.getName()));
+  }
+
+  /** Returns the class files of the patched sources, by the name of the class. */
+  static Map<String, ByteArrayOutputStream> changedClasses(SourcePatch patch, Path root)
+      throws IOException {
     List<JavaFileObject> sources = new ArrayList<>();
     patch.apply(root).forEach((path, text) -> sources.add(new Source(path, text)));
     Map<String, ByteArrayOutputStream> classes = new HashMap<>();
@@ -52,7 +59,7 @@ public final class Mutant {
             "patch " + patch.name() + " does not compile: " + errors(findings));
       }
     }
-    return new Mutant(load(new MutantLoader(classes), check.getName()));
+    return classes;
   }
 
   /** The forked process of a Maven build has the real class path in a property of its own. */

@@ -11,8 +11,9 @@ final class MutantLoader extends ClassLoader {
 
   private final Map<String, ByteArrayOutputStream> changed;
 
-  MutantLoader(Map<String, ByteArrayOutputStream> changed) {
-    super(MutantLoader.class.getClassLoader());
+  /** Reads the classes that are not {@code changed} from {@code originals}. */
+  MutantLoader(Map<String, ByteArrayOutputStream> changed, ClassLoader originals) {
+    super(originals);
     this.changed = changed;
   }
 

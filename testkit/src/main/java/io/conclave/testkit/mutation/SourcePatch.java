@@ -8,27 +8,27 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
  * A deliberate bug as a small source patch in the format of {@code git diff}. The lines before the
- * first file describe the bug; one of them may say {@code killed by seed 17}.
+ * first file describe the bug; one of them may say {@code found by SomeTest#someMethod}.
  *
  * <p>Line numbers are ignored: the lines of a hunk must occur exactly once in their file, so that a
  * patch still applies when other parts of the file change.
  *
  * @param name the patch's file name without its extension
  * @param title one sentence that describes the bug
- * @param seed a seed that is known to detect the bug
+ * @param test the test that finds the bug; empty if the ordinary seeds of the simulation do
  * @param files the hunks, by file path relative to the project root
  */
 public record SourcePatch(
-    String name, String title, OptionalLong seed, Map<String, List<Hunk>> files) {
+    String name, String title, Optional<String> test, Map<String, List<Hunk>> files) {
   private static final String ENDING = ".patch";
-  private static final Pattern SEED = Pattern.compile("killed by seed (\\d+)");
+  private static final Pattern TEST = Pattern.compile("found by (\\w+#\\w+)");
 
   /** Consecutive lines and their replacement. */
   public record Hunk(List<String> before, List<String> after) {}
@@ -52,14 +52,14 @@ public record SourcePatch(
   }
 
   static SourcePatch parse(String name, List<String> lines) {
-    OptionalLong seed = OptionalLong.empty();
+    Optional<String> test = Optional.empty();
     Map<String, List<Hunk>> files = new TreeMap<>();
     List<Hunk> hunks = List.of();
     Hunk hunk = null;
     for (String line : lines) {
-      Matcher killer = SEED.matcher(line);
+      Matcher killer = TEST.matcher(line);
       if (files.isEmpty() && killer.find()) {
-        seed = OptionalLong.of(Long.parseLong(killer.group(1)));
+        test = Optional.of(killer.group(1));
       } else if (line.startsWith("+++ b/")) {
         hunks =
             files.computeIfAbsent(line.substring("+++ b/".length()), unused -> new ArrayList<>());
@@ -76,7 +76,7 @@ public record SourcePatch(
     if (files.isEmpty()) {
       throw new IllegalArgumentException(name + " changes nothing");
     }
-    return new SourcePatch(name, lines.getFirst(), seed, files);
+    return new SourcePatch(name, lines.getFirst(), test, files);
   }
 
   private static void add(Hunk hunk, String line) {

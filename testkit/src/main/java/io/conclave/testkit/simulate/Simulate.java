@@ -68,7 +68,7 @@ public final class Simulate implements Callable<Integer> {
       paramLabel = "NAME",
       description =
           "apply each of the named patches (or 'all') to the sources in turn, and search up to a"
-              + " minute for a seed that detects its bug")
+              + " minute, or through --seeds, for a seed that detects its bug")
   private List<String> bugs = List.of();
 
   @Option(
@@ -128,24 +128,22 @@ public final class Simulate implements Callable<Integer> {
     if (trace) {
       violation.printStackTrace(System.out);
     }
-    System.out.printf(
-        "run it again: deploy/bin/conclave-simulate --seed %d --seeds 1 --trace%n",
-        violation.seed());
+    System.out.println(violation.howToRepeat());
   }
 
   private int hunt() throws IOException {
     boolean survived = false;
     for (SourcePatch patch : SourcePatch.readAll(sources.resolve(patches))) {
       if (bugs.contains("all") || bugs.contains(patch.name())) {
-        BugHunt.Result result = BugHunt.hunt(patch, sources, firstSeed());
+        BugHunt.Result result = BugHunt.hunt(patch, sources, seed != null ? seed : 1, seedsMax());
         System.out.println(result);
-        survived |= result.seed().isEmpty();
+        survived |= result.survives();
       }
     }
     return survived ? 1 : 0;
   }
 
-  private OptionalLong firstSeed() {
-    return seed == null ? OptionalLong.empty() : OptionalLong.of(seed);
+  private OptionalLong seedsMax() {
+    return seeds == null ? OptionalLong.empty() : OptionalLong.of(seeds);
   }
 }

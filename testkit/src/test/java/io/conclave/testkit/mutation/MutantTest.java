@@ -3,32 +3,33 @@ package io.conclave.testkit.mutation;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.testkit.sim.SimulationTest;
 import io.conclave.testkit.sim.SimulatorProcess;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.OptionalLong;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Checks that the simulation detects each deliberate bug that has a recorded seed. After a change
- * of the core or of the simulator that seed may no longer find its bug; other seeds are then tried
- * for a minute. The printed table shows which seeds should be updated.
+ * Checks that CI would fail with each deliberate bug: through the test that its patch names, or
+ * else through the ordinary seeds of the simulation.
  */
 final class MutantTest {
   private static final Path ROOT = Path.of("..");
   private static final Path PATCHES = ROOT.resolve("testkit/src/test/resources/mutants");
 
-  /** Without these the simulation would prove nothing: each breaks a rule that safety rests on. */
+  /** These patches must exist, because each breaks a rule that safety rests on. */
   private static final Set<String> INDISPENSABLE =
       Set.of(
           "acknowledge-before-sync",
@@ -50,6 +51,8 @@ final class MutantTest {
           "vote-request-before-sync",
           "vote-twice");
 
+  @TempDir private Path scratch;
+
   @Test
   void everyPatchFitsTheSources() throws IOException {
     List<String> misfits = new ArrayList<>();
@@ -64,62 +67,80 @@ final class MutantTest {
   }
 
   @Test
-  @Tag("nightly")
-  void everyDeliberateBugIsFound() throws Exception {
-    List<SourcePatch> patches = new ArrayList<>(SourcePatch.readAll(PATCHES));
-    patches.removeIf(patch -> patch.seed().isEmpty());
-    Set<String> unseeded = new TreeSet<>(INDISPENSABLE);
-    patches.forEach(patch -> unseeded.remove(patch.name()));
-    assertEquals(Set.of(), unseeded, "these have no seed, or no patch");
-    List<String> survivors = new ArrayList<>();
-    for (BugHunt.Result result : huntAll(missedByQuickHunt(patches))) {
-      System.out.println(result);
-      if (result.seed().isEmpty()) {
-        survivors.add(result.patch().name());
-      }
+  void indispensablePatchesExist() throws IOException {
+    Set<String> missing = new TreeSet<>(INDISPENSABLE);
+    SourcePatch.readAll(PATCHES).forEach(patch -> missing.remove(patch.name()));
+    assertEquals(Set.of(), missing);
+  }
+
+  @Test
+  void everyNamedTestRunsInCi() throws IOException {
+    try (WrittenTests tests = new WrittenTests(ROOT, scratch)) {
+      assertEquals(
+          List.of(),
+          SourcePatch.readAll(PATCHES).stream()
+              .flatMap(patch -> patch.test().stream())
+              .filter(test -> !tests.runsInCi(test))
+              .toList(),
+          "a patch must name a method with @Test that is not tagged nightly");
     }
-    assertEquals(List.of(), survivors, "the simulation no longer finds these within a minute");
+  }
+
+  @TestFactory
+  @Tag("nightly")
+  Stream<DynamicTest> namedTestsFindTheirBugs() throws IOException {
+    return SourcePatch.readAll(PATCHES).stream()
+        .filter(patch -> patch.test().isPresent())
+        .map(patch -> DynamicTest.dynamicTest(patch.name(), () -> assertFoundByTest(patch)));
+  }
+
+  private void assertFoundByTest(SourcePatch patch) throws Exception {
+    String test = patch.test().orElseThrow();
+    try (WrittenTests tests = new WrittenTests(ROOT, scratch)) {
+      assertEquals(Optional.empty(), tests.failure(test, Map.of()), test + " fails without a bug");
+      Optional<Throwable> failure = tests.failure(test, Mutant.changedClasses(patch, ROOT));
+      assertTrue(failure.isPresent(), test + " passes with the bug " + patch.name());
+      System.out.printf("%-38s %s: %.110s%n", patch.name(), test, failure.get());
+    }
   }
 
   /**
-   * Hunts in two JVMs without C2, and returns the patches that they did not detect. Each mutant has
-   * its own copy of the classes, and optimizing that for one run costs more than the run. A search
-   * through many seeds gets further with C2, so this JVM has the last word on the rest.
+   * Searches in two JVMs without C2. Each mutant has its own copy of the classes, and optimizing
+   * that for a few runs costs more than the runs.
    */
-  private static List<SourcePatch> missedByQuickHunt(List<SourcePatch> patches) throws IOException {
-    List<String> names = patches.stream().map(SourcePatch::name).toList();
+  @Test
+  @Tag("nightly")
+  void ordinarySeedsFindAllOtherBugs() throws IOException {
+    List<String> names =
+        SourcePatch.readAll(PATCHES).stream()
+            .filter(patch -> patch.test().isEmpty())
+            .map(SourcePatch::name)
+            .toList();
     int half = names.size() / 2;
-    List<SourcePatch> missed = new ArrayList<>(patches);
+    List<String> missed = new ArrayList<>(names);
     List<Process> hunts = new ArrayList<>();
     try {
       for (var some : List.of(names.subList(0, half), names.subList(half, names.size()))) {
-        hunts.add(SimulatorProcess.start("--sources=" + ROOT, "--bugs=" + String.join(",", some)));
+        hunts.add(
+            SimulatorProcess.start(
+                "--sources=" + ROOT,
+                "--seed=" + SimulationTest.FIRST_SEED,
+                "--seeds=" + SimulationTest.CAMPAIGN_SEEDS,
+                "--bugs=" + String.join(",", some)));
       }
       for (Process hunt : hunts) {
         for (String row : hunt.inputReader().lines().toList()) {
           System.out.println(row);
-          missed.removeIf(patch -> row.matches(Pattern.quote(patch.name()) + " +(noted|seed) .*"));
+          missed.removeIf(name -> row.matches(Pattern.quote(name) + " +seed .*"));
         }
       }
     } finally {
       hunts.forEach(Process::destroyForcibly);
     }
-    return missed;
-  }
-
-  private static List<BugHunt.Result> huntAll(List<SourcePatch> patches)
-      throws InterruptedException, ExecutionException {
-    List<BugHunt.Result> results = new ArrayList<>();
-    try (ExecutorService pool =
-        Executors.newFixedThreadPool(Runtime.getRuntime().availableProcessors())) {
-      List<Future<BugHunt.Result>> hunts = new ArrayList<>();
-      for (SourcePatch patch : patches) {
-        hunts.add(pool.submit(() -> BugHunt.hunt(patch, ROOT, OptionalLong.empty())));
-      }
-      for (Future<BugHunt.Result> hunt : hunts) {
-        results.add(hunt.get());
-      }
-    }
-    return results;
+    assertEquals(
+        List.of(),
+        missed,
+        "unless the search crashed, write a test for each, and add 'found by Class#method' to its"
+            + " patch");
   }
 }

@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.OptionalLong;
+import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -17,7 +17,7 @@ final class SourcePatchTest {
   private static final String PATCH =
       """
       Two becomes three.
-      killed by seed 42
+      found by ATest#countsToTwo
       --- a/src/A.java
       +++ b/src/A.java
       @@ -10,3 +10,3 @@
@@ -49,7 +49,7 @@ final class SourcePatchTest {
   @Test
   void tellsWhatItIsAndWhatFindsIt() {
     assertEquals("Two becomes three.", patch.title());
-    assertEquals(OptionalLong.of(42), patch.seed());
+    assertEquals(Optional.of("ATest#countsToTwo"), patch.test());
     assertEquals(List.of("src/A.java", "src/B.java"), List.copyOf(patch.files().keySet()));
   }
 
