@@ -42,7 +42,7 @@ public final class CommandCodec {
    */
   public static final int VERSION = 10;
 
-  /** The {@link #VERSION} of the previous release, 1.1.0; see {@link VersionPolicy}. */
+  /** The {@link #VERSION} of the previous release, 1.2.0; see {@link VersionPolicy}. */
   public static final int PREVIOUS_RELEASE_VERSION = 10;
 
   private static final int SET = 1;

@@ -14,8 +14,8 @@ import java.util.concurrent.TimeUnit;
 
 /** Builds the member of the previous release from this repository's history. */
 public final class ReleasedBuild {
-  /** Release 1.1.0. A clone need not have tags. */
-  private static final String COMMIT = "e5d787d4a39d337121f283e65893fc48247b5052";
+  /** Release 1.2.0. A clone need not have tags. */
+  private static final String COMMIT = "01119d879924fadea7d26ed154246b718669c3ce";
 
   private static final String JDK = System.getProperty("java.home");
 
@@ -62,8 +62,8 @@ public final class ReleasedBuild {
     return tree.resolve("deploy/bin/conclave");
   }
 
-  private static void build(Path directory, String... mavenOptions)
-      throws IOException, InterruptedException {
+  /** Writes the source tree of the release into an existing directory. */
+  public static void unpack(Path directory) throws IOException, InterruptedException {
     String root = LaunchCommand.projectRoot().toString();
     String sources = directory.resolve("sources.tar").toString();
     run(
@@ -77,9 +77,14 @@ public final class ReleasedBuild {
         sources,
         COMMIT);
     run(directory, "The sources of the release could not be unpacked.", "tar", "xf", sources);
+  }
+
+  private static void build(Path directory, String... mavenOptions)
+      throws IOException, InterruptedException {
+    unpack(directory);
     List<String> maven =
         new ArrayList<>(
-            List.of("mvn", "-B", "-ntp", "-Dmaven.test.skip", "-Dlicense.skipAddThirdParty"));
+            List.of("mvn", "-B", "-ntp", "-Dmaven.test.skip", "-Dconclave.licenses.skip"));
     maven.addAll(List.of(mavenOptions));
     maven.addAll(List.of("-am", "package"));
     run(directory, "The build of the release failed.", maven.toArray(String[]::new));

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.conclave.base.Bytes;
+import io.conclave.node.flags.BuildVersion;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireHeader;
 import io.conclave.testkit.wire.WireRequest;
@@ -130,8 +131,15 @@ final class UpgradeFromReleaseTest {
   }
 
   private void upgradeWithHold(LaunchCommand current) throws Exception {
+    // Until this build gets the next release's number, doctor sees the holds, but no old member.
+    boolean hasNewNumber =
+        !members.getFirst().log().contains("Conclave " + BuildVersion.conclave() + " (");
     for (int i = 0; i < members.size(); i++) {
-      awaitDiagnosis("restart " + String.join(", ", NAMES.subList(i, NAMES.size())) + " with");
+      if (hasNewNumber) {
+        awaitDiagnosis("restart " + String.join(", ", NAMES.subList(i, NAMES.size())) + " with");
+      } else if (i > 0) {
+        awaitDiagnosis("--hold-version on " + String.join(", ", NAMES.subList(0, i)) + " keeps");
+      }
       restart(i, current, HOLD);
       awaitWritesOnEachMember();
       changeUsersThrough(members.get(i));
