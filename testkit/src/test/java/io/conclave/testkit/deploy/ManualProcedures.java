@@ -7,37 +7,37 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
 /**
  * Runs the procedures of the manual that need several machines. Each page has a script in {@code
  * resources/manual}, which does what the prose says and checks the results. It takes the commands
- * from the page: {@code backup/back-up-2} is the second one below "Back up" in {@code backup.md}.
+ * from the page, by their names in {@link ManualCommands}.
  */
 final class ManualProcedures {
-  private static final List<String> PAGES =
-      List.of("archive", "archive-copy", "backup", "cluster", "migrate");
-  private static final Path SCRIPTS =
-      ShellScript.root().resolve("testkit/src/test/resources/manual");
-
-  private static final Pattern SECTION = Pattern.compile("(?s)\n## ([^\n]+)(.*?)(?=\n## |\\z)");
-
-  /** Matches a block, or a command within a sentence. */
-  private static final Pattern CODE =
-      Pattern.compile("(?s)```\\w*\n(.*?)```|`((?:conclavectl|curl) [^`]+)`");
-
-  private static final Pattern SETTINGS = Pattern.compile("([A-Z_]+=.*\n)+");
   private static final Pattern PORT = Pattern.compile("(?<=:)\\d{4,5}\\b");
 
+  /** Matches the first slash of a file's path, but not that of a key. */
+  private static final Pattern ROOT_DIRECTORY =
+      Pattern.compile("(?<=[ =])/(?=(backup|data|etc|home|mnt|opt|run|srv|tmp|usr|var)\\b)");
+
+  private final Path tree;
+  private final Path scripts;
   private final Path home;
   private final Map<String, String> ports = new HashMap<>();
 
   ManualProcedures(Path home) {
+    this(ShellScript.root(), home);
+  }
+
+  /** Takes the pages, the scripts and {@code deploy/} from this source tree. */
+  ManualProcedures(Path tree, Path home) {
+    this.tree = tree;
+    this.scripts = tree.resolve("testkit/src/test/resources/manual");
     this.home = home;
   }
 
@@ -47,79 +47,49 @@ final class ManualProcedures {
    * @param preparation shell commands that run first
    */
   void follow(String preparation, List<String> pages) throws IOException, InterruptedException {
-    List<String> omitted = new ArrayList<>();
-    for (String page : PAGES) {
-      List<String> names = extractCommands(page);
-      if (pages.contains(page)) {
-        omitted.addAll(names);
-      }
-    }
-    var script = new StringBuilder(Files.readString(SCRIPTS.resolve("production.sh")));
-    script.append(preparation).append('\n');
+    var script = new StringBuilder(preparation).append('\n');
     for (String page : pages) {
-      script.append(Files.readString(SCRIPTS.resolve(page + ".sh")));
+      script.append(Files.readString(scripts.resolve(page + ".sh")));
     }
-    Path file = Files.writeString(home.resolve("procedures"), withFreePorts(script.toString()));
+    run(script.toString(), stepsOf(pages));
+  }
+
+  /** Returns the names of the commands in the sections of these pages. */
+  List<String> stepsOf(List<String> pages) throws IOException {
+    return ManualCommands.of(tree).keySet().stream()
+        .filter(name -> pages.contains(name.substring(0, name.indexOf('/'))))
+        .filter(name -> !name.contains("/top-"))
+        .toList();
+  }
+
+  /** Runs a script after {@code production.sh}, and fails if it omits one of the named commands. */
+  void run(String script, Collection<String> steps) throws IOException, InterruptedException {
+    for (Map.Entry<String, String> command : ManualCommands.of(tree).entrySet()) {
+      Path file = home.resolve("commands").resolve(command.getKey());
+      Files.createDirectories(file.getParent());
+      Files.writeString(file, onThisMachine(command.getValue()) + "\n");
+    }
+    String whole = Files.readString(scripts.resolve("production.sh")) + script;
+    Path file = Files.writeString(home.resolve("procedures"), withFreePorts(whole));
     Map<String, String> variables =
         Map.of(
-            "DEPLOY", ShellScript.root() + "/deploy",
+            "DEPLOY", tree + "/deploy",
             "JAVA_OPTS", "-XX:TieredStopAtLevel=1",
             "TZ", "UTC");
     ShellScript.Outcome outcome = ShellScript.run(List.of(file.toString()), home, variables);
     assertEquals(0, outcome.exitCode(), outcome::output);
+    List<String> omitted = new ArrayList<>(steps);
     omitted.removeAll(Files.readAllLines(home.resolve("followed")));
-    assertEquals(List.of(), omitted, "no script in " + SCRIPTS + " runs these commands");
-  }
-
-  /** Writes each command of the page to a file, and returns their names. */
-  private List<String> extractCommands(String page) throws IOException {
-    Path directory = home.resolve("commands");
-    Files.createDirectories(directory.resolve(page));
-    String text = Files.readString(ShellScript.root().resolve("docs/" + page + ".md"));
-    List<String> names = new ArrayList<>();
-    for (MatchResult section : SECTION.matcher(text).results().toList()) {
-      String anchor = section.group(1).toLowerCase(Locale.ROOT).replaceAll("\\W+", "-");
-      List<String> commands =
-          CODE.matcher(section.group(2))
-              .results()
-              .flatMap(code -> commandsIn(code).stream())
-              .toList();
-      for (int i = 0; i < commands.size(); i++) {
-        String name = page + "/" + anchor + "-" + (i + 1);
-        Files.writeString(directory.resolve(name), onThisMachine(commands.get(i)) + "\n");
-        names.add(name);
-      }
-    }
-    return names;
-  }
-
-  /** Returns each command as one line. A block of settings counts as one command. */
-  private static List<String> commandsIn(MatchResult code) {
-    String block = code.group(1);
-    if (block == null) {
-      return List.of(code.group(2).replace('\n', ' '));
-    }
-    if (SETTINGS.matcher(block).matches()) {
-      return List.of(block.strip());
-    }
-    return block
-        .replaceAll("\\\\\n *", "")
-        .lines()
-        .map(String::strip)
-        .filter(line -> !line.isEmpty())
-        .toList();
+    assertEquals(List.of(), omitted, "no script in " + scripts + " runs these commands");
   }
 
   /**
-   * Gives the members loopback addresses, makes all paths relative, and turns buckets into
+   * Gives the members loopback addresses, makes the paths of files relative, and turns buckets into
    * directories.
    */
   private String onThisMachine(String command) {
-    return withFreePorts(
-        command
-            .replace("10.0.0.", "127.0.0.")
-            .replace("s3://", "buckets/")
-            .replaceAll("(?<=[ =])/", ""));
+    String local = command.replace("10.0.0.", "127.0.0.").replace("s3://", "buckets/");
+    return withFreePorts(ROOT_DIRECTORY.matcher(local).replaceAll(""));
   }
 
   private String withFreePorts(String text) {
