@@ -1,0 +1,64 @@
+# The commands that read and write keys, or inspect one member.
+serve_default
+enter readme/start-2 '"key":"/message","value":"hello","modifiedIndex":4,"createdIndex":4'
+enter readme/start-3 '^hello$'
+
+enter v2/top-1
+enter v2/top-2 '"ttl":60'
+enter v2/top-3 '"value":"1"'
+enter v2/top-4 '"key":"/app/a"'
+enter v2/top-5 compareAndSwap
+enter v2/top-6 '"action":"create"'
+enter v2/top-7 '"key":"/queue/[0-9]+"'
+enter v2/top-8 '"value":"2"'
+enter v2/top-9 '"action":"set".*"value":"1"'
+enter v2/top-10 '"action":"delete"'
+enter v2/the-v1-api-1
+enter v2/the-v1-api-2 '"newKey":true'
+enter v2/the-v1-api-3 '"prevValue":"1"'
+enter v2/the-v1-api-4 '"value":"2"'
+enter v2/the-v1-api-5 '"value":"1"'
+enter v2/the-v1-api-6 '"prevValue":"2"'
+enter v3/top-1 '^OK$'
+enter v3/top-2 '"value":"1"'
+enter v3/top-3 '"value":"MQ=="'
+
+enter command-line/top-1 --lease s/COMMAND/put/
+enter command-line/v3-commands-1 '^OK$'
+enter command-line/v3-commands-2 '^hello$'
+enter command-line/v3-commands-3 '"value":"aGVsbG8="'
+enter command-line/v3-commands-4 'IS LEADER'
+enter command-line/v2-commands-1 '^hello$'
+enter command-line/v2-commands-2 '^hello$'
+enter command-line/v2-commands-3 '^me$'
+enter command-line/v2-commands-4 '^/session/1$'
+enter command-line/locks-1 'token [0-9]+$'
+
+enter history/http-routes-1 '"value":"live"'
+enter history/http-routes-2 '"bGl2ZQ=="'
+enter history/http-routes-3 '"revision"'
+enter history/http-routes-4 '"L2FwcC8="'
+enter history/sizes-by-prefix-1 /app/ 's|\[PREFIX]|/|'
+
+# A slow disk is a finding of doctor, so these commands may need another attempt.
+await enter monitoring/the-state-of-the-cluster-1 ^Healthy
+await enter migrate-reference/a-move-that-waits-1 ^Healthy "s|URL|$URL|"
+background top become monitoring/the-state-of-the-cluster-2
+await grep default top.log
+stop top KILL || :
+enter recovery/top-2
+[ -s report.zip ] || fail "there is no report"
+enter monitoring/logging-1
+
+enter recovery/full-store-1 /app/
+enter recovery/full-store-2 '^2$' s/PREFIX/app/
+enter recovery/full-disk-1 '"revision":'
+enter recovery/full-disk-2 compacted "s/REVISION/$(change /last -XPUT -d value=1)/"
+
+stop member TERM
+serve settings/top-1 "s|…|$(alone default)|"
+holds /message hello
+stop member TERM
+serve kubernetes/run-it-1 "s|…|$(alone default) --enable-v2=false|" http://127.0.0.1:2381
+
+enter testing/simulation-2
