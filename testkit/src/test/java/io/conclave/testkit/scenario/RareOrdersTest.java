@@ -241,6 +241,36 @@ final class RareOrdersTest {
     assertTakesNoChange(follower);
   }
 
+  @Test
+  void aHeartbeatCommitsOnlyWhatTheFollowerHasAcknowledged() {
+    cluster.isolate(3);
+    leader.propose("set a");
+    cluster.stabilize();
+    cluster.takeTrace();
+    leader.tick(RaftOptions.DEFAULT.timing().heartbeatTicks());
+    List<String> trace = cluster.takeTrace();
+    assertTrue(trace.stream().anyMatch(line -> line.matches("1->2 Heartbeat .* commit=3")));
+    assertTrue(trace.stream().anyMatch(line -> line.matches("1->3 Heartbeat .* commit=2")));
+  }
+
+  @Test
+  void entriesAreNotSentAgainOnlyBecauseTheirAcknowledgementIsLate() {
+    follower.holdDisk(true);
+    leader.propose("set a");
+    cluster.stabilize();
+    String sent =
+        cluster.takeTrace().stream()
+            .filter(line -> line.startsWith("1->3 Append"))
+            .findFirst()
+            .orElseThrow()
+            .replaceAll(" commit=\\d+", "");
+    pass(ELECTION_TICKS / 2);
+    assertFalse(
+        cluster.takeTrace().stream()
+            .anyMatch(line -> line.replaceAll(" commit=\\d+", "").equals(sent)),
+        sent);
+  }
+
   private static void assertTakesNoChange(CoreMember member) {
     member.drain();
     assertEquals(Role.LEADER, member.core().role());
