@@ -8,6 +8,7 @@ import io.conclave.testkit.process.Polling;
 import io.conclave.testkit.process.ProcessCluster;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
+import io.conclave.testkit.wire.WrongResponse;
 import java.io.File;
 import java.io.IOException;
 import java.net.URI;
@@ -143,13 +144,13 @@ final class SoakCluster implements AutoCloseable {
   private void scrapeArchiver() throws IOException {
     String metrics =
         WireConnection.exchange(archiverUrl, WireRequest.get("/metrics"), Clients.TIMEOUT).text();
-    Activity.check(metrics.contains("conclave_archive_revision"), metrics);
+    WrongResponse.check(metrics.contains("conclave_archive_revision"), metrics);
   }
 
-  void requireAlive() throws IOException {
+  void requireAlive() {
     cluster.members().forEach(MemberProcess::requireAlive);
     Process running = archiver;
-    Activity.check(running != null && running.isAlive(), "the archiver has ended");
+    WrongResponse.check(running != null && running.isAlive(), "the archiver has ended");
   }
 
   /** Stops the archiver, and fails unless the archive and its copy are current and intact. */
@@ -158,7 +159,7 @@ final class SoakCluster implements AutoCloseable {
     Process running = archiver;
     if (running != null) {
       running.destroy();
-      Activity.check(
+      WrongResponse.check(
           running.waitFor(ProcessCluster.PATIENCE.toSeconds(), TimeUnit.SECONDS),
           "the archiver does not stop");
     }

@@ -3,6 +3,8 @@ package io.conclave.testkit.soak;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.testkit.wire.WrongResponse;
+import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.util.function.IntToDoubleFunction;
 import java.util.stream.IntStream;
@@ -34,10 +36,25 @@ final class VerdictTest {
     assertFalse(after100Rounds(0).report(Duration.ofMinutes(5)));
   }
 
-  private static Activity after100Rounds(int failures) {
-    var activity =
-        new Activity(
-            "test", Duration.ofSeconds(1), round -> Activity.check(round >= failures, "planted"));
+  @Test
+  void oneWrongResponseOrCrashOfTheClientFails() {
+    Duration length = Duration.ofSeconds(100);
+    assertFalse(
+        after100Rounds(round -> WrongResponse.check(round != 50, "planted")).report(length));
+    assertFalse(after100Rounds(round -> assertTrue(round != 99, "planted")).report(length));
+  }
+
+  private static Activity after100Rounds(int timeouts) {
+    return after100Rounds(
+        round -> {
+          if (round < timeouts) {
+            throw new SocketTimeoutException("planted");
+          }
+        });
+  }
+
+  private static Activity after100Rounds(Activity.Step step) {
+    var activity = new Activity("test", Duration.ofSeconds(1), step);
     IntStream.range(0, 100).forEach(round -> activity.run());
     return activity;
   }
