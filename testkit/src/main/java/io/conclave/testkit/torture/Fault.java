@@ -73,18 +73,13 @@ enum Fault {
   }
 
   /**
-   * Parses command line names; {@code all} means all faults that members with default flags
-   * survive.
+   * Parses command line names; {@code all} means all faults.
    *
    * @throws IllegalArgumentException if a name is unknown
    */
   static List<Fault> parse(List<String> words) {
     return words.stream()
-        .flatMap(
-            word ->
-                word.equals("all")
-                    ? Arrays.stream(values()).filter(fault -> !fault.wipes())
-                    : Stream.of(parse(word)))
+        .flatMap(word -> word.equals("all") ? Arrays.stream(values()) : Stream.of(parse(word)))
         .distinct()
         .toList();
   }

@@ -71,7 +71,7 @@ final class FaultInjector {
     return describe(fault, victims);
   }
 
-  private String wipe(Fault fault, int member) throws InterruptedException {
+  private String wipe(Fault fault, int member) throws InterruptedException, TimeoutException {
     cluster.wipe(member);
     return describe(fault, List.of(member));
   }

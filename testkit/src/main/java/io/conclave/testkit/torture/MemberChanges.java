@@ -108,6 +108,11 @@ final class MemberChanges {
         });
   }
 
+  /** Records an id that the cluster removes by itself. */
+  void noteRemoval(String id) {
+    removedIds.add(id);
+  }
+
   void forgetRemovals() {
     removedIds.clear();
   }

@@ -59,8 +59,7 @@ public final class Torture implements Callable<Integer> {
       description =
           "all, none, or some of kill, leader-kill, kill-all, stop, pause, leader-pause, partition,"
               + " leader-partition, one-way, stall, forget, replace, leader-replace,"
-              + " partition-replace; wipe and leader-wipe are not part of all, and give the members"
-              + " --auto-join")
+              + " partition-replace, wipe, leader-wipe; with wipes, the members get --auto-join")
   private List<String> faults;
 
   @Option(
@@ -153,6 +152,8 @@ public final class Torture implements Callable<Integer> {
       description = "show this text")
   private boolean helpRequested;
 
+  @CommandLine.Spec private CommandLine.Model.CommandSpec spec;
+
   /** The measurements that {@code --measure} can make instead of a torture run. */
   enum Measure {
     FAILOVER,
@@ -208,6 +209,10 @@ public final class Torture implements Callable<Integer> {
     System.out.println("violations: " + outcome.violations().size());
     outcome.violations().forEach(System.out::println);
     System.out.println("kept in " + home);
+    System.out.println(
+        "run it again: deploy/bin/conclave-torture "
+            + (seed.isPresent() ? "" : "--seed " + plan.seed() + " ")
+            + String.join(" ", spec.commandLine().getParseResult().originalArgs()));
     return CommandLine.ExitCode.SOFTWARE;
   }
 
@@ -272,6 +277,9 @@ public final class Torture implements Callable<Integer> {
       throw new IllegalArgumentException("--operator cannot be combined with --fault or --measure");
     }
     List<Fault> chosen = faults.equals(List.of("none")) ? List.of() : Fault.parse(faults);
+    if (faults.contains("all") && (measure.isPresent() || !operator.isEmpty())) {
+      chosen = List.of(); // These runs inject no faults, so their members keep the default flags.
+    }
     if (measure.equals(Optional.of(Measure.WIPE))) {
       if (server != Server.CONCLAVE) {
         throw new IllegalArgumentException("--measure wipe needs --server CONCLAVE");

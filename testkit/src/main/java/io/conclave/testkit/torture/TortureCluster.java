@@ -51,6 +51,9 @@ final class TortureCluster implements AutoCloseable {
   /** The members that {@link #heal} starts on empty directories. */
   private final Set<Integer> wiped = new TreeSet<>();
 
+  /** The members that were replaced since the last wipe. */
+  private final Set<Integer> replaced = new TreeSet<>();
+
   private final boolean autoJoin;
 
   private TortureCluster(
@@ -175,11 +178,23 @@ final class TortureCluster implements AutoCloseable {
     members.get(member).kill();
   }
 
-  /** Kills a member, and makes the next {@link #heal} delete its data if a quorum keeps its own. */
-  void wipe(int member) throws InterruptedException {
+  /**
+   * Kills a member, and makes the next {@link #heal} delete its data if a quorum keeps its own. A
+   * replaced member may still lack the data, so this waits for it first.
+   */
+  void wipe(int member) throws InterruptedException, TimeoutException {
+    for (int other : replaced) {
+      changes.awaitVote(clientUrls().get(other));
+    }
+    if (!replaced.isEmpty()) {
+      new Recovery(this, JOIN_LIMIT).await();
+      replaced.clear();
+    }
+    String id = changes.id(relays.get(member).url());
     kill(member);
     if (wiped.size() < (size() - 1) / 2) {
       wiped.add(member);
+      changes.noteRemoval(id);
     }
   }
 
@@ -260,6 +275,7 @@ final class TortureCluster implements AutoCloseable {
     changes.add(relays.get(member).url());
     clusterStates[member] = "existing";
     join(member);
+    replaced.add(member);
   }
 
   /**

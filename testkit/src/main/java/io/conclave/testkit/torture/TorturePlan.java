@@ -3,6 +3,7 @@ package io.conclave.testkit.torture;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
 
 /**
  * The validated parameters of a torture run.
@@ -40,13 +41,26 @@ record TorturePlan(
     within(problems, "--members", members, 3, 9);
     within(problems, "--seconds", length.toSeconds(), 1, 86_400);
     within(problems, "--rate", rate, 1, 10_000);
-    if (faults.stream().anyMatch(Fault::wipes) && faults.stream().anyMatch(Fault::removes)) {
-      problems.add(
-          "--fault takes either wipes or replacements, because together they can destroy a quorum");
-    }
     if (!problems.isEmpty()) {
       throw new IllegalArgumentException(String.join("; ", problems));
     }
+  }
+
+  /** Returns the command that makes the same random choices. */
+  String command() {
+    String words = faults.stream().map(Fault::word).collect(Collectors.joining(","));
+    String choice = faults.isEmpty() ? "none" : words;
+    return "deploy/bin/conclave-torture --seed %d --members %d --seconds %d --rate %d --faults-min %d --acknowledged-min %d --fault %s%s%s"
+        .formatted(
+            seed,
+            members,
+            length.toSeconds(),
+            rate,
+            faultsMin,
+            acknowledgedMin,
+            choice,
+            tls ? " --tls" : "",
+            jvmFlags.stream().map(flag -> " --jvm-flag=" + flag).collect(Collectors.joining()));
   }
 
   private static void within(List<String> problems, String name, long value, long min, long max) {

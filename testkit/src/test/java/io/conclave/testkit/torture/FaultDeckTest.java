@@ -22,6 +22,11 @@ final class FaultDeckTest {
   }
 
   @Test
+  void allLeavesOutNoKind() {
+    assertEquals(ALL, Fault.parse(List.of("all")));
+  }
+
+  @Test
   void theSeedDecides() {
     assertEquals(
         deal(new FaultDeck(ALL, new Random(1)), 30), deal(new FaultDeck(ALL, new Random(1)), 30));

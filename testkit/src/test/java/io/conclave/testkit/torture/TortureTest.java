@@ -10,11 +10,14 @@ import static io.conclave.testkit.torture.OperatorAction.RESTORE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.conclave.persistence.disk.DurableFiles;
+import io.conclave.testkit.process.Certificates;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -22,21 +25,33 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Isolated;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** Some ninety seconds of conclave-torture; on failure everything stays below target. */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("campaign")
-@Isolated
 @EnabledOnOs(value = OS.LINUX, disabledReason = "needs several loopback addresses")
 class TortureTest {
   private static final int ACKNOWLEDGED_MIN = 300;
   private static final int FAULTS_MIN = 5;
+  private static final long SEED = Long.getLong("conclave.seed", 1);
 
   @Test
   @Tag("nightly")
   void aClusterUnderFaultsKeepsItsWord() throws Exception {
     torture("all", 55, FAULTS_MIN, ACKNOWLEDGED_MIN, false);
+  }
+
+  /** Wipes give the members --auto-join. */
+  @Test
+  @Tag("nightly")
+  void soDoesOneWithTheDefaultFlags() throws Exception {
+    String faults =
+        Stream.of(Fault.values())
+            .filter(fault -> !fault.wipes())
+            .map(Fault::word)
+            .collect(Collectors.joining(","));
+    torture(faults, 55, FAULTS_MIN, ACKNOWLEDGED_MIN, false);
   }
 
   /** A short run with all faults may not reach these. */
@@ -53,6 +68,7 @@ class TortureTest {
   }
 
   @Test
+  @ResourceLock(Certificates.DEFAULT_CONTEXT)
   void soDoesOneThatSpeaksTls() throws Exception {
     torture("all", 15, 1, 1, true);
   }
@@ -66,11 +82,14 @@ class TortureTest {
     List<String> engine = List.of("-Dconclave.persistence.engine=java");
     var plan =
         new TorturePlan(
-            3, Duration.ofSeconds(1), List.of(), 50, 1, actions.size(), 100, false, engine);
+            3, Duration.ofSeconds(1), List.of(), 50, SEED, actions.size(), 100, false, engine);
 
     var outcome = new OperatorRun(plan, actions.iterator()::next, home, System.out::println).run();
 
-    assertEquals(List.of(), outcome.violations(), "kept in " + home);
+    assertEquals(
+        List.of(),
+        outcome.violations(),
+        "kept in " + home + "; repeat this test with -Dconclave.seed=" + SEED);
   }
 
   private static void torture(
@@ -83,13 +102,13 @@ class TortureTest {
             Duration.ofSeconds(seconds),
             Fault.parse(List.of(faults.split(","))),
             200,
-            System.nanoTime() & 0xffff,
+            SEED,
             faultsMin,
             acknowledgedMin,
             tls,
             List.of());
     TortureRun.Outcome outcome = new TortureRun(plan, home, System.out::println).run();
-    String where = "seed " + plan.seed() + ", kept in " + home;
+    String where = "kept in " + home + "; run it again: " + plan.command();
     assertEquals(List.of(), outcome.violations(), where);
     DurableFiles.deleteTree(home);
   }
