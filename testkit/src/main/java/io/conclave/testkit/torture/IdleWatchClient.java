@@ -2,6 +2,7 @@ package io.conclave.testkit.torture;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.conclave.testkit.wire.WireRequest;
+import io.conclave.testkit.wire.WrongResponse;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.net.URI;
@@ -51,14 +52,19 @@ final class IdleWatchClient implements Runnable {
           }
         }
       } catch (IOException memberIsDown) {
-        continue;
+        WrongResponse.checkUnavailable(memberIsDown);
       }
     } while (!pace.hasEnded() && Pace.sleep(POLL));
   }
 
   /** Records one line of the stream, and returns whether the watch continues. */
   boolean receive(JsonNode line, long snapshotsBefore) {
+    V3Response.checkLine(line);
     boolean canceled = line.path("result").path("canceled").asBoolean();
+    WrongResponse.check(
+        !line.path("result").has("events")
+            && (!canceled || line.path("result").has("compact_revision")),
+        "a watch of a key that is never written received " + line);
     if (canceled) {
       cancellations.add(new Cancellation(snapshotsBefore, line.path("result")));
     }

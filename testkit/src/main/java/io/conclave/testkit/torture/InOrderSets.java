@@ -2,6 +2,7 @@ package io.conclave.testkit.torture;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.conclave.testkit.wire.WireRequest;
+import io.conclave.testkit.wire.WrongResponse;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -9,6 +10,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
@@ -88,7 +90,7 @@ final class InOrderSets implements Workload {
         (directory, some) -> {
           try {
             violations.addAll(SetCheck.check(some, stored(directory)));
-          } catch (IOException e) {
+          } catch (IOException | WrongResponse e) {
             violations.add(directory + " can't be read: " + e);
           }
         });
@@ -121,7 +123,7 @@ final class InOrderSets implements Workload {
     String key = "";
     try {
       WireRequest post = WireRequest.form("POST", "/v2/keys" + directory, "value=" + value);
-      JsonResponse response = connections.exchange(member, post);
+      JsonResponse response = connections.exchange(member, post).expect();
       if (response.isDone()) {
         outcome = Outcome.DONE;
         key = response.key();
@@ -135,9 +137,9 @@ final class InOrderSets implements Workload {
     additions.add(new Addition(directory, value, invoked, clock.incrementAndGet(), outcome, key));
   }
 
-  /** Reads a directory and returns its values by key, in key order. */
+  /** Reads a directory and returns its values by key, in the order of the response. */
   private Map<String, List<String>> stored(String directory) throws IOException {
-    Map<String, List<String>> stored = new TreeMap<>();
+    Map<String, List<String>> stored = new LinkedHashMap<>();
     WireRequest get = WireRequest.get("/v2/keys" + directory + "?quorum=true&sorted=true");
     try (var connections = new MemberConnections(members, timeout)) {
       JsonResponse response = connections.exchangeWithRetries(unused -> get);
@@ -150,6 +152,8 @@ final class InOrderSets implements Workload {
             .add(node.path("value").asText());
       }
     }
+    List<String> keys = List.copyOf(stored.keySet());
+    WrongResponse.check(keys.equals(keys.stream().sorted().toList()), "its keys are not sorted");
     return stored;
   }
 }

@@ -4,20 +4,22 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.conclave.base.Bytes;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
+import io.conclave.testkit.wire.WrongResponse;
 import java.io.IOException;
 import java.util.Optional;
 
 /** Reads a streamed response that has one JSON document on each line. */
-final class JsonLines implements JsonStream {
+public final class JsonLines implements JsonStream {
   private final WireConnection connection;
+  private final int status;
   private final StringBuilder text = new StringBuilder();
 
   /** Sends the request and reads the head of the response. */
-  JsonLines(WireConnection connection, WireRequest request) throws IOException {
+  public JsonLines(WireConnection connection, WireRequest request) throws IOException {
     this.connection = connection;
     try {
       connection.send(request);
-      connection.readHead();
+      status = connection.readHead().status();
     } catch (IOException e) {
       connection.close();
       throw e;
@@ -28,15 +30,23 @@ final class JsonLines implements JsonStream {
   public Optional<JsonNode> next() throws IOException {
     while (text.indexOf("\n") < 0) {
       Optional<Bytes> piece = connection.readSome();
-      if (piece.isEmpty()) {
+      if (piece.isEmpty() && (status == 200 || text.isEmpty())) {
         return Optional.empty();
       }
-      text.append(piece.get().utf8());
+      text.append(piece.map(Bytes::utf8).orElse("\n")); // An error need not end with a line feed.
     }
     int end = text.indexOf("\n");
     JsonNode document = JsonResponse.parse(text.substring(0, end));
     text.delete(0, end + 1);
+    WrongResponse.check(
+        document.isObject() || new JsonResponse(status, 0, document).isUnavailable(),
+        "a stream with the status " + status + " has a line that is not JSON");
     return Optional.of(document);
+  }
+
+  /** Returns the next line with the status of the stream. */
+  public Optional<JsonResponse> nextResponse() throws IOException {
+    return next().map(line -> new JsonResponse(status, 0, line));
   }
 
   @Override

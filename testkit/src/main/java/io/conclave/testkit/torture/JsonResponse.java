@@ -4,6 +4,8 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.conclave.testkit.wire.WireResponse;
+import io.conclave.testkit.wire.WrongResponse;
+import java.util.Arrays;
 
 /**
  * A member's response, with its body parsed as JSON.
@@ -11,7 +13,7 @@ import io.conclave.testkit.wire.WireResponse;
  * @param index the X-Etcd-Index header; 0 if there is none
  * @param body the parsed body; a missing node if it is not JSON
  */
-record JsonResponse(int status, long index, JsonNode body) {
+public record JsonResponse(int status, long index, JsonNode body) {
   private static final ObjectMapper JSON = new ObjectMapper();
 
   /** The key does not exist. */
@@ -21,9 +23,9 @@ record JsonResponse(int status, long index, JsonNode body) {
   static final int COMPARE_FAILED = 101;
 
   /** The history of events does not reach back to the index. */
-  static final int EVENT_INDEX_CLEARED = 401;
+  public static final int EVENT_INDEX_CLEARED = 401;
 
-  static JsonResponse of(WireResponse response) {
+  public static JsonResponse of(WireResponse response) {
     long index = response.head().header("X-Etcd-Index").map(Long::parseLong).orElse(0L);
     return new JsonResponse(response.head().status(), index, parse(response.body().utf8()));
   }
@@ -36,16 +38,31 @@ record JsonResponse(int status, long index, JsonNode body) {
     }
   }
 
-  boolean isDone() {
+  public boolean isDone() {
     return status == 200 || status == 201;
   }
 
-  /** Whether this is a server error, after which the request may still take effect. */
-  boolean isInDoubt() {
-    return status >= 500;
+  /**
+   * Returns this response to a v2 request for a key.
+   *
+   * @throws WrongResponse unless it has a node, one of these errors, or reports unavailability
+   */
+  public JsonResponse expect(int... errorCodes) {
+    boolean isPossible =
+        isDone()
+            ? body.has("node")
+            : isUnavailable() || Arrays.stream(errorCodes).anyMatch(this::isError);
+    if (!isPossible) {
+      throw new WrongResponse("a valid request got " + this);
+    }
+    return this;
   }
 
-  boolean isError(int code) {
+  boolean isUnavailable() {
+    return WrongResponse.isUnavailableStatus(status, body.toString());
+  }
+
+  public boolean isError(int code) {
     return errorCode() == code;
   }
 

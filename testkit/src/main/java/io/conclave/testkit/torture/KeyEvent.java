@@ -3,8 +3,8 @@ package io.conclave.testkit.torture;
 import com.fasterxml.jackson.databind.JsonNode;
 
 /** A change of a key, as reported by the response to its write and by every watch. */
-record KeyEvent(long index, String action, String key, String value) {
-  static KeyEvent of(JsonNode event) {
+public record KeyEvent(long index, String action, String key, String value) {
+  public static KeyEvent of(JsonNode event) {
     JsonNode node = event.path("node");
     return new KeyEvent(
         node.path("modifiedIndex").asLong(),

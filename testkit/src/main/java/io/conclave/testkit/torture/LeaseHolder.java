@@ -1,16 +1,17 @@
 package io.conclave.testkit.torture;
 
+import io.conclave.net.grpc.EtcdError;
 import io.conclave.testkit.torture.KeyGroup.Entry;
 import io.conclave.testkit.torture.LeaseHistory.Kind;
 import io.conclave.testkit.wire.WireRequest;
 import java.net.URI;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Holds one lease after another. It grants the lease, attaches a {@link KeyGroup}, renews it for
@@ -61,7 +62,7 @@ final class LeaseHolder implements Runnable {
         long id = leases.nextId();
         long sent = leases.millis();
         V3Response grant =
-            call(V3Requests.post("lease/grant", "{'ID':%d,'TTL':%d}", id, ttlSeconds));
+            client.call(V3Requests.post("lease/grant", "{'ID':%d,'TTL':%d}", id, ttlSeconds));
         if (grant.isOk()) {
           LeaseHistory lease = leases.granted(id, grant.body().path("TTL").asLong() * 1_000);
           lease.add(Kind.RENEWED, sent, leases.millis());
@@ -75,15 +76,17 @@ final class LeaseHolder implements Runnable {
     KeyGroup group = KeyGroup.named("lease-" + lease.id());
     long until = leases.millis() + random.nextInt(HOLD_MILLIS_MIN, HOLD_MILLIS_MAX);
     int firstMember = random.nextInt(members.size());
-    AtomicBoolean attached = new AtomicBoolean();
+    CompletableFuture<Boolean> attached;
+    List<CompletableFuture<Boolean>> renewals;
     try (ExecutorService requests = Executors.newVirtualThreadPerTaskExecutor()) {
-      requests.execute(() -> attached.set(attach(lease, group)));
-      hold(lease, until, firstMember, requests);
+      attached = CompletableFuture.supplyAsync(() -> attach(lease, group), requests);
+      renewals = hold(lease, until, firstMember, requests);
     }
+    renewals.forEach(CompletableFuture::join); // A late response may be wrong too.
     if (!lease.has(Kind.GONE) && random.nextBoolean()) {
-      revoke(lease, group, attached.get());
+      revoke(lease, group, attached.join());
     }
-    awaitEnd(lease, group, attached.get());
+    awaitEnd(lease, group, attached.join());
   }
 
   /** Returns whether the keys are known to exist. */
@@ -102,13 +105,18 @@ final class LeaseHolder implements Runnable {
    * Renews at a fixed interval. If the previous renewal is not acknowledged by then, the next one
    * goes to the next member, and the previous one keeps waiting. The holder stops only directly
    * after an acknowledgement, which proves that the lease has survived until then.
+   *
+   * @return all renewals
    */
-  private void hold(LeaseHistory lease, long until, int firstMember, ExecutorService requests) {
+  private List<CompletableFuture<Boolean>> hold(
+      LeaseHistory lease, long until, int firstMember, ExecutorService requests) {
     Duration interval = Duration.ofMillis(lease.ttlMillis() / ROUNDS_PER_TTL / members.size());
     int member = firstMember;
+    List<CompletableFuture<Boolean>> renewals = new ArrayList<>();
     while (!lease.has(Kind.GONE)) {
       int asked = member;
       var renewed = CompletableFuture.supplyAsync(() -> renew(lease, asked), requests);
+      renewals.add(renewed);
       if (!Pace.sleep(interval)) {
         break;
       }
@@ -122,6 +130,7 @@ final class LeaseHolder implements Runnable {
     if (!lease.has(Kind.GONE)) {
       lease.add(Kind.RELEASED, leases.millis(), leases.millis());
     }
+    return renewals;
   }
 
   private boolean renew(LeaseHistory lease, int member) {
@@ -171,9 +180,11 @@ final class LeaseHolder implements Runnable {
   /** Returns whether there was a response. */
   private boolean readKeys(LeaseHistory lease, KeyGroup group, boolean attached) {
     long sent = leases.millis();
-    V3Response response = callAbout(lease, group.range(""));
+    V3Response response = client.call(group.range(""));
     List<Entry> keys = Entry.ofRange(response.body());
-    ledger.saw(keys);
+    if (response.isOk()) {
+      ledger.read(group, response.revision(), keys);
+    }
     if (response.isOk() && (attached || !keys.isEmpty())) {
       lease.add(keys.isEmpty() ? Kind.GONE : Kind.PRESENT, sent, leases.millis());
     }
@@ -182,17 +193,9 @@ final class LeaseHolder implements Runnable {
 
   private V3Response callAbout(LeaseHistory lease, WireRequest request) {
     long sent = leases.millis();
-    V3Response response = call(request);
+    V3Response response = client.call(request, EtcdError.LEASE_NOT_FOUND);
     if (response.hasCode(V3Response.NOT_FOUND)) {
       lease.add(Kind.GONE, sent, leases.millis());
-    }
-    return response;
-  }
-
-  private V3Response call(WireRequest request) {
-    V3Response response = client.call(request);
-    if (response.isRejected() && !response.hasCode(V3Response.NOT_FOUND)) {
-      leases.violate(request.target() + " was rejected: " + response.body());
     }
     return response;
   }

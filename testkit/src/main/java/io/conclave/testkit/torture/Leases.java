@@ -13,7 +13,6 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
-import java.util.stream.Stream;
 
 /**
  * Clients that hold v3 leases. A lease must not end while its holder keeps renewing it, nor before
@@ -31,7 +30,6 @@ final class Leases implements Workload {
   private final LongSupplier millis;
   private final AtomicLong ids = new AtomicLong();
   private final Queue<LeaseHistory> granted = new ConcurrentLinkedQueue<>();
-  private final Queue<String> seen = new ConcurrentLinkedQueue<>();
 
   /**
    * @param millis the monotonic time since the run began, as in its timeline
@@ -82,8 +80,7 @@ final class Leases implements Workload {
 
   @Override
   public List<String> violations() {
-    return Stream.concat(seen.stream(), granted.stream().flatMap(l -> l.violation().stream()))
-        .toList();
+    return granted.stream().flatMap(lease -> lease.violation().stream()).toList();
   }
 
   @Override
@@ -105,9 +102,5 @@ final class Leases implements Workload {
     LeaseHistory lease = new LeaseHistory(id, ttlMillis);
     granted.add(lease);
     return lease;
-  }
-
-  void violate(String what) {
-    seen.add(what);
   }
 }

@@ -2,6 +2,7 @@ package io.conclave.testkit.torture;
 
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
+import io.conclave.testkit.wire.WrongResponse;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
@@ -45,13 +46,14 @@ final class MemberConnections implements AutoCloseable {
       return JsonResponse.of(response);
     } catch (IOException e) {
       drop(member);
+      WrongResponse.checkUnavailable(e);
       throw e;
     }
   }
 
   /**
    * Retries a request at one member after another, since each may be stalled for longer than the
-   * timeout. Stops at a success, at "key not found", or after the last attempt.
+   * timeout. Only unavailability is retried, up to the last attempt.
    *
    * @param request builds the request for each attempt; any attempt may have taken effect
    */
@@ -59,9 +61,7 @@ final class MemberConnections implements AutoCloseable {
     for (int attempt = 0; ; attempt++) {
       try {
         JsonResponse answer = exchange(attempt % size(), request.apply(attempt));
-        if (answer.isDone()
-            || answer.isError(JsonResponse.KEY_NOT_FOUND)
-            || attempt == ATTEMPTS_MAX) {
+        if (!answer.isUnavailable() || attempt == ATTEMPTS_MAX) {
           return answer;
         }
       } catch (IOException late) {

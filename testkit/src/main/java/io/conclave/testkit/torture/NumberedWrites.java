@@ -3,6 +3,7 @@ package io.conclave.testkit.torture;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
+import io.conclave.testkit.wire.WrongResponse;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
@@ -58,12 +59,16 @@ final class NumberedWrites {
     try {
       int number = begin();
       URI member = members.get(number / 2 % members.size());
-      if (JsonResponse.of(WireConnection.exchange(member, request(number), WRITE_TIMEOUT))
-          .isDone()) {
+      JsonResponse response =
+          JsonResponse.of(WireConnection.exchange(member, request(number), WRITE_TIMEOUT));
+      if (usesV2(number)
+          ? response.expect().isDone()
+          : V3Response.checked(response).expect().isOk()) {
         acknowledge(number);
       }
     } catch (IOException unknown) {
       // The write stays possible, but is not required.
+      WrongResponse.checkUnavailable(unknown);
     } finally {
       turn.release();
     }
@@ -112,7 +117,7 @@ final class NumberedWrites {
     BitSet required = required();
     WireRequest all = V3Requests.post("kv/range", "{%s}", V3Requests.below(DIRECTORY));
     JsonResponse response = JsonResponse.of(WireConnection.exchange(member, all, READ_TIMEOUT));
-    if (!response.isDone()) {
+    if (!V3Response.checked(response).expect().isOk()) {
       throw new IOException(member + " responded " + response);
     }
     BitSet found = new BitSet();
@@ -122,6 +127,9 @@ final class NumberedWrites {
       if (!V3Requests.decode(kv.path("value")).equals(value(number))) {
         return Optional.of("has a wrong value for " + key);
       }
+      if (found.get(number)) {
+        return Optional.of("lists " + key + " twice");
+      }
       found.set(number);
     }
     return new Expected(required, possible()).violation(found);
@@ -129,13 +137,17 @@ final class NumberedWrites {
 
   private static WireRequest request(int number) {
     String key = DIRECTORY + "/" + number;
-    return number % 2 == 0
+    return usesV2(number)
         ? WireRequest.form("PUT", "/v2/keys" + key, "value=" + value(number))
         : V3Requests.post(
             "kv/put",
             "{'key':'%s','value':'%s'}",
             V3Requests.encode(key),
             V3Requests.encode(value(number)));
+  }
+
+  private static boolean usesV2(int number) {
+    return number % 2 == 0;
   }
 
   private static String value(int number) {

@@ -1,10 +1,12 @@
 package io.conclave.testkit.torture;
 
 import io.conclave.testkit.process.ProcessCluster;
+import io.conclave.testkit.wire.WrongResponse;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
@@ -30,7 +32,7 @@ final class OperatorRun {
   private final Path home;
   private final Consumer<String> progress;
   private final List<String> done = new ArrayList<>();
-  private final List<String> violations = new ArrayList<>();
+  private final List<String> violations = Collections.synchronizedList(new ArrayList<>());
 
   /**
    * @param plan the run lasts its length, and has at least {@code faultsMin} actions
@@ -49,7 +51,10 @@ final class OperatorRun {
     try (TortureCluster cluster = TortureCluster.prepare(Server.CONCLAVE, plan, home)) {
       NumberedWrites writes = new NumberedWrites(cluster.clientUrls());
       Pace pace = new Pace(plan.rate());
-      Thread writer = Thread.ofVirtual().start(() -> write(writes, pace));
+      Thread writer =
+          Thread.ofVirtual()
+              .uncaughtExceptionHandler((thread, e) -> violations.add("the writer failed: " + e))
+              .start(() -> write(writes, pace));
       try {
         cluster.form();
         operate(cluster, writes);
@@ -108,6 +113,7 @@ final class OperatorRun {
       try {
         return writes.check(cluster.clientUrls().get(member));
       } catch (IOException failed) {
+        WrongResponse.checkUnavailable(failed);
         if (attempt == READ_ATTEMPTS) {
           return Optional.of("does not list its keys: " + failed);
         }

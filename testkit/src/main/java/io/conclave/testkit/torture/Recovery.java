@@ -3,6 +3,7 @@ package io.conclave.testkit.torture;
 import io.conclave.testkit.process.ProcessCluster;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
+import io.conclave.testkit.wire.WrongResponse;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
@@ -44,8 +45,12 @@ final class Recovery {
     for (int member = 0; member < cluster.size(); member++) {
       String key = "/v2/keys/torture-health/" + ProcessCluster.name(member);
       URI url = cluster.clientUrls().get(member);
-      awaitDone(member, url, WireRequest.form("PUT", key, "value=1"), deadline);
-      awaitDone(member, url, WireRequest.get(key + "?quorum=true"), deadline);
+      JsonResponse written =
+          awaitDone(member, url, WireRequest.form("PUT", key, "value=1"), deadline);
+      JsonResponse read = awaitDone(member, url, WireRequest.get(key + "?quorum=true"), deadline);
+      WrongResponse.check(
+          read.value().equals("1") && read.modifiedIndex() >= written.modifiedIndex(),
+          "a read after " + written + " returned " + read);
     }
     Duration took = Duration.ofNanos(System.nanoTime() - begun);
     millis.add(took.toMillis());
@@ -57,18 +62,19 @@ final class Recovery {
     return millis.isEmpty() ? "none" : Torture.spread(millis);
   }
 
-  private void awaitDone(int member, URI url, WireRequest request, long deadline)
+  private JsonResponse awaitDone(int member, URI url, WireRequest request, long deadline)
       throws TimeoutException, InterruptedException {
     String last = "nothing";
     for (Duration timeout = RESPONSE_TIMEOUT; ; timeout = REPEATED_RESPONSE_TIMEOUT) {
       cluster.requireAlive();
       try {
         JsonResponse response = JsonResponse.of(WireConnection.exchange(url, request, timeout));
-        if (response.isDone()) {
-          return;
+        if (response.expect().isDone()) {
+          return response;
         }
         last = response.toString();
       } catch (IOException e) {
+        WrongResponse.checkUnavailable(e);
         last = e.toString();
       }
       if (System.nanoTime() > deadline) {

@@ -105,14 +105,21 @@ final class RegisterClient implements Runnable {
   }
 
   private void learn(String key, Action action, JsonResponse response, Result result) {
-    if (!response.isDone() && !response.isInDoubt() && result instanceof Result.Unknown) {
-      registers.violate(action + " on " + key + " got " + response);
-    }
+    response.expect(JsonResponse.KEY_NOT_FOUND, JsonResponse.COMPARE_FAILED);
     if (result instanceof Result.Failed || result instanceof Result.Unknown) {
       return;
     }
     registers.acknowledge();
     if (response.isDone() && !(action instanceof Action.Delete)) {
+      String expected =
+          switch (action) {
+            case Action.Set(String value) -> value;
+            case Action.CompareAndSet(String unused, String value) -> value;
+            default -> response.value();
+          };
+      if (!response.key().equals(key) || !response.value().equals(expected)) {
+        registers.violate(action + " on " + key + " got " + response);
+      }
       known = new Known(key, response.value(), response.modifiedIndex());
       registers.sawIndex(known.value(), known.index());
     }

@@ -1,6 +1,8 @@
 package io.conclave.testkit.torture;
 
+import io.conclave.testkit.wire.WrongResponse;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -15,6 +17,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 
 /**
  * One torture run: starts a cluster, runs the {@link Workload}s while injecting one fault after
@@ -86,18 +89,24 @@ final class TortureRun {
 
   /** Runs the test. Violations are returned, not thrown; if there are any, histories are saved. */
   Outcome run() throws IOException, InterruptedException {
+    return run(UnaryOperator.identity());
+  }
+
+  /** Runs the test with clients that reach each member at the URL that {@code route} gives. */
+  Outcome run(UnaryOperator<URI> route) throws IOException, InterruptedException {
     try (TortureCluster cluster = TortureCluster.prepare(Server.CONCLAVE, plan, home)) {
       cluster.form();
       begunNanos = System.nanoTime();
-      return torture(cluster);
+      return torture(cluster, route);
     } catch (TimeoutException e) {
       return new Outcome(0, 0, List.of("the cluster did not form: " + e.getMessage()), List.of());
     }
   }
 
-  private Outcome torture(TortureCluster cluster) throws IOException, InterruptedException {
+  private Outcome torture(TortureCluster cluster, UnaryOperator<URI> route)
+      throws IOException, InterruptedException {
     Pace pace = new Pace((double) plan.rate() / CLIENTS);
-    var urls = cluster.clientUrls();
+    var urls = cluster.clientUrls().stream().map(route).toList();
     V3Ledger ledger = new V3Ledger();
     List<Workload> workloads =
         List.of(
@@ -114,19 +123,22 @@ final class TortureRun {
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       List<Future<?>> clients = new ArrayList<>();
       workloads.forEach(w -> w.clients().forEach(client -> clients.add(threads.submit(client))));
-      boolean recovered = disturb(cluster, injector, recovery);
-      pace.end();
-      if (recovered) {
-        for (Workload workload : workloads) {
-          workload.settle().ifPresent(violations::add);
+      boolean settled = false;
+      try {
+        boolean recovered = disturb(cluster, injector, recovery);
+        pace.end();
+        settled = recovered && settle(workloads);
+      } finally {
+        if (!settled) {
+          threads.shutdownNow();
         }
-      } else {
-        threads.shutdownNow();
       }
       await(clients);
-      if (recovered) {
+      if (settled) {
         new TreeAgreement(urls, AGREEMENT_LIMIT).check(home).ifPresent(violations::add);
       }
+    } catch (WrongResponse e) {
+      violations.add(e.getMessage());
     }
     for (Workload workload : workloads) {
       workload.violations().stream().distinct().forEach(violations::add);
@@ -137,6 +149,19 @@ final class TortureRun {
       saveHistories(workloads);
     }
     return outcome(injector, recovery, workloads);
+  }
+
+  /** Returns false if a workload could not end its clients. */
+  private boolean settle(List<Workload> workloads) throws InterruptedException {
+    try {
+      for (Workload workload : workloads) {
+        workload.settle().ifPresent(violations::add);
+      }
+      return true;
+    } catch (IOException e) {
+      violations.add("the last requests failed: " + e);
+      return false;
+    }
   }
 
   /** Injects faults until the time is over. Returns false if the cluster did not recover. */

@@ -1,6 +1,7 @@
 package io.conclave.testkit.torture;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.conclave.net.grpc.EtcdError;
 import io.conclave.testkit.linear.Operation.Action;
 import io.conclave.testkit.linear.Operation.Result;
 import io.conclave.testkit.torture.KeyGroup.Entry;
@@ -64,7 +65,10 @@ final class TransactionClient implements Runnable {
     if (choice < 25) {
       perform(group, new Action.Read(), group.range(""));
     } else if (choice < 32) {
-      ledger.saw(Entry.ofRange(call(group.range(",'serializable':true")).body()));
+      V3Response response = client.call(group.range(",'serializable':true"));
+      if (response.isOk()) {
+        ledger.read(group, response.revision(), Entry.ofRange(response.body()));
+      }
     } else if (choice < 39) {
       perform(group, new Action.Delete(), group.delete());
     } else if (choice < 55 || known.isEmpty()) {
@@ -84,7 +88,8 @@ final class TransactionClient implements Runnable {
   }
 
   private void readAtOldRevision(KeyGroup group, Entry old) {
-    V3Response response = call(group.range(",'revision':" + old.revision()));
+    V3Response response =
+        client.call(group.range(",'revision':" + old.revision()), EtcdError.COMPACTED);
     List<Entry> found = Entry.ofRange(response.body());
     if (response.isOk() && !found.equals(group.entries(old.value(), old.revision()))) {
       registers.violate("a range at the revision of " + old + " returned " + found);
@@ -93,7 +98,7 @@ final class TransactionClient implements Runnable {
 
   private void perform(KeyGroup group, Action action, WireRequest request) {
     var pending = registers.history().invoke(number, group.directory(), action);
-    V3Response response = call(request);
+    V3Response response = client.call(request);
     Result result =
         switch (response.outcome()) {
           case OK -> result(group, action, response);
@@ -125,11 +130,14 @@ final class TransactionClient implements Runnable {
     JsonNode body = response.body();
     return switch (action) {
       case Action.Read unused ->
-          read(body).<Result>map(Result.Value::new).orElseGet(Result.Absent::new);
+          read(group, response.revision(), body)
+              .<Result>map(Result.Value::new)
+              .orElseGet(Result.Absent::new);
       case Action.Set unused -> new Result.Done();
       case Action.CompareAndSet unused when body.path("succeeded").asBoolean() -> new Result.Done();
       case Action.CompareAndSet unused ->
-          read(body.path("responses").path(0).path("response_range")).isPresent()
+          read(group, response.revision(), body.path("responses").path(0).path("response_range"))
+                  .isPresent()
               ? new Result.Mismatch()
               : new Result.Absent();
       case Action.Delete unused -> {
@@ -143,19 +151,10 @@ final class TransactionClient implements Runnable {
   }
 
   /** The value of the register in a range response. */
-  private Optional<String> read(JsonNode range) {
+  private Optional<String> read(KeyGroup group, long revision, JsonNode range) {
     List<Entry> entries = Entry.ofRange(range);
-    ledger.saw(entries);
+    ledger.read(group, revision, entries);
     known = entries.stream().findFirst();
     return known.map(Entry::value);
-  }
-
-  private V3Response call(WireRequest request) {
-    V3Response response = client.call(request);
-    boolean compacted = response.body().path("message").asText().endsWith("has been compacted");
-    if (response.isRejected() && !compacted) {
-      registers.violate(request.target() + " was rejected: " + response.body());
-    }
-    return response;
   }
 }

@@ -1,17 +1,21 @@
 package io.conclave.testkit.torture;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.conclave.testkit.process.ProcessCluster;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
 import io.conclave.testkit.wire.WireResponse;
+import io.conclave.testkit.wire.WrongResponse;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /** Checks that all members hold the same keys after the writes have stopped. */
@@ -25,6 +29,11 @@ final class TreeAgreement {
 
   private final List<URI> members;
   private final Duration limit;
+
+  /** The first listing at each index or revision. Writes in flight explain no difference there. */
+  private final Map<String, JsonNode> listed = new HashMap<>();
+
+  private boolean contradicted;
 
   /**
    * @param limit how long to wait for timed-out writes that are still in flight
@@ -44,10 +53,12 @@ final class TreeAgreement {
     long deadline = System.nanoTime() + limit.toNanos();
     while (true) {
       List<String> listings = listings();
-      if (new HashSet<>(listings).size() == 1 && listings.getFirst().startsWith("200 ")) {
+      if (!contradicted
+          && new HashSet<>(listings).size() == 1
+          && listings.getFirst().startsWith("200 ")) {
         return Optional.empty();
       }
-      if (System.nanoTime() - deadline > 0) {
+      if (contradicted || System.nanoTime() - deadline > 0) {
         for (int member = 0; member < listings.size(); member++) {
           String name = "tree-" + ProcessCluster.name(member) + ".json";
           Files.writeString(home.resolve(name), listings.get(member));
@@ -67,12 +78,25 @@ final class TreeAgreement {
         String index = response.head().header("X-Etcd-Index").orElse("no index");
         JsonResponse v3 =
             JsonResponse.of(WireConnection.exchange(member, EVERYTHING_V3, RESPONSE_TIMEOUT));
+        JsonResponse v2 = JsonResponse.of(response).expect();
+        if (v2.isDone()) {
+          compare("index " + index, v2.body());
+        }
+        V3Response range = V3Response.checked(v3).expect();
+        if (range.isOk()) {
+          compare("revision " + range.revision(), range.body().path("kvs"));
+        }
         int status = v3.isDone() ? response.head().status() : v3.status();
         listings.add(status + " " + index + "\n" + response.body().utf8() + v3.body().path("kvs"));
       } catch (IOException unreachable) {
+        WrongResponse.checkUnavailable(unreachable);
         listings.add(member + " " + unreachable);
       }
     }
     return listings;
+  }
+
+  private void compare(String position, JsonNode keys) {
+    contradicted |= !listed.computeIfAbsent(position, first -> keys).equals(keys);
   }
 }

@@ -1,8 +1,10 @@
 package io.conclave.testkit.torture;
 
 import com.fasterxml.jackson.databind.node.MissingNode;
+import io.conclave.net.grpc.EtcdError;
 import io.conclave.testkit.torture.V3Response.Outcome;
 import io.conclave.testkit.wire.WireRequest;
+import io.conclave.testkit.wire.WrongResponse;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
@@ -30,15 +32,20 @@ final class V3Client implements AutoCloseable {
   }
 
   /** Sends the request once, to a random member. */
-  V3Response call(WireRequest request) {
-    return call(random.nextInt(members.size()), request);
+  V3Response call(WireRequest request, EtcdError... expected) {
+    return call(random.nextInt(members.size()), request, expected);
   }
 
-  /** Sends the request once. */
-  V3Response call(int member, WireRequest request) {
+  /**
+   * Sends the request once.
+   *
+   * @throws WrongResponse for an error that is neither expected nor unavailability
+   */
+  V3Response call(int member, WireRequest request, EtcdError... expected) {
     try {
-      return V3Response.of(
-          random.nextBoolean() ? overGrpc(member, request) : gateways.exchange(member, request));
+      return V3Response.checked(
+              random.nextBoolean() ? overGrpc(member, request) : gateways.exchange(member, request))
+          .expect(expected);
     } catch (NotSent e) {
       return new V3Response(Outcome.FAIL, MissingNode.getInstance());
     } catch (IOException e) {
@@ -60,6 +67,7 @@ final class V3Client implements AutoCloseable {
       return channels.get(member).exchange(request);
     } catch (IOException e) {
       channels.remove(member).close();
+      WrongResponse.checkUnavailable(e);
       throw e;
     }
   }

@@ -2,12 +2,16 @@ package io.conclave.testkit.torture;
 
 import io.conclave.testkit.torture.KeyGroup.Entry;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ConcurrentSkipListMap;
 
 /**
  * Compares the v3 writes of all clients with the keys that reads and watches return. Every value is
@@ -18,6 +22,12 @@ final class V3Ledger {
   private final Map<String, V3Response> refused = new ConcurrentHashMap<>();
   private final Map<String, Long> revisions = new ConcurrentHashMap<>();
   private final Set<String> violations = ConcurrentHashMap.newKeySet();
+  private final Set<Read> reads = ConcurrentHashMap.newKeySet();
+
+  /** The values of each group by revision, as writes and watches have reported them. */
+  private final Map<KeyGroup, NavigableMap<Long, String>> changes = new ConcurrentHashMap<>();
+
+  private record Read(KeyGroup group, long revision, Optional<Entry> found) {}
 
   /**
    * Records a write that the cluster has applied.
@@ -26,9 +36,29 @@ final class V3Ledger {
    * @param revision from the header of the response
    */
   void applied(KeyGroup group, String value, long revision) {
-    List<Entry> changes = group.entries(value, revision);
-    acknowledged.add(KeyGroup.event(changes));
-    saw(changes);
+    List<Entry> entries = group.entries(value, revision);
+    acknowledged.add(KeyGroup.event(entries));
+    changed(entries);
+  }
+
+  /** Records the changes of one revision. */
+  void changed(List<Entry> entries) {
+    saw(entries);
+    for (Entry entry : entries) {
+      changes
+          .computeIfAbsent(entry.group(), group -> new ConcurrentSkipListMap<>())
+          .put(entry.revision(), entry.value());
+    }
+  }
+
+  /** Records a read, which must show the group as it was at the revision in its header. */
+  void read(KeyGroup group, long revision, List<Entry> entries) {
+    saw(entries);
+    if (entries.stream()
+        .anyMatch(entry -> !entry.group().equals(group) || entry.revision() > revision)) {
+      violations.add("a read of %s at revision %d returned %s".formatted(group, revision, entries));
+    }
+    reads.add(new Read(group, revision, entries.stream().findFirst()));
   }
 
   /** Records a write that was refused, or whose comparison failed. */
@@ -58,8 +88,11 @@ final class V3Ledger {
     return List.copyOf(acknowledged);
   }
 
-  List<String> violations() {
+  List<String> violations(List<WatchLog.Run> watched) {
     List<String> all = new ArrayList<>(violations);
+    reads.stream()
+        .filter(read -> !isPossible(read, watched))
+        .forEach(read -> all.add("a read contradicts the writes and events: " + read));
     refused.forEach(
         (value, response) -> {
           if (revisions.containsKey(value)) {
@@ -69,5 +102,24 @@ final class V3Ledger {
           }
         });
     return all;
+  }
+
+  /** A read may show an unknown change only if a compaction has hidden that from the watches. */
+  private boolean isPossible(Read read, List<WatchLog.Run> watched) {
+    Map.Entry<Long, String> last =
+        changes
+            .getOrDefault(read.group(), Collections.emptyNavigableMap())
+            .floorEntry(read.revision());
+    long lastRevision = last == null ? 0 : last.getKey();
+    String lastValue = last == null ? "" : last.getValue();
+    if (read.found().isEmpty()) {
+      return lastValue.isEmpty()
+          || (lastRevision < read.revision()
+              && watched.stream().noneMatch(run -> run.covers(lastRevision + 1, read.revision())));
+    }
+    Entry found = read.found().get();
+    return found.revision() > lastRevision
+        ? watched.stream().noneMatch(run -> run.covers(found.revision(), found.revision()))
+        : found.revision() == lastRevision && found.value().equals(lastValue);
   }
 }

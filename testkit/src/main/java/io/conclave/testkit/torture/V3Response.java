@@ -2,6 +2,9 @@ package io.conclave.testkit.torture;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.conclave.member.MemberAccess;
+import io.conclave.net.grpc.EtcdError;
+import io.conclave.testkit.wire.WrongResponse;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 
@@ -45,6 +48,37 @@ record V3Response(Outcome outcome, JsonNode body) {
     return new V3Response(refused ? Outcome.FAIL : Outcome.UNKNOWN, body);
   }
 
+  /**
+   * Like {@link #of}, for a valid request. The caller still has to judge a rejection.
+   *
+   * @throws WrongResponse if something other than unavailability leaves the outcome unknown
+   */
+  static V3Response checked(JsonResponse response) {
+    V3Response result = of(response);
+    if (result.outcome() == Outcome.UNKNOWN
+        && !response.isUnavailable()
+        && !isUnavailable(result.body())) {
+      throw new WrongResponse("a valid request got " + response);
+    }
+    return result;
+  }
+
+  /** Throws if a line of a stream is an error other than unavailability. */
+  static void checkLine(JsonNode line) {
+    if (!line.isMissingNode() && !line.has("result") && !isUnavailable(line)) {
+      throw new WrongResponse("a valid stream ended with " + line);
+    }
+  }
+
+  /** Returns this response, or throws if it is a rejection with another than these errors. */
+  V3Response expect(EtcdError... errors) {
+    String message = body.path("message").asText();
+    if (isRejected() && Arrays.stream(errors).noneMatch(error -> error.isIn(message))) {
+      throw new WrongResponse("a valid request was rejected: " + body);
+    }
+    return this;
+  }
+
   boolean isOk() {
     return outcome == Outcome.OK;
   }
@@ -64,6 +98,13 @@ record V3Response(Outcome outcome, JsonNode body) {
   /** The revision in the header. */
   long revision() {
     return body.path("header").path("revision").asLong();
+  }
+
+  private static boolean isUnavailable(JsonNode body) {
+    JsonNode error = body.path("error").isObject() ? body.path("error") : body;
+    int code = error.path(error.has("grpc_code") ? "grpc_code" : "code").asInt();
+    return isTemporaryRefusal(error)
+        || WrongResponse.isUnavailableCode(code, error.path("message").asText());
   }
 
   private static boolean isTemporaryRefusal(JsonNode error) {

@@ -3,6 +3,7 @@ package io.conclave.testkit.torture;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.conclave.testkit.torture.KeyGroup.Entry;
 import io.conclave.testkit.wire.WireRequest;
+import io.conclave.testkit.wire.WrongResponse;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
@@ -38,6 +39,14 @@ final class V3WatchClient implements Runnable {
 
   @Override
   public void run() {
+    try {
+      watch();
+    } finally {
+      log.end();
+    }
+  }
+
+  private void watch() {
     while (!log.hasEnded()) {
       URI member = members.get(random.nextInt(members.size()));
       try (JsonStream lines = JsonStream.open(member, request(), SILENCE, random.nextBoolean())) {
@@ -48,6 +57,7 @@ final class V3WatchClient implements Runnable {
         }
         Pace.sleep(RETRY);
       } catch (IOException silentOrBroken) {
+        WrongResponse.checkUnavailable(silentOrBroken);
         Pace.sleep(RETRY);
       }
     }
@@ -55,6 +65,7 @@ final class V3WatchClient implements Runnable {
 
   /** Records one line of the stream, and returns whether the watch continues. */
   boolean receive(JsonNode line) {
+    V3Response.checkLine(line);
     JsonNode response = line.path("result");
     long compacted = response.path("compact_revision").asLong();
     if (compacted > log.next()) {
@@ -80,6 +91,9 @@ final class V3WatchClient implements Runnable {
     List<List<Entry>> revisions = new ArrayList<>();
     for (JsonNode event : events) {
       Entry change = Entry.of(event.path("kv"));
+      if (event.path("type").asText().equals("DELETE") != change.value().isEmpty()) {
+        violations.accept("an event has the wrong type: " + event);
+      }
       if (revisions.isEmpty() || revisions.getLast().getFirst().revision() != change.revision()) {
         revisions.add(new ArrayList<>());
       }
@@ -89,7 +103,7 @@ final class V3WatchClient implements Runnable {
       if (changes.getFirst().revision() < log.next()) {
         violations.accept("a watch that needs revision " + log.next() + " received " + changes);
       }
-      ledger.saw(changes);
+      ledger.changed(changes);
       log.add(KeyGroup.event(changes));
     }
   }

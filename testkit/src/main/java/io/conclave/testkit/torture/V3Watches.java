@@ -1,5 +1,6 @@
 package io.conclave.testkit.torture;
 
+import io.conclave.net.grpc.EtcdError;
 import io.conclave.testkit.wire.WireRequest;
 import java.io.IOException;
 import java.net.URI;
@@ -93,10 +94,15 @@ final class V3Watches implements Workload {
           return Optional.of("the last v3 write failed: " + write);
         }
         V3Response read = V3Response.of(connections.exchangeWithRetries(unused -> group.range("")));
+        List<KeyGroup.Entry> found = KeyGroup.Entry.ofRange(read.body());
+        if (found.isEmpty() || found.getFirst().revision() < write.revision()) {
+          return Optional.of(
+              "a read after the write of revision %d returned %s"
+                  .formatted(write.revision(), read));
+        }
+        ledger.read(group, read.revision(), found);
         if (read.revision() == write.revision()) {
-          KeyGroup.Entry.ofRange(read.body()).stream()
-              .findFirst()
-              .ifPresent(entry -> ledger.applied(group, entry.value(), write.revision()));
+          ledger.applied(group, found.getFirst().value(), write.revision());
           return WatchLog.awaitAll(logs, write.revision());
         }
         problem =
@@ -122,7 +128,7 @@ final class V3Watches implements Workload {
   @Override
   public List<String> violations() {
     List<String> violations = new ArrayList<>(seen);
-    violations.addAll(ledger.violations());
+    violations.addAll(ledger.violations(WatchLog.runs(logs)));
     violations.addAll(WatchCheck.check(ledger.acknowledged(), WatchLog.runs(logs)));
     idle.forEach(client -> violations.addAll(client.violations()));
     return violations;
@@ -147,10 +153,11 @@ final class V3Watches implements Workload {
         int member = random.nextInt(members.size());
         V3Response read = client.call(member, unused.range(""));
         if (read.isOk()) {
+          ledger.read(unused, read.revision(), KeyGroup.Entry.ofRange(read.body()));
           long revision = random.nextInt(3) == 0 ? read.revision() : older;
           older = read.revision();
           WireRequest request = V3Requests.post("kv/compaction", "{'revision':%d}", revision);
-          if (client.call(member, request).isOk()) {
+          if (client.call(member, request, EtcdError.COMPACTED).isOk()) {
             compactions.incrementAndGet();
           }
         }

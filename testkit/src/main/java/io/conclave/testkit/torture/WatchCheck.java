@@ -40,11 +40,7 @@ final class WatchCheck {
   }
 
   private static void findGaps(Run run, NavigableMap<Long, KeyEvent> all, List<String> wrong) {
-    if (run.events().isEmpty()) {
-      return;
-    }
-    long last = run.events().getLast().index();
-    var missing = new TreeMap<>(all.subMap(run.from(), true, Math.max(run.from(), last), true));
+    var missing = new TreeMap<>(all.subMap(run.from(), run.through() + 1));
     run.events().forEach(event -> missing.remove(event.index()));
     missing
         .values()

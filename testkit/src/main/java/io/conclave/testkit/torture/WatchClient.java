@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
 import io.conclave.testkit.wire.WireResponse;
+import io.conclave.testkit.wire.WrongResponse;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
@@ -38,6 +39,14 @@ final class WatchClient implements Runnable {
 
   @Override
   public void run() {
+    try {
+      watch();
+    } finally {
+      log.end();
+    }
+  }
+
+  private void watch() {
     while (!log.hasEnded()) {
       URI member = members.get(random.nextInt(members.size()));
       try (WireConnection connection = WireConnection.open(member, SILENCE)) {
@@ -49,6 +58,7 @@ final class WatchClient implements Runnable {
           poll(connection, limit);
         }
       } catch (IOException silentOrBroken) {
+        WrongResponse.checkUnavailable(silentOrBroken);
         Pace.sleep(RETRY);
       }
     }
@@ -58,7 +68,7 @@ final class WatchClient implements Runnable {
     for (int count = 0; count < limit && !log.hasEnded(); count++) {
       WireResponse response = connection.exchange(request());
       String body = response.body().utf8();
-      if (!body.isBlank() && !take(JsonResponse.parse(body))) {
+      if (!body.isBlank() && !take(JsonResponse.of(response))) {
         return;
       }
     }
@@ -67,7 +77,7 @@ final class WatchClient implements Runnable {
   private void stream(WireConnection connection, int limit) throws IOException {
     JsonLines lines = new JsonLines(connection, request());
     int left = limit;
-    while (left > 0 && !log.hasEnded() && lines.next().filter(this::take).isPresent()) {
+    while (left > 0 && !log.hasEnded() && lines.nextResponse().filter(this::take).isPresent()) {
       left--;
     }
   }
@@ -82,12 +92,13 @@ final class WatchClient implements Runnable {
   }
 
   /** Records an event. Returns false if the body is not an event. */
-  private boolean take(JsonNode body) {
+  private boolean take(JsonResponse response) {
+    JsonNode body = response.body();
     if (body.path("errorCode").asInt() == JsonResponse.EVENT_INDEX_CLEARED) {
       log.beginRun(body.path("index").asLong() + 1);
       return false;
     }
-    if (body.path("node").isMissingNode()) {
+    if (!response.expect().isDone()) {
       return false;
     }
     log.add(KeyEvent.of(body));

@@ -24,8 +24,13 @@ final class WatchLog {
    * A sequence of events that must have no gap.
    *
    * @param from the first index that was requested
+   * @param through the index up to which the member claims to have sent all events
    */
-  record Run(long from, List<KeyEvent> events) {}
+  record Run(long from, long through, List<KeyEvent> events) {
+    boolean covers(long first, long last) {
+      return from <= first && last <= through;
+    }
+  }
 
   WatchLog() {
     beginRun(1);
@@ -83,12 +88,14 @@ final class WatchLog {
   /** The member has sent all events up to {@code index}. */
   synchronized void advancePast(long index) {
     next = Math.max(next, index + 1);
+    Run run = runs.removeLast();
+    runs.add(new Run(run.from(), next - 1, run.events()));
     notifyAll();
   }
 
   /** The history no longer has the next event, so the client continues at {@code from}. */
   synchronized void beginRun(long from) {
-    runs.add(new Run(from, new ArrayList<>()));
+    runs.add(new Run(from, from - 1, new ArrayList<>()));
     next = from;
     notifyAll();
   }
@@ -100,6 +107,7 @@ final class WatchLog {
   /** Asks the client to stop. */
   synchronized void end() {
     ended = true;
+    notifyAll();
   }
 
   synchronized boolean hasEnded() {
@@ -107,7 +115,9 @@ final class WatchLog {
   }
 
   private synchronized List<Run> runs() {
-    return runs.stream().map(run -> new Run(run.from(), List.copyOf(run.events()))).toList();
+    return runs.stream()
+        .map(run -> new Run(run.from(), run.through(), List.copyOf(run.events())))
+        .toList();
   }
 
   private synchronized long moves() {
@@ -118,7 +128,7 @@ final class WatchLog {
     long deadline = System.nanoTime() + CATCH_UP.toNanos();
     while (next <= index) {
       long leftMillis = (deadline - System.nanoTime()) / 1_000_000;
-      if (leftMillis <= 0) {
+      if (leftMillis <= 0 || ended) {
         return false;
       }
       wait(leftMillis);

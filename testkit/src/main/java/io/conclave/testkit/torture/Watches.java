@@ -108,7 +108,9 @@ final class Watches implements Workload {
                 : put(key, "w" + client + "-" + number);
         try {
           JsonResponse response = connections.exchange(random.nextInt(members.size()), request);
-          if (response.isDone()) {
+          boolean wasAbsent =
+              request.method().equals("DELETE") && response.isError(JsonResponse.KEY_NOT_FOUND);
+          if (!wasAbsent && response.expect().isDone()) {
             acknowledged.add(KeyEvent.of(response.body()));
           }
         } catch (IOException notKnown) {

@@ -2,11 +2,13 @@ package io.conclave.testkit.torture;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import io.conclave.testkit.torture.KeyGroup.Entry;
+import io.conclave.testkit.wire.WrongResponse;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,6 +16,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Feeds watch responses to the clients, and expects the checks to find each kind of violation. */
 final class V3WatchesTest {
@@ -44,6 +48,42 @@ final class V3WatchesTest {
     ledger.applied(GROUP, "x", 5);
     receive(GROUP.entries("y", 8));
     assertViolation("missed by a watch");
+  }
+
+  @Test
+  void aGapBeforeAProgressNotificationIsFound() {
+    ledger.applied(GROUP, "x", 5);
+    assertTrue(client.receive(line("'header':{'revision':'9'}")));
+    assertViolation("missed by a watch");
+  }
+
+  /** The watch has seen x at 5 and y at 8, and has lost the revisions 10 to 19 to a compaction. */
+  @ParameterizedTest
+  @CsvSource({
+    "4, '', 0, true",
+    "7, x, 5, true",
+    "15, z, 12, true",
+    "15, '', 0, true",
+    "8, x, 5, false",
+    "7, y, 8, false",
+    "9, '', 0, false",
+    "9, z, 8, false",
+    "9, z, 9, false"
+  })
+  void aReadShowsTheStateAtItsRevision(long revision, String value, long written, boolean right) {
+    receive(GROUP.entries("x", 5));
+    receive(GROUP.entries("y", 8));
+    client.receive(line("'header':{'revision':'9'}"));
+    client.receive(COMPACTED_AT_20);
+    ledger.read(GROUP, revision, value.isEmpty() ? List.of() : GROUP.entries(value, written));
+    assertEquals(right, violations().isEmpty(), violations()::toString);
+  }
+
+  @Test
+  void onlyUnavailabilityMayEndAStream() {
+    assertFalse(client.receive(JsonResponse.parse("{\"error\":{\"grpc_code\":14}}")));
+    JsonNode internal = JsonResponse.parse("{\"error\":{\"code\":13}}");
+    assertThrows(WrongResponse.class, () -> client.receive(internal));
   }
 
   @Test
@@ -120,8 +160,9 @@ final class V3WatchesTest {
         changes.stream()
             .map(
                 change ->
-                    "{'kv':{'key':'%s','value':'%s','mod_revision':'%d'}}"
+                    "{'type':'%s','kv':{'key':'%s','value':'%s','mod_revision':'%d'}}"
                         .formatted(
+                            change.value().isEmpty() ? "DELETE" : "PUT",
                             V3Requests.encode(change.key()),
                             V3Requests.encode(change.value()),
                             change.revision()))
@@ -139,7 +180,7 @@ final class V3WatchesTest {
 
   private List<String> violations() {
     List<String> all = new ArrayList<>(seen);
-    all.addAll(ledger.violations());
+    all.addAll(ledger.violations(WatchLog.runs(List.of(log))));
     all.addAll(WatchCheck.check(ledger.acknowledged(), WatchLog.runs(List.of(log))));
     return all;
   }

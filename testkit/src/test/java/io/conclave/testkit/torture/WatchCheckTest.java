@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.testkit.torture.WatchLog.Run;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class WatchCheckTest {
@@ -14,8 +15,7 @@ class WatchCheckTest {
 
   @Test
   void watchesMayBeginAndEndAnywhere() {
-    var runs =
-        List.of(new Run(1, List.of(ONE, TWO)), new Run(4, List.of(TWO, THREE)), run(9), run(1));
+    var runs = List.of(run(1, ONE, TWO), run(4, TWO, THREE), run(9), run(1));
     assertEquals(List.of(), WatchCheck.check(List.of(ONE, THREE), runs));
   }
 
@@ -46,7 +46,10 @@ class WatchCheckTest {
   }
 
   private static Run run(long from, KeyEvent... events) {
-    return new Run(from, List.of(events));
+    return new Run(
+        from,
+        Stream.of(events).mapToLong(KeyEvent::index).reduce(from - 1, Math::max),
+        List.of(events));
   }
 
   private static void assertProblem(String part, List<KeyEvent> acknowledged, Run... runs) {
