@@ -5,6 +5,7 @@ import io.conclave.testkit.process.MemberProcess;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireHead;
 import io.conclave.testkit.wire.WireRequest;
+import io.conclave.testkit.wire.WrongResponse;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -143,12 +144,16 @@ final class Canary {
       connection.offer(Bytes.utf8(form), READ_MAX);
       WireHead answer = connection.readHead();
       String body = connection.readBody().utf8();
-      if (answer.status() < 300) {
+      if (answer.status() < 300 && body.contains(value(acknowledged + 1))) {
         return "";
       }
+      WrongResponse.check(
+          WrongResponse.isUnavailableStatus(answer.status(), body),
+          "a small PUT got " + answer.status() + " " + body.strip());
       refused++;
       return answer.status() + " " + body.strip();
     } catch (IOException e) {
+      WrongResponse.checkUnavailable(e);
       cutOff++;
       disconnect();
       return e.toString();

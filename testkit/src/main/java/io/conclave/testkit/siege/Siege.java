@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.UnaryOperator;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -24,7 +25,8 @@ import picocli.CommandLine.Option;
     description = {
       "Starts one member with a small heap and runs hostile and faulty clients against it. The"
           + " member must stay alive, respond to every client that waits, always complete a small"
-          + " PUT within a second, and restart from its data.",
+          + " PUT within a second, never return a wrong value or lose an event, and restart"
+          + " from its data.",
       "",
       "The exit code is 0 if it does. Otherwise it is 1, and the member's data and log are kept.",
       ""
@@ -112,7 +114,16 @@ public final class Siege implements Callable<Integer> {
       List<Mischief> kinds, Duration length, long seed, String heap, Duration waitMax, Path home)
       throws IOException, InterruptedException {
     System.out.println("seed " + seed);
-    SiegeRun siege = new SiegeRun(kinds, length, seed, heap, waitMax, home, System.out::println);
+    SiegeRun siege =
+        new SiegeRun(
+            kinds,
+            length,
+            seed,
+            heap,
+            waitMax,
+            home,
+            System.out::println,
+            UnaryOperator.identity());
     List<String> findings = siege.run();
     siege.report().forEach(System.out::println);
     System.out.println("findings: " + findings.size());
@@ -123,8 +134,9 @@ public final class Siege implements Callable<Integer> {
     String words = kinds.stream().map(Mischief::word).reduce((a, b) -> a + "," + b).orElseThrow();
     boolean all = kinds.size() == Mischief.values().length;
     System.out.printf(
-        "kept in %s; run it again: deploy/bin/conclave-siege --seed %d --seconds %d --heap %s%s%n",
-        home, seed, length.toSeconds(), heap, all ? "" : " --only " + words);
+        "kept in %s; run it again: deploy/bin/conclave-siege --seed %d --seconds %d --heap %s"
+            + " --wait-max %d%s%n",
+        home, seed, length.toSeconds(), heap, waitMax.toMillis(), all ? "" : " --only " + words);
     return findings;
   }
 }

@@ -4,7 +4,9 @@ import io.conclave.base.Bytes;
 import io.conclave.testkit.process.MemberProcess;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireHead;
+import io.conclave.testkit.wire.WrongResponse;
 import java.io.IOException;
+import java.net.ProtocolException;
 import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -182,6 +184,7 @@ final class SiegeClient implements AutoCloseable {
       } catch (Misbehaved e) {
         throw e;
       } catch (IOException ended) {
+        WrongResponse.checkUnavailable(ended);
         count("closed");
         return false;
       }
@@ -207,9 +210,12 @@ final class SiegeClient implements AutoCloseable {
 
   private WireHead readHead(WireConnection connection) throws IOException {
     FairTime begun = FairTime.now(member.pid());
-    while (true) {
+    for (boolean resumed = false; ; resumed = true) {
       try {
         return connection.readHead();
+      } catch (ProtocolException malformed) {
+        // A timeout within a head discards its first lines, which is not the member's fault.
+        throw resumed ? new IOException(malformed) : malformed;
       } catch (SocketTimeoutException notYet) {
         requireWithinLimit(begun, "no answer");
       }

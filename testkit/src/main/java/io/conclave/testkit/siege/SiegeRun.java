@@ -2,7 +2,9 @@ package io.conclave.testkit.siege;
 
 import io.conclave.testkit.process.LaunchCommand;
 import io.conclave.testkit.process.MemberProcess;
+import io.conclave.testkit.wire.WrongResponse;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -17,12 +19,14 @@ import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 
 /**
  * One siege of a member with a small heap. Clients run the kinds of {@link Mischief} in an order
- * drawn from the seed, while a {@link Canary} keeps writing. Once a minute the member is killed and
- * must restart on its data.
+ * drawn from the seed, while a {@link Canary} keeps writing and a {@link CheckingClient} checks
+ * reads and events. Once a minute the member is killed and must restart on its data.
  */
 final class SiegeRun {
   private static final int BESIEGERS = 6;
@@ -34,6 +38,7 @@ final class SiegeRun {
   private final Consumer<String> timeline;
   private final MemberProcess member;
   private final Canary canary;
+  private final CheckingClient checker;
   private final long begunNanos = System.nanoTime();
 
   private final Deque<Mischief> deck = new ArrayDeque<>();
@@ -49,6 +54,7 @@ final class SiegeRun {
    * @param heap the member's heap size, such as 192m
    * @param waitMax how long a small PUT may take
    * @param timeline receives each finding when it occurs
+   * @param route gives the URL at which the checking client reaches the member
    */
   SiegeRun(
       List<Mischief> kinds,
@@ -57,7 +63,8 @@ final class SiegeRun {
       String heap,
       Duration waitMax,
       Path home,
-      Consumer<String> timeline)
+      Consumer<String> timeline,
+      UnaryOperator<URI> route)
       throws IOException {
     this.kinds = List.copyOf(kinds);
     this.length = length;
@@ -66,6 +73,7 @@ final class SiegeRun {
     this.canary = new Canary(waitMax, this::addFinding);
     List<String> flags = List.of("-Xmx" + heap, "-Xlog:gc:" + home.resolve("gc.log"));
     this.member = MemberProcess.prepare(LaunchCommand.member(flags), "besieged", home);
+    this.checker = new CheckingClient(route.apply(member.clientUrl()));
   }
 
   /**
@@ -74,22 +82,28 @@ final class SiegeRun {
    * @return the findings in order; empty if the member passed
    */
   List<String> run() throws IOException, InterruptedException {
-    try (member) {
+    try (member;
+        checker) {
       start();
+      checker.completeRound();
       long endNanos = System.nanoTime() + length.toNanos();
       while (member.isAlive() && System.nanoTime() < endNanos) {
         besiege(Math.min(endNanos, System.nanoTime() + ROUND_MAX.toNanos()));
         if (member.isAlive()) {
           residentKilobytes = Math.max(residentKilobytes, residentKilobytes());
+          checker.completeRound();
           member.kill();
           start();
           canary.lost(member).ifPresent(this::addFinding);
+          checker.completeRound();
         } else {
           addFinding("the member has ended" + member.logTail());
         }
       }
+    } catch (WrongResponse e) {
+      addFinding(e.getMessage());
     } catch (TimeoutException | IllegalStateException e) {
-      addFinding("the member does not start again: " + e.getMessage());
+      addFinding("the member does not start or serve again: " + e.getMessage());
     }
     return findings();
   }
@@ -101,6 +115,7 @@ final class SiegeRun {
         (kind, count) ->
             lines.add("%-20s %5d  %s".formatted(kind.word(), count, responses.get(kind))));
     lines.add(canary.summary());
+    lines.add(checker.summary());
     lines.add("memory of the process: %d MB at most".formatted(residentKilobytes / 1024));
     lines.add("%d starts, the longest took %d ms".formatted(starts, longestStartMillis));
     return lines;
@@ -115,16 +130,23 @@ final class SiegeRun {
   }
 
   private void besiege(long endNanos) throws InterruptedException {
-    Thread canaryThread = Thread.ofPlatform().start(() -> canary.run(member));
+    Thread.UncaughtExceptionHandler report = (thread, e) -> addFinding("a client failed: " + e);
+    Thread.Builder orderly = Thread.ofPlatform().uncaughtExceptionHandler(report);
+    Thread canaryThread = orderly.start(() -> canary.run(member));
+    var ended = new AtomicBoolean();
+    Thread checkerThread = orderly.start(() -> checker.runUntil(ended));
     List<Thread> besiegers = new ArrayList<>();
     for (int i = 0; i < BESIEGERS; i++) {
-      besiegers.add(Thread.ofVirtual().start(() -> playOn(endNanos)));
+      besiegers.add(
+          Thread.ofVirtual().uncaughtExceptionHandler(report).start(() -> playOn(endNanos)));
     }
     for (Thread besieger : besiegers) {
       besieger.join();
     }
     canaryThread.interrupt();
     canaryThread.join();
+    ended.set(true);
+    checkerThread.join();
   }
 
   private void playOn(long endNanos) {

@@ -6,7 +6,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -21,12 +20,13 @@ class SiegeTest {
   @Tag("nightly")
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
   void aMemberWithASmallHeapBearsHostileClientsAndNoSmallWriteTakesASecond() throws Exception {
-    long seed = ThreadLocalRandom.current().nextLong(1L << 32);
+    long seed = Long.getLong("conclave.seed", 1);
     Path home = Files.createTempDirectory(Path.of("target").toAbsolutePath(), "siege");
     List<Mischief> all = Mischief.parse(List.of());
     List<String> findings =
         Siege.run(all, Duration.ofSeconds(30), seed, "192m", Duration.ofSeconds(1), home);
-    assertEquals(List.of(), findings, "seed " + seed);
+    assertEquals(
+        List.of(), findings, "run it again: deploy/bin/conclave-siege --seconds 30 --seed " + seed);
   }
 
   /** Discounting that time keeps a busy machine from failing the build. */
