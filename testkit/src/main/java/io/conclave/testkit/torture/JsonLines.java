@@ -36,11 +36,12 @@ public final class JsonLines implements JsonStream {
       text.append(piece.map(Bytes::utf8).orElse("\n")); // An error need not end with a line feed.
     }
     int end = text.indexOf("\n");
-    JsonNode document = JsonResponse.parse(text.substring(0, end));
+    String line = text.substring(0, end);
+    JsonNode document = JsonResponse.parse(line);
     text.delete(0, end + 1);
     WrongResponse.check(
         document.isObject() || new JsonResponse(status, 0, document).isUnavailable(),
-        "a stream with the status " + status + " has a line that is not JSON");
+        "a stream with the status " + status + " has a line that is not JSON: " + line);
     return Optional.of(document);
   }
 

@@ -43,9 +43,14 @@ final class V3Client implements AutoCloseable {
    */
   V3Response call(int member, WireRequest request, EtcdError... expected) {
     try {
-      return V3Response.checked(
-              random.nextBoolean() ? overGrpc(member, request) : gateways.exchange(member, request))
-          .expect(expected);
+      JsonResponse response =
+          random.nextBoolean() ? overGrpc(member, request) : gateways.exchange(member, request);
+      if (request.target().endsWith("keepalive")
+          && response.isDone()
+          && response.body().isMissingNode()) {
+        return V3Response.of(response); // A member that stops ends its streams without an error.
+      }
+      return V3Response.checked(response).expect(expected);
     } catch (NotSent e) {
       return new V3Response(Outcome.FAIL, MissingNode.getInstance());
     } catch (IOException e) {
