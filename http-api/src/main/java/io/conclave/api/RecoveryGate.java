@@ -40,7 +40,7 @@ public final class RecoveryGate implements RequestHandler {
   /**
    * @param recovered completes when the member can serve, and fails if it never will
    * @param timeout maximum time that a request waits for recovery
-   * @param executor runs the handler for requests that have waited
+   * @param executor runs the handler for requests that have waited and have no event loop
    */
   public RecoveryGate(
       RequestHandler handler,
@@ -78,6 +78,6 @@ public final class RecoveryGate implements RequestHandler {
                   ? Responses.now(Responses.plainError(503, STOPPING))
                   : handler.handle(request, target);
         },
-        executor);
+        request.getAttribute(EVENT_LOOP).orElse(executor));
   }
 }

@@ -7,6 +7,7 @@ import io.conclave.net.http.RequestHandler;
 import io.conclave.net.http.RequestTarget;
 import io.conclave.net.http.Responses;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
@@ -25,6 +26,18 @@ final class RecoveryGateTest {
     recovered.complete(null);
     assertEquals(200, early.get(10, TimeUnit.SECONDS).status().intValue());
     assertEquals(200, ask().get(0, TimeUnit.SECONDS).status().intValue());
+  }
+
+  /** A watch can be opened only there. */
+  @Test
+  void aRequestContinuesOnItsEventLoop() throws Exception {
+    List<Runnable> loop = new ArrayList<>();
+    CompletableFuture<HttpResponse> early =
+        ask(HttpRequest.GET("/v2/keys/a").addAttribute(RequestHandler.EVENT_LOOP, loop::add));
+    recovered.complete(null);
+    assertEquals(1, loop.size());
+    loop.getFirst().run();
+    assertEquals(200, early.get(0, TimeUnit.SECONDS).status().intValue());
   }
 
   @Test

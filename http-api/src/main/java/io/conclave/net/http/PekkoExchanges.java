@@ -106,7 +106,10 @@ final class PekkoExchanges implements Exchanges {
       HttpRequest get = HttpRequest.create().addHeader(RawHeader.create("Host", templateHost));
       template =
           Optional.of(
-              ClientAddress.ofHttp(channel).attachTo(get).addAttribute(ClientGone.KEY, clientGone));
+              ClientAddress.ofHttp(channel)
+                  .attachTo(get)
+                  .addAttribute(ClientGone.KEY, clientGone)
+                  .addAttribute(RequestHandler.EVENT_LOOP, channel.eventLoop()));
     }
     HttpRequest request = template.get();
     if (!head.method().equals("GET")) {

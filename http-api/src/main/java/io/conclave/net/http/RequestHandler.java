@@ -1,6 +1,8 @@
 package io.conclave.net.http;
 
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import org.apache.pekko.http.javadsl.model.AttributeKey;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 
@@ -11,6 +13,9 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
  */
 @FunctionalInterface
 public interface RequestHandler {
+  /** The event loop of a request's connection. A request of another server has none. */
+  AttributeKey<Executor> EVENT_LOOP = AttributeKey.create("event-loop", Executor.class);
+
   /**
    * @param request the request, whose body may still be arriving; read it with {@link
    *     RequestBodies}
