@@ -63,6 +63,12 @@ final class AuthScriptsTest {
   }
 
   @Test
+  void aGuestThatMayWriteDoesNotKeepTheStoreOpen() throws Exception {
+    succeed("", "role add guest", "role grant guest --path /s* --readwrite", "auth enable");
+    assertAnonymousAccess(false);
+  }
+
+  @Test
   void aSetUpOfV2KeepsItsErrorsAndItsDefaultGuestIsClosedLater() throws Exception {
     succeed("2", "auth enable", "role remove guest");
     fail("2", GRANT, REVOKE, "role remove guest");

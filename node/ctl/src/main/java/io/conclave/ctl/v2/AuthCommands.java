@@ -221,16 +221,11 @@ public final class AuthCommands {
         && get(quiet, ENABLE).at("enabled").isTrue();
   }
 
-  /** Whether an operator has chosen what guests may do. The default role may write all keys. */
-  private static boolean hasRestrictedGuest(Cluster cluster) throws Failure {
+  /** Whether an operator has chosen that guests only read. The default role may also write. */
+  private static boolean hasReadOnlyGuest(Cluster cluster) throws Failure {
     Response guest = cluster.send(Request.get(at(ROLES, GUEST)), true);
     return guest.status() == 200
-        && !MemberCommands.json(guest)
-            .at("permissions")
-            .at("kv")
-            .at("write")
-            .texts()
-            .contains("/*");
+        && MemberCommands.json(guest).at("permissions").at("kv").at("write").texts().isEmpty();
   }
 
   public void enable() throws Failure {
@@ -265,7 +260,7 @@ public final class AuthCommands {
       try {
         if (!cluster.hasOneStore()
             || get(cluster, ENABLE).at("enabled").isTrue()
-            || hasRestrictedGuest(cluster)
+            || hasReadOnlyGuest(cluster)
             || !client.reachesMember()) {
           return false;
         }
