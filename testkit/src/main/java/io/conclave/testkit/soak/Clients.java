@@ -43,8 +43,10 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
@@ -77,8 +79,11 @@ final class Clients implements AutoCloseable {
 
   private final long seed;
 
-  /** The hashes of the acknowledged values of the objects, by revision. */
+  /** The hashes of the acknowledged keys and values of the objects, by revision. */
   private final Map<Long, Integer> written = new ConcurrentHashMap<>();
+
+  /** The revision of the last acknowledged write of each object. Objects are never deleted. */
+  private final Map<String, Long> newest = new ConcurrentHashMap<>();
 
   /** The values of the writes without a response, which may be applied at any time. */
   private final Set<Bytes> inDoubt = ConcurrentHashMap.newKeySet();
@@ -131,7 +136,8 @@ final class Clients implements AutoCloseable {
                             new RequestOp().requestDeleteRange(older))))
             .headerOrEmpty()
             .revision();
-    written.put(revision, value.hashCode());
+    written.put(revision, Objects.hash(key, value));
+    newest.put(key, revision);
     inDoubt.remove(value);
     List<KeyValue> read = client.call(KvService.RANGE, new RangeRequest().key(key)).kvs();
     WrongResponse.check(
@@ -149,7 +155,7 @@ final class Clients implements AutoCloseable {
     boolean isInDoubt = inDoubt.contains(object.value());
     Integer hash = written.get(object.modRevision());
     WrongResponse.check(
-        hash == null ? isInDoubt : hash == object.value().hashCode(),
+        hash == null ? isInDoubt : hash == Objects.hash(object.key().utf8(), object.value()),
         object.key().utf8() + " lacks the value that was written");
   }
 
@@ -253,13 +259,22 @@ final class Clients implements AutoCloseable {
   }
 
   private void readPage(GrpcClient client) throws IOException {
+    var acknowledged = new TreeMap<>(newest);
     RangeResponse page =
         client.call(KvService.RANGE, new RangeRequest().key(OBJECTS).rangeEnd("/app0").limit(PAGE));
     List<String> keys = page.kvs().stream().map(found -> found.key().utf8()).toList();
     WrongResponse.check(
-        keys.size() == Math.min(PAGE, page.count())
+        page.count() >= acknowledged.size()
+            && keys.size() == Math.min(PAGE, page.count())
             && keys.equals(keys.stream().sorted().distinct().toList()),
         "the first page of " + page.count() + " keys is " + keys);
+    Map<String, Long> due =
+        keys.size() < PAGE ? acknowledged : acknowledged.headMap(keys.getLast(), true);
+    due.forEach(
+        (key, revision) ->
+            WrongResponse.check(
+                keys.contains(key) && page.kvs().get(keys.indexOf(key)).modRevision() >= revision,
+                "a page lacks the write of " + key + " in revision " + revision));
     page.kvs().stream()
         .filter(found -> found.key().utf8().startsWith(OBJECTS))
         .forEach(this::checkValue);

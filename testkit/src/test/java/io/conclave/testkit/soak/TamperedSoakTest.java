@@ -53,6 +53,7 @@ final class TamperedSoakTest {
 
   enum Plant {
     WRONG_READ("lacks the value that was written"),
+    STALE_PAGE("a page lacks the write"),
     LOST_EVENT("the events of /app/objects/"),
     REPEATED_EVENT("the events of /app/");
 
@@ -75,7 +76,12 @@ final class TamperedSoakTest {
       }
       Bytes message = Bytes.adopt(frame).slice(GRPC_PREFIX_BYTES, frame.length);
       try {
-        Bytes edited = this == WRONG_READ ? editRead(message) : editEvents(message);
+        Bytes edited =
+            switch (this) {
+              case WRONG_READ -> editRead(message);
+              case STALE_PAGE -> editPage(message);
+              case LOST_EVENT, REPEATED_EVENT -> editEvents(message);
+            };
         return new String(GrpcClient.framed(edited).toArray(), ISO_8859_1);
       } catch (MalformedMessage ofAnotherCall) {
         return piece;
@@ -86,6 +92,14 @@ final class TamperedSoakTest {
       RangeResponse read = RangeResponse.parse(message);
       return read.kvs().size() == 1
           ? Protobuf.encode(read.kvs(List.of(read.kvs().getFirst().value("wrong"))))
+          : message;
+    }
+
+    private static Bytes editPage(Bytes message) throws MalformedMessage {
+      RangeResponse page = RangeResponse.parse(message);
+      int size = page.kvs().size();
+      return size > 1
+          ? Protobuf.encode(page.kvs(page.kvs().subList(1, size)).count(page.count() - 1))
           : message;
     }
 
