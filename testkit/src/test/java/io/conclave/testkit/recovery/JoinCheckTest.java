@@ -17,13 +17,14 @@ import org.junit.jupiter.api.Test;
 
 /** Drives whole members through the rows J of ADR 18, with a mishap after every step. */
 public final class JoinCheckTest {
-  /** Tries the plans for three members until one fails. */
+  /** Tries the plans that every run of CI checks, until one fails. */
   public static final class Search implements LongFunction<Optional<String>> {
     @Override
     public Optional<String> apply(long seed) {
       return violations(JoinPlan.undisturbed(3))
           .findFirst()
-          .or(() -> violations(shuffled(3, JoinCheckTest::isCommon, seed)).findFirst());
+          .or(() -> violations(crashes()).findFirst())
+          .or(() -> violations(samplesOfFive()).findFirst());
     }
   }
 
@@ -35,10 +36,7 @@ public final class JoinCheckTest {
   @Test
   @Tag("campaign")
   void aCrashOfEachMemberAtEveryStepOfFoundingAndReplacing() {
-    check(
-        shuffled(3, JoinCheckTest::isCommon, 1).stream()
-            .filter(plan -> plan.mishap() == JoinPlan.Mishap.CRASH)
-            .toList());
+    check(crashes());
   }
 
   @Test
@@ -50,13 +48,23 @@ public final class JoinCheckTest {
   @Test
   @Tag("campaign")
   void samplesOfFiveMembers() {
-    check(shuffled(5, JoinCheckTest::isCommon, 1).subList(0, 150));
+    check(samplesOfFive());
   }
 
   @Test
   @Tag("nightly")
   void plantedFaultsAreFound() throws IOException {
     RecoveryRulesTest.assertFound("join-mutants", Search.class);
+  }
+
+  private static List<JoinPlan> crashes() {
+    return shuffled(3, JoinCheckTest::isCommon, 1).stream()
+        .filter(plan -> plan.mishap() == JoinPlan.Mishap.CRASH)
+        .toList();
+  }
+
+  private static List<JoinPlan> samplesOfFive() {
+    return shuffled(5, JoinCheckTest::isCommon, 1).subList(0, 150);
   }
 
   private static boolean isCommon(JoinPlan plan) {
