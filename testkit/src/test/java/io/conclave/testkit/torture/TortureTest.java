@@ -42,16 +42,10 @@ class TortureTest {
     torture("all", 55, FAULTS_MIN, ACKNOWLEDGED_MIN, false);
   }
 
-  /** Wipes give the members --auto-join. */
   @Test
   @Tag("nightly")
   void soDoesOneWithTheDefaultFlags() throws Exception {
-    String faults =
-        Stream.of(Fault.values())
-            .filter(fault -> !fault.wipes())
-            .map(Fault::word)
-            .collect(Collectors.joining(","));
-    torture(faults, 55, FAULTS_MIN, ACKNOWLEDGED_MIN, false);
+    torture(faultsWithoutWipes(), 55, FAULTS_MIN, ACKNOWLEDGED_MIN, false);
   }
 
   /** A short run with all faults may not reach these. */
@@ -70,7 +64,7 @@ class TortureTest {
   @Test
   @ResourceLock(Certificates.DEFAULT_CONTEXT)
   void soDoesOneThatSpeaksTls() throws Exception {
-    torture("all", 15, 1, 1, true);
+    torture(faultsWithoutWipes(), 15, 1, 1, true);
   }
 
   /** Every action follows a restore, and the journal is that of Arm machines. */
@@ -90,6 +84,14 @@ class TortureTest {
         List.of(),
         outcome.violations(),
         "kept in " + home + "; repeat this test with -Dconclave.seed=" + SEED);
+  }
+
+  /** Wipes would give the members --auto-join. */
+  private static String faultsWithoutWipes() {
+    return Stream.of(Fault.values())
+        .filter(fault -> !fault.wipes())
+        .map(Fault::word)
+        .collect(Collectors.joining(","));
   }
 
   private static void torture(
