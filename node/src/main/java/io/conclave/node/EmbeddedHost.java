@@ -90,7 +90,8 @@ class EmbeddedHost implements Host {
 
   @Override
   public Config config() {
-    return NodeConfig.ofEmbedded(ConfigFactory.load());
+    return NodeConfig.ofEmbedded(
+        ConfigFactory.load(PekkoClassLoader.current(), ConfigFactory.defaultApplication()));
   }
 
   @Override

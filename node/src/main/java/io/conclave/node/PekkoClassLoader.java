@@ -5,7 +5,6 @@ import java.net.URL;
 import java.util.Collections;
 import java.util.Enumeration;
 import java.util.List;
-import java.util.Objects;
 import java.util.jar.JarFile;
 
 /**
@@ -14,11 +13,22 @@ import java.util.jar.JarFile;
  * verifies the signature and keeps thousands of digests in the heap.
  */
 final class PekkoClassLoader extends ClassLoader {
-  PekkoClassLoader() {
-    super(
-        Objects.requireNonNullElse(
-            Thread.currentThread().getContextClassLoader(),
-            PekkoClassLoader.class.getClassLoader()));
+  private static final PekkoClassLoader USUAL =
+      new PekkoClassLoader(PekkoClassLoader.class.getClassLoader());
+
+  private PekkoClassLoader(ClassLoader parent) {
+    super(parent);
+  }
+
+  /**
+   * Returns the loader for this thread's context. The configuration must be loaded with it too: the
+   * library keeps the parsed {@code reference.conf} files for one loader only, and Pekko reads them
+   * again.
+   */
+  static ClassLoader current() {
+    ClassLoader context = Thread.currentThread().getContextClassLoader();
+    boolean isUsual = context == null || context.equals(USUAL) || context.equals(USUAL.getParent());
+    return isUsual ? USUAL : new PekkoClassLoader(context);
   }
 
   @Override

@@ -234,7 +234,7 @@ public final class RunningMember implements AutoCloseable {
   private static ActorSystemSetup setup(NodeGuardian.Member member, Config config) {
     ActorSystemSetup setup =
         ActorSystemSetup.create(
-            BootstrapSetup.create(config).withClassloader(new PekkoClassLoader()));
+            BootstrapSetup.create(config).withClassloader(PekkoClassLoader.current()));
     return member
         .peerTls()
         .map(tls -> setup.withSetup(Listeners.arteryTls(tls, config)))
