@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.conclave.base.Bytes;
 import io.conclave.node.flags.BuildVersion;
+import io.conclave.programs.TestProcess;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireHeader;
 import io.conclave.testkit.wire.WireRequest;
@@ -44,6 +45,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 final class UpgradeFromReleaseTest {
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);
+  private static final int PAUSE_MILLIS = 50;
   private static final int WRITES_PER_STEP = 20;
   private static final String ALL_KEYS = "{'key':'AA==','range_end':'AA=='}";
 
@@ -199,7 +201,7 @@ final class UpgradeFromReleaseTest {
     words.addAll(List.of(arguments));
     Path log = home.resolve("ctl.log");
     Process process =
-        new ProcessBuilder(words).redirectErrorStream(true).redirectOutput(log.toFile()).start();
+        TestProcess.builder(words).redirectErrorStream(true).redirectOutput(log.toFile()).start();
     try {
       assertTrue(process.waitFor(3, TimeUnit.MINUTES), words + " has not ended");
     } finally {
@@ -309,29 +311,36 @@ final class UpgradeFromReleaseTest {
     }
   }
 
-  /** Sends a request, and logs in again if a restart or a change of users has ended the token. */
   private WireResponse asRoot(URI member, WireRequest request) throws IOException {
-    if (!request.target().startsWith("/v3/")) {
-      return send(member, request, "Basic " + encoded("root:secret"));
+    try (var connection = WireConnection.open(member, REQUEST_TIMEOUT)) {
+      return asRoot(member, connection, request);
     }
-    WireResponse response = send(member, request, tokens.getOrDefault(member, ""));
+  }
+
+  /** Sends a request, and logs in again if a restart or a change of users has ended the token. */
+  private WireResponse asRoot(URI member, WireConnection connection, WireRequest request)
+      throws IOException {
+    if (!request.target().startsWith("/v3/")) {
+      return send(connection, request, "Basic " + encoded("root:secret"));
+    }
+    WireResponse response = send(connection, request, tokens.getOrDefault(member, ""));
     if (response.head().status() != 400 && response.head().status() != 401) {
       return response;
     }
-    WireResponse login = send(member, v3("auth/authenticate", ROOT), "");
+    WireResponse login = send(connection, v3("auth/authenticate", ROOT), "");
     String token = JSON.readTree(login.body().utf8()).path("token").asText();
     tokens.put(member, token);
-    return send(member, request, token);
+    return send(connection, request, token);
   }
 
-  private static WireResponse send(URI member, WireRequest request, String authorization)
-      throws IOException {
+  private static WireResponse send(
+      WireConnection connection, WireRequest request, String authorization) throws IOException {
     List<WireHeader> headers = new ArrayList<>(request.headers());
     if (!authorization.isEmpty()) {
       headers.add(new WireHeader("Authorization", authorization));
     }
     var authorized = new WireRequest(request.method(), request.target(), headers, request.body());
-    return WireConnection.exchange(member, authorized, REQUEST_TIMEOUT);
+    return connection.exchange(authorized);
   }
 
   private static WireRequest v3(String path, String body) {
@@ -361,7 +370,19 @@ final class UpgradeFromReleaseTest {
       this.member = member;
     }
 
+    /** Keeps each connection until it fails, because a handshake costs far more than a write. */
     private Void write() throws InterruptedException {
+      while (isWriting) {
+        try (var connection = WireConnection.open(member, REQUEST_TIMEOUT)) {
+          writeThrough(connection);
+        } catch (IOException stopped) {
+          Thread.sleep(PAUSE_MILLIS);
+        }
+      }
+      return null;
+    }
+
+    private void writeThrough(WireConnection connection) throws IOException, InterruptedException {
       while (isWriting) {
         int number = acknowledged.size();
         boolean usesV2 = number % 2 == 0;
@@ -375,12 +396,11 @@ final class UpgradeFromReleaseTest {
                     "kv/txn",
                     "{'success':[{'request_put':{'key':'%s','value':'%s','lease':1}}]}"
                         .formatted(encoded(key), encoded(value)));
-        if (succeeds(member, request)) {
+        if (asRoot(member, connection, request).status() / 100 == 2) {
           acknowledged.put(key, value);
         }
-        Thread.sleep(50); // leaves processor time to the member that is starting
+        Thread.sleep(PAUSE_MILLIS); // leaves processor time to the member that is starting
       }
-      return null;
     }
   }
 }
