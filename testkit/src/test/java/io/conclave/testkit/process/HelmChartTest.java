@@ -186,7 +186,7 @@ final class HelmChartTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   @Tag("nightly")
-  void release110UpgradesWithItsVolumes(boolean byHelm) throws Exception {
+  void theStatefulSetOf110UpgradesWithItsVolumes(boolean byHelm) throws Exception {
     assertTrue(Files.isExecutable(ReleasedBuild.launcher()));
     Files.copy(
         Path.of("src/test/resources/chart/statefulset-1.1.0.yaml"), home.resolve("old.yaml"));
