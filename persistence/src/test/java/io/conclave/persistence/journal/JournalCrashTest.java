@@ -35,13 +35,16 @@ final class JournalCrashTest {
   @TempDir Path temporary;
 
   /** The log before and after one unacknowledged write, as files of the same length. */
-  private record Write(PersistenceSettings settings, Path log, byte[] before, byte[] after) {
-    int begin() {
-      return Arrays.mismatch(before, after);
-    }
-
-    int end() {
-      return (int) JournalCrashTest.end(after);
+  private record Write(
+      PersistenceSettings settings, Path log, byte[] before, byte[] after, int begin, int end) {
+    Write(PersistenceSettings settings, Path log, byte[] before, byte[] after) {
+      this(
+          settings,
+          log,
+          before,
+          after,
+          Arrays.mismatch(before, after),
+          (int) JournalCrashTest.end(after));
     }
   }
 
