@@ -11,6 +11,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
+import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -23,7 +24,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -223,12 +223,16 @@ final class HttpConnectionTest {
 
   /** Scanning the head again for each byte would take quadratic time. */
   @Test
-  @Timeout(30)
   void aLongHeadMayComeByteByByte() {
+    var threads = ManagementFactory.getThreadMXBean();
+    long cpuNanosMax = threads.getCurrentThreadCpuTime() + Duration.ofSeconds(30).toNanos();
     EmbeddedChannel client = client();
     send(client, "GET /");
-    for (int i = 0; i < LONG; i++) {
+    for (int i = 1; i <= LONG; i++) {
       send(client, "a");
+      if (i % 1000 == 0) {
+        assertTrue(threads.getCurrentThreadCpuTime() < cpuNanosMax, i + " bytes took too long");
+      }
     }
     send(client, " HTTP/1.1\r\n" + HOST + "\r\n");
     assertEquals(1, asked.size());
