@@ -77,18 +77,20 @@
     <conclave.sbom.phase>none</conclave.sbom.phase>
     <!-- true: the module is not part of a release -->
     <conclave.internal>false</conclave.internal>
-    <!-- JaCoCo sets this in the profile checks. -->
+    <!-- JaCoCo sets this in the profile coverage. -->
     <conclave.coverage.agent/>
+    <!-- The scripts in .ci collect the reports of all modules in one directory. -->
+    <conclave.reports>${project.build.directory}/surefire-reports</conclave.reports>
     <!-- Tags of tests to leave out: CONTRIBUTING.md explains "slow", "campaign" and "nightly". -->
     <excludedGroups>campaign | nightly</excludedGroups>
     <!-- Test classes at once. Most of them wait: for elections, disks, members that start. -->
     <conclave.tests.at-once>4</conclave.tests.at-once>
     <!-- Campaigns start more processes. Those that measure how long something takes are @Isolated. -->
-    <conclave.campaigns.at-once>3</conclave.campaigns.at-once>
+    <conclave.campaigns.at-once>4</conclave.campaigns.at-once>
     <conclave.tests.args>${conclave.jvm.args} -Xmx1g -Djdk.tls.rejectClientInitiatedRenegotiation=true</conclave.tests.args>
-    <!-- A test JVM lives for a minute or two: what the second compiler would do for it costs more.
+    <!-- Tests run much code a few times, so the second compiler costs more than it saves, and so does G1.
          Without it the code cache would be 48 MB, which is tight for two copies of the server. -->
-    <conclave.tests.compiler>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m</conclave.tests.compiler>
+    <conclave.tests.compiler>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseSerialGC -Xms1g</conclave.tests.compiler>
   </properties>
 
   <dependencyManagement>
@@ -287,6 +289,9 @@
               <junit.jupiter.execution.parallel.config.fixed.parallelism>${conclave.tests.at-once}</junit.jupiter.execution.parallel.config.fixed.parallelism>
               <junit.jupiter.execution.parallel.config.fixed.max-pool-size>${conclave.tests.at-once}</junit.jupiter.execution.parallel.config.fixed.max-pool-size>
               <conclave.quick-start>true</conclave.quick-start>
+              <conclave.ignore-etcd-variables>true</conclave.ignore-etcd-variables>
+              <!-- Netty puts the key of each TLS context into a key store in memory, which encrypts it slowly. -->
+              <keystore.pkcs12.keyPbeIterationCount>1</keystore.pkcs12.keyPbeIterationCount>
               <!-- LeakCheck follows every buffer. Recording each access as well would slow the tests down. -->
               <io.netty.leakDetection.targetRecords>0</io.netty.leakDetection.targetRecords>
               <!-- A probe waits for a fact, not for a machine that happens to be quick. -->
@@ -298,6 +303,7 @@
               <include>**/*Test.java</include>
               <include>**/*Properties.java</include>
             </includes>
+            <reportsDirectory>${conclave.reports}</reportsDirectory>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
         </plugin>
@@ -786,7 +792,7 @@
         </plugins>
       </build>
     </profile>
-    <!-- Checks the dependencies and records coverage. The module .ci then analyzes the code and writes the report. -->
+    <!-- Checks the dependencies. The module .ci then analyzes the code. -->
     <profile>
       <id>checks</id>
       <modules>
@@ -814,6 +820,33 @@
             </executions>
           </plugin>
           <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-dependency-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>class-path-for-analysis</id>
+                <phase>package</phase>
+                <goals>
+                  <goal>build-classpath</goal>
+                </goals>
+                <configuration>
+                  <outputFile>${project.build.directory}/test-classpath</outputFile>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <!-- Records coverage. The module .ci then writes the report. -->
+    <profile>
+      <id>coverage</id>
+      <modules>
+        <module>.ci</module>
+      </modules>
+      <build>
+        <plugins>
+          <plugin>
             <groupId>org.jacoco</groupId>
             <artifactId>jacoco-maven-plugin</artifactId>
             <executions>
@@ -836,22 +869,6 @@
               </execution>
             </executions>
           </plugin>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-dependency-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>class-path-for-analysis</id>
-                <phase>package</phase>
-                <goals>
-                  <goal>build-classpath</goal>
-                </goals>
-                <configuration>
-                  <outputFile>${project.build.directory}/test-classpath</outputFile>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
         </plugins>
       </build>
     </profile>
@@ -863,42 +880,16 @@
         <groups>campaign</groups>
         <excludedGroups>nightly</excludedGroups>
         <conclave.tests.at-once>${conclave.campaigns.at-once}</conclave.tests.at-once>
-        <conclave.tests.compiler/>
       </properties>
     </profile>
-    <!-- Runs the campaigns of each module after its other tests, so that one build serves both. -->
+    <!-- Runs the campaigns together with the other tests. -->
     <profile>
       <id>with-campaigns</id>
       <properties>
         <conclave.sbom.phase>prepare-package</conclave.sbom.phase>
+        <excludedGroups>nightly</excludedGroups>
+        <conclave.tests.at-once>${conclave.campaigns.at-once}</conclave.tests.at-once>
       </properties>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-surefire-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>campaigns</id>
-                <phase>integration-test</phase>
-                <goals>
-                  <goal>test</goal>
-                </goals>
-                <configuration>
-                  <groups>campaign</groups>
-                  <excludedGroups>nightly</excludedGroups>
-                  <argLine>${conclave.tests.args}</argLine>
-                  <reportsDirectory>${project.build.directory}/surefire-reports/campaigns</reportsDirectory>
-                  <systemPropertyVariables>
-                    <junit.jupiter.execution.parallel.config.fixed.parallelism>${conclave.campaigns.at-once}</junit.jupiter.execution.parallel.config.fixed.parallelism>
-                    <junit.jupiter.execution.parallel.config.fixed.max-pool-size>${conclave.campaigns.at-once}</junit.jupiter.execution.parallel.config.fixed.max-pool-size>
-                  </systemPropertyVariables>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
     </profile>
     <!-- Runs only the nightly tests. Most of them use all processors, so they run one at a time. -->
     <profile>

@@ -1,7 +1,5 @@
 # Finds a JDK and installs the basic tools. The scripts in .ci source this file in the root of the project.
 
-begun=$(date +%s)
-
 # shellcheck source=deploy/jdk.sh
 . deploy/jdk.sh
 CONCLAVE_JDK_NEEDED=$CONCLAVE_JDK_PREFERRED # the campaigns make the packages
@@ -16,11 +14,17 @@ update_apt() {
   apt_updated=yes
 }
 
-# need COMMAND PACKAGE: installs the Debian package if the command, or the file, is missing.
+# need COMMAND PACKAGE [COMMAND PACKAGE]...: installs each Debian package whose command, or file, is missing.
 need() {
-  { command -v "$1" >/dev/null || [ -e "$1" ]; } && return
+  missing=
+  while [ $# -gt 0 ]; do
+    command -v "$1" >/dev/null || [ -e "$1" ] || missing="$missing $2"
+    shift 2
+  done
+  [ -n "$missing" ] || return 0
   update_apt
-  DEBIAN_FRONTEND=noninteractive $as_root apt-get -qq install -y --no-install-recommends "$2"
+  # shellcheck disable=SC2086 # These are several words.
+  DEBIAN_FRONTEND=noninteractive $as_root apt-get -qq install -y --no-install-recommends $missing
 }
 
 # Programs that Debian lacks come from conda-forge. They are kept outside the checkout, where no build deletes them.
@@ -46,23 +50,3 @@ need git git
 need ps procps
 need cc gcc
 need /usr/include/dlfcn.h libc6-dev
-
-# timed MAVEN-COMMAND...: runs Maven, prints where the time went, and exits with Maven's status.
-timed() {
-  mkdir -p target
-  echo 1 >target/ci.status
-  prepared=$(date +%s)
-  trap print_times EXIT
-  trap 'exit 1' INT TERM
-  {
-    status=0
-    "$@" -ntp -Dorg.slf4j.simpleLogger.showDateTime=true 2>&1 || status=$?
-    echo "$status" >target/ci.status
-  } | tee target/ci.log
-  exit "$(cat target/ci.status)"
-}
-
-print_times() {
-  awk -f .ci/times.awk target/ci.log
-  echo "The run took $(($(date +%s) - begun)) s, including $((prepared - begun)) s to install tools."
-}

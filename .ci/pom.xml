@@ -17,116 +17,151 @@
     <conclave.internal>true</conclave.internal>
   </properties>
 
-  <!-- The coverage report shows these modules. Those with the scope test only contribute their tests. -->
-  <dependencies>
-    <dependency>
-      <groupId>io.conclave</groupId>
-      <artifactId>actors</artifactId>
-      <version>${project.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>io.conclave</groupId>
-      <artifactId>persistence</artifactId>
-      <version>${project.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>io.conclave</groupId>
-      <artifactId>http-api</artifactId>
-      <version>${project.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>io.conclave</groupId>
-      <artifactId>node</artifactId>
-      <version>${project.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>io.conclave</groupId>
-      <artifactId>ctl</artifactId>
-      <version>${project.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>io.conclave</groupId>
-      <artifactId>conclave-junit</artifactId>
-      <version>${project.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>io.conclave</groupId>
-      <artifactId>testkit</artifactId>
-      <version>${project.version}</version>
-      <scope>test</scope>
-    </dependency>
-    <!-- The analysis of GenerateMessages needs this. -->
-    <dependency>
-      <groupId>com.squareup.wire</groupId>
-      <artifactId>wire-schema-jvm</artifactId>
-      <version>${wire.version}</version>
-      <scope>test</scope>
-    </dependency>
-  </dependencies>
-
   <build>
     <plugins>
+      <!-- Runs tests of the built module in the directory conclave.module. .ci/run supplies its class path.
+           Maven's lifecycle would rewrite files of the build, which tests of other parts are using. -->
       <plugin>
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>exec-maven-plugin</artifactId>
-        <dependencies>
-          <dependency>
-            <groupId>com.google.errorprone</groupId>
-            <artifactId>error_prone_core</artifactId>
-            <version>${errorprone.version}</version>
-          </dependency>
-          <dependency>
-            <groupId>com.uber.nullaway</groupId>
-            <artifactId>nullaway</artifactId>
-            <version>${nullaway.version}</version>
-          </dependency>
-        </dependencies>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-surefire-plugin</artifactId>
         <executions>
           <execution>
-            <id>analyze</id>
-            <phase>verify</phase>
-            <goals>
-              <goal>exec</goal>
-            </goals>
+            <id>built</id>
             <configuration>
-              <executable>java</executable>
-              <workingDirectory>${conclave.root}</workingDirectory>
-              <includePluginDependencies>true</includePluginDependencies>
-              <arguments>
-                <argument>@.ci/compiler.options</argument>
-                <argument>-classpath</argument>
-                <classpath/>
-                <argument>.ci/Analyze.java</argument>
-              </arguments>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.jacoco</groupId>
-        <artifactId>jacoco-maven-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>coverage-report</id>
-            <phase>verify</phase>
-            <goals>
-              <goal>report-aggregate</goal>
-            </goals>
-            <configuration>
-              <title>Conclave</title>
-              <outputDirectory>${conclave.root}/target/coverage</outputDirectory>
-              <includes>
-                <include>**/*.class</include>
-              </includes>
-              <!-- These classes are generated. -->
-              <excludes>
-                <exclude>io/conclave/net/grpc/*Request.class</exclude>
-                <exclude>io/conclave/net/grpc/*Response.class</exclude>
-              </excludes>
+              <workingDirectory>${conclave.module}</workingDirectory>
+              <classesDirectory>${conclave.module}/target/classes</classesDirectory>
+              <testClassesDirectory>${conclave.module}/target/test-classes</testClassesDirectory>
+              <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
             </configuration>
           </execution>
         </executions>
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <id>checks</id>
+      <dependencies>
+        <!-- The analysis of GenerateMessages needs this. -->
+        <dependency>
+          <groupId>com.squareup.wire</groupId>
+          <artifactId>wire-schema-jvm</artifactId>
+          <version>${wire.version}</version>
+          <scope>test</scope>
+        </dependency>
+      </dependencies>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <dependencies>
+              <dependency>
+                <groupId>com.google.errorprone</groupId>
+                <artifactId>error_prone_core</artifactId>
+                <version>${errorprone.version}</version>
+              </dependency>
+              <dependency>
+                <groupId>com.uber.nullaway</groupId>
+                <artifactId>nullaway</artifactId>
+                <version>${nullaway.version}</version>
+              </dependency>
+            </dependencies>
+            <executions>
+              <execution>
+                <id>analyze</id>
+                <phase>verify</phase>
+                <goals>
+                  <goal>exec</goal>
+                </goals>
+                <configuration>
+                  <executable>java</executable>
+                  <workingDirectory>${conclave.root}</workingDirectory>
+                  <includePluginDependencies>true</includePluginDependencies>
+                  <arguments>
+                    <argument>@.ci/compiler.options</argument>
+                    <argument>-classpath</argument>
+                    <classpath/>
+                    <argument>.ci/Analyze.java</argument>
+                  </arguments>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <id>coverage</id>
+      <!-- The coverage report shows these modules. Those with the scope test only contribute their tests. -->
+      <dependencies>
+        <dependency>
+          <groupId>io.conclave</groupId>
+          <artifactId>actors</artifactId>
+          <version>${project.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>io.conclave</groupId>
+          <artifactId>persistence</artifactId>
+          <version>${project.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>io.conclave</groupId>
+          <artifactId>http-api</artifactId>
+          <version>${project.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>io.conclave</groupId>
+          <artifactId>node</artifactId>
+          <version>${project.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>io.conclave</groupId>
+          <artifactId>ctl</artifactId>
+          <version>${project.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>io.conclave</groupId>
+          <artifactId>conclave-junit</artifactId>
+          <version>${project.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>io.conclave</groupId>
+          <artifactId>testkit</artifactId>
+          <version>${project.version}</version>
+          <scope>test</scope>
+        </dependency>
+      </dependencies>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.jacoco</groupId>
+            <artifactId>jacoco-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>coverage-report</id>
+                <phase>verify</phase>
+                <goals>
+                  <goal>report-aggregate</goal>
+                </goals>
+                <configuration>
+                  <title>Conclave</title>
+                  <outputDirectory>${conclave.root}/target/coverage</outputDirectory>
+                  <includes>
+                    <include>**/*.class</include>
+                  </includes>
+                  <!-- These classes are generated. -->
+                  <excludes>
+                    <exclude>io/conclave/net/grpc/*Request.class</exclude>
+                    <exclude>io/conclave/net/grpc/*Response.class</exclude>
+                  </excludes>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

@@ -15,9 +15,7 @@ concurrency:
 
 jobs:
   test:
-    uses: ./.github/workflows/debian.yml
-    with:
-      command: .ci/run
+    uses: ./.github/workflows/parts.yml
 
   # Most campaigns need Debian's programs, so the other platforms run the ordinary tests and those of the packages.
   platform:

@@ -11,9 +11,13 @@ on:
         type: number
         default: 120
       reports:
-        description: The name under which the reports of a failed run are kept.
+        description: The name under which the logs and reports are kept.
         type: string
         default: test-reports
+      shared-build:
+        description: With "upload", the job passes its build to the later jobs that have "download".
+        type: string
+        default: ""
 
 permissions:
   contents: read
@@ -53,21 +57,38 @@ jobs:
       - uses: actions/cache@v5
         with:
           path: /root/.m2/repository
-          key: maven-${{ hashFiles('**/pom.xml') }}
+          key: maven-${{ inputs.reports }}-${{ hashFiles('**/pom.xml') }}
           restore-keys: maven-
       - uses: actions/cache@v5
         with:
           path: ~/.cache/conclave-ci/release-*
-          key: release-${{ hashFiles('**/ReleasedBuild.java') }}
+          key: release-${{ inputs.reports }}-${{ hashFiles('**/ReleasedBuild.java') }}
+      - if: inputs.shared-build == 'download'
+        uses: actions/download-artifact@v7
+        with:
+          name: shared-build
+      - if: inputs.shared-build == 'download'
+        run: tar -xPf build.tar && rm build.tar
       - run: sh -c "$COMMAND"
         env:
           COMMAND: ${{ inputs.command }}
-      - name: Keep the test reports
-        if: failure()
+      # The AOT caches depend on the times of the jars, which tar keeps. The class paths lead into Maven's repository.
+      - if: inputs.shared-build == 'upload'
+        run: tar --format=posix -cPf build.tar ./*/target ./*/*/target /root/.m2/repository
+      - if: inputs.shared-build == 'upload'
+        uses: actions/upload-artifact@v6
+        with:
+          name: shared-build
+          path: build.tar
+          compression-level: 1
+          retention-days: 1
+      - name: Keep the logs and reports
+        if: ${{ !cancelled() }}
         uses: actions/upload-artifact@v6
         with:
           name: ${{ inputs.reports }}
           path: |
-            **/target/surefire-reports
+            target/ci*
+            target/coverage
             target/soak
           retention-days: 14

@@ -11,15 +11,21 @@ permissions:
 jobs:
   # Repeating the tests of an unchanged commit exposes flaky ones.
   ci:
-    uses: ./.github/workflows/debian.yml
+    uses: ./.github/workflows/parts.yml
     with:
-      command: .ci/run
+      options: -Dconclave.seed=${{ github.run_id }}
 
   tests:
     uses: ./.github/workflows/debian.yml
     with:
       command: .ci/nightly tests
       reports: nightly-reports
+
+  coverage:
+    uses: ./.github/workflows/debian.yml
+    with:
+      command: .ci/nightly coverage
+      reports: coverage-reports
 
   soak:
     uses: ./.github/workflows/debian.yml

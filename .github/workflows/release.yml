@@ -17,9 +17,7 @@ env:
 
 jobs:
   test:
-    uses: ./.github/workflows/debian.yml
-    with:
-      command: .ci/run
+    uses: ./.github/workflows/parts.yml
 
   # The runtime and the AOT caches must be made on the platform that runs them. These jobs restore no cache of other runs.
   build:

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("ecosystem")
 final class KubernetesRunTest {
   private static KubernetesPlan plan(String size, String updates) {
     return new KubernetesPlan(

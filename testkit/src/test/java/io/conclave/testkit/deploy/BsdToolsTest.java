@@ -23,6 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Runs scripts with bash as their shell, BSD's awk, and stand-ins for the other tools of macOS. */
 @Tag("campaign")
 @Needs({Program.BSD_AWK, Program.BASH, Program.CURL, Program.OPENSSL})
+@Tag("ecosystem")
 final class BsdToolsTest {
   private static final List<String> TOOLS =
       List.of(

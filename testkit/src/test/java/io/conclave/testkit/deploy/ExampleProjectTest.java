@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Builds {@code testkit/example} outside the checkout, against the installed artifacts. */
 @Tag("campaign")
 @Tag("release")
+@Tag("ecosystem")
 final class ExampleProjectTest {
   private static final String OWN_JDK = System.getProperty("java.home");
 

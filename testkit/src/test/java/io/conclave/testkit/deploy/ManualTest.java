@@ -31,6 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Tag("campaign")
 @Needs({Program.CURL, Program.ANY_OPENSSL})
+@Tag("ecosystem")
 final class ManualTest {
   private static final Pattern COMMANDS = Pattern.compile("```sh\n(.*?)```", Pattern.DOTALL);
 

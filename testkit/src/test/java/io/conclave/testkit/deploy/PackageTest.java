@@ -36,6 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Order(1)
 @Tag("campaign")
 @Tag("release")
+@Tag("ecosystem")
 final class PackageTest {
   private static final String VERSION = BuildVersion.conclave();
   private static final String IMAGE = "registry.example.com/team/conclave";

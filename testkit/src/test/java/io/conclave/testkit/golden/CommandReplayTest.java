@@ -41,6 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("campaign")
 @EnabledOnOs(value = OS.LINUX, disabledReason = "needs GNU's env")
+@Tag("ecosystem")
 class CommandReplayTest {
   private static final Path RECORDINGS = Path.of("src/test/resources/golden/cli");
   private static final Pattern ONLY =

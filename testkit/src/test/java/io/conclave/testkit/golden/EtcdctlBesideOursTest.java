@@ -34,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("campaign")
 @EnabledOnOs(value = OS.LINUX, disabledReason = "needs GNU's env")
 @Needs(Program.ETCDCTL)
+@Tag("ecosystem")
 class EtcdctlBesideOursTest {
   private static final String STORY =
       """

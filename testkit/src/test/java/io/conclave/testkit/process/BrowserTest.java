@@ -43,6 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("campaign")
 @Order(3)
 @Needs(Program.CHROMIUM)
+@Tag("ecosystem")
 final class BrowserTest {
   private static final Duration PATIENCE = Duration.ofMinutes(1);
   private static final Path PICTURES = Path.of("target/pictures");

@@ -29,6 +29,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("campaign")
+@Tag("ecosystem")
 final class ClientStoriesTest {
   private static final Path CLIENTS = Path.of("clients").toAbsolutePath();
   private static final Path FETCHED = CLIENTS.resolve("fetched");

@@ -55,6 +55,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Tests real etcd 3 clients against three members that serve both APIs. */
 @Tag("slow")
 @SuppressWarnings("try") // some resources exist only to be closed
+@Tag("ecosystem")
 class EtcdThreeClientsTest {
   private static final Path SCRIPT = Path.of("src/test/resources/scripts/both-apis");
 

@@ -30,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Order(2)
 @Tag("campaign")
 @Needs(Program.ETCDCTL)
+@Tag("ecosystem")
 class EtcdThreeOperatorTest {
   @TempDir private Path home;
 

@@ -34,6 +34,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @EnabledOnOs(value = OS.LINUX, disabledReason = "needs several loopback addresses")
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 @Needs({Program.HELM, Program.KUBE_APISERVER, Program.ANY_OPENSSL})
+@Tag("ecosystem")
 final class HelmChartTest {
   private static final String AUTH = "auth.existingSecret=auth";
   private static final String CLIENT_TLS = "tls.client.enabled=true,tls.client.existingSecret=tls";

@@ -35,6 +35,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("campaign")
 @Timeout(180)
 @SuppressWarnings("try") // some resources exist only to be closed
+@Tag("ecosystem")
 final class JetcdFaultsTest {
   private static final ByteSequence KEY = bytes("/key");
 

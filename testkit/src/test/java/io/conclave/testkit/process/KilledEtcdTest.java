@@ -41,6 +41,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * served. The properties {@code etcd} and {@code etcd.seeds} choose another binary and more runs.
  */
 @Tag("campaign")
+@Tag("ecosystem")
 class KilledEtcdTest {
   private static final String ALL_KEYS = "'key':'AA==','range_end':'AA=='";
   private static final int REQUESTS = 300;

@@ -43,6 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("campaign")
 @Needs(Program.KUBE_APISERVER)
+@Tag("ecosystem")
 final class KubernetesTest {
 
   private static final int OBJECTS = 500;

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Starts the programs on the oldest JDK. The property {@code jdk} names the home of another. */
 @Tag("campaign")
 @Needs(Program.JAVA_21)
+@Tag("ecosystem")
 final class OldestJdkTest {
   private static final Pattern JVM_WARNING =
       Pattern.compile("(?m)^WARNING: |VM warning|\\[warning *]");

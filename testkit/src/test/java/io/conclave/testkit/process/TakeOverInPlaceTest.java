@@ -26,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("campaign")
 @Needs({Program.ETCD, Program.ETCDCTL})
+@Tag("ecosystem")
 class TakeOverInPlaceTest {
 
   @TempDir private Path home;

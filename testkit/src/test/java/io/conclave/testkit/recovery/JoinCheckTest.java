@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Drives whole members through the rows J of ADR 18, with a mishap after every step. */
+@Tag("simulation")
 public final class JoinCheckTest {
   /** Tries the plans that every run of CI checks, until one fails. */
   public static final class Search implements LongFunction<Optional<String>> {

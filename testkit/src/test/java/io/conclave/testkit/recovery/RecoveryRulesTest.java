@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Drives whole members through the situations of ADR 18, and lets an {@link Oracle} judge them. */
+@Tag("simulation")
 public final class RecoveryRulesTest {
   private static final Path ROOT = Path.of("..");
 

@@ -10,6 +10,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("simulation")
 public final class SimulationTest {
   /** The first of the ordinary seeds, which each run of CI simulates. */
   public static final long FIRST_SEED = 1;
@@ -21,7 +22,9 @@ public final class SimulationTest {
   private static final long FEW_SEEDS = 50;
   private static final long FEW_SEEDS_FROM = 5001;
   private static final long SOME_SEED = 7;
-  private static final long NANOS_MAX = TimeUnit.MINUTES.toNanos(20);
+
+  /** The seeds end a run, not the clock, because CI runs this test at the lowest priority. */
+  private static final long NANOS_MAX = TimeUnit.DAYS.toNanos(1);
 
   @Test
   void promisesHoldInAFewRuns() throws InterruptedException {

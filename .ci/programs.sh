@@ -1,0 +1,52 @@
+# Installs the outside programs that tests run. Sourced after common.sh; POSIX sh.
+
+export PROMTOOL="${PROMTOOL:-promtool}"
+need \
+  original-awk original-awk \
+  strace strace \
+  /usr/bin/etcdctl etcd-client \
+  /usr/bin/etcd etcd-server \
+  openssl openssl \
+  curl curl \
+  gpg gpg \
+  gpg-agent gpg-agent \
+  dnsmasq dnsmasq-base \
+  faketime faketime \
+  chromium chromium \
+  npm npm \
+  /usr/lib/python3/dist-packages/etcd python3-etcd \
+  /usr/lib/postgresql postgresql \
+  patroni patroni \
+  "$PROMTOOL" prometheus
+
+if [ -z "${KUBE_BIN:-}" ]; then
+  kubernetes=1.34.3
+  from_conda_forge "kubernetes-$kubernetes" \
+    "KUBE_BIN to a directory with kube-apiserver, kube-controller-manager, kubectl and kubeadm $kubernetes" \
+    "kubernetes-server=$kubernetes" "kubernetes-client=$kubernetes"
+  export KUBE_BIN="${prefix:?}/bin"
+fi
+
+if [ -z "${HELM:-}" ]; then
+  from_conda_forge helm-4.2.0 "HELM to the path of helm" kubernetes-helm=4.2.0
+  export HELM="$prefix/bin/helm"
+fi
+
+if [ -z "${S3_SERVERS_BIN:-}" ]; then
+  from_conda_forge s3-servers "S3_SERVERS_BIN to a directory with minio and weed" \
+    minio-server=2025.01.20.14.49.07 seaweedfs=4.18
+  export S3_SERVERS_BIN="$prefix/bin"
+fi
+
+# The campaigns run the programs and the JUnit kit on the oldest Java that they support.
+if [ -z "${CONCLAVE_JDK21:-}" ]; then
+  from_conda_forge jdk-21.0.0 "CONCLAVE_JDK21 to the home of a JDK 21" openjdk=21.0.0
+  export CONCLAVE_JDK21="$prefix/lib/jvm"
+fi
+
+if [ -z "${GRPCURL:-}" ]; then
+  from_conda_forge grpcurl-1.9.3 "GRPCURL to the path of grpcurl" grpcurl=1.9.3
+  export GRPCURL="$prefix/bin/grpcurl"
+fi
+
+testkit/clients/fetch
