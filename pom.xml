@@ -86,7 +86,7 @@
     <!-- Test classes at once. Most of them wait: for elections, disks, members that start. -->
     <conclave.tests.at-once>4</conclave.tests.at-once>
     <!-- Campaigns start more processes. Those that measure how long something takes are @Isolated. -->
-    <conclave.campaigns.at-once>4</conclave.campaigns.at-once>
+    <conclave.campaigns.at-once>3</conclave.campaigns.at-once>
     <conclave.tests.args>${conclave.jvm.args} -Xmx1g -Djdk.tls.rejectClientInitiatedRenegotiation=true</conclave.tests.args>
     <!-- Tests run much code a few times, so the second compiler costs more than it saves, and so does G1.
          Without it the code cache would be 48 MB, which is tight for two copies of the server. -->

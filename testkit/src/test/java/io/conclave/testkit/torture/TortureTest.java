@@ -25,12 +25,14 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** Some ninety seconds of conclave-torture; on failure everything stays below target. */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("campaign")
 @EnabledOnOs(value = OS.LINUX, disabledReason = "needs several loopback addresses")
+@Isolated
 class TortureTest {
   private static final int ACKNOWLEDGED_MIN = 300;
   private static final int FAULTS_MIN = 5;
