@@ -53,7 +53,15 @@ final class PackageTest {
         ShellScript.run(
             List.of(script, VERSION, made.toString()),
             made,
-            Map.of("CONCLAVE_IMAGE", IMAGE, "SOURCE_DATE_EPOCH", "1000000000"));
+            Map.of(
+                "CONCLAVE_IMAGE",
+                IMAGE,
+                "SOURCE_DATE_EPOCH",
+                "1000000000",
+                "GZIP",
+                "-1",
+                "DPKG_DEB_COMPRESSOR_LEVEL",
+                "1"));
     assertEquals(0, outcome.exitCode(), outcome.output());
   }
 
