@@ -45,7 +45,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 final class UpgradeFromReleaseTest {
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);
-  private static final int PAUSE_MILLIS = 50;
+  private static final int PAUSE_MILLIS = 150;
   private static final int WRITES_PER_STEP = 20;
   private static final String ALL_KEYS = "{'key':'AA==','range_end':'AA=='}";
 
