@@ -24,6 +24,7 @@ public final class JoinCheckTest {
     public Optional<String> apply(long seed) {
       return violations(JoinPlan.undisturbed(3))
           .findFirst()
+          .or(() -> violations(wipedFounders()).findFirst())
           .or(() -> violations(crashes()).findFirst())
           .or(() -> violations(samplesOfFive()).findFirst());
     }
@@ -38,6 +39,12 @@ public final class JoinCheckTest {
   @Tag("campaign")
   void aCrashOfEachMemberAtEveryStepOfFoundingAndReplacing() {
     check(crashes());
+  }
+
+  @Test
+  @Tag("campaign")
+  void aWipeOfEachMemberAtEveryStepOfFounding() {
+    check(wipedFounders());
   }
 
   @Test
@@ -61,6 +68,12 @@ public final class JoinCheckTest {
   private static List<JoinPlan> crashes() {
     return shuffled(3, JoinCheckTest::isCommon, 1).stream()
         .filter(plan -> plan.mishap() == JoinPlan.Mishap.CRASH)
+        .toList();
+  }
+
+  private static List<JoinPlan> wipedFounders() {
+    return shuffled(3, plan -> isCommon(plan) && plan.founds(), 1).stream()
+        .filter(plan -> plan.mishap() == JoinPlan.Mishap.WIPE)
         .toList();
   }
 
