@@ -72,7 +72,12 @@ record PemFile(String name, String text) {
    * @throws UnusableFile with etcd's message if the file cannot be opened
    */
   static PemFile read(String name) throws UnusableFile {
-    try (InputStream in = Files.newInputStream(Path.of(name))) {
+    return read(Path.of(name), name);
+  }
+
+  /** Reads a file whose name, which is for messages, may not lead back to it in this locale. */
+  static PemFile read(Path file, String name) throws UnusableFile {
+    try (InputStream in = Files.newInputStream(file)) {
       byte[] bytes = in.readNBytes(BYTES_MAX + 1);
       if (bytes.length > BYTES_MAX) {
         throw new UnusableFile(name, "it is longer than " + BYTES_MAX + " bytes");

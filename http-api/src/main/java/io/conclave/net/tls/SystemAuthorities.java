@@ -66,25 +66,22 @@ public final class SystemAuthorities {
    * @param directories directories separated by colons; null or empty for the system's
    */
   static List<X509Certificate> read(String file, String directories) {
-    List<String> names = new ArrayList<>();
+    List<Path> paths = new ArrayList<>();
     if (isGiven(file)) {
-      names.add(file);
+      paths.add(Path.of(file));
     } else {
-      BUNDLES.stream()
-          .filter(name -> Files.isReadable(Path.of(name)))
-          .findFirst()
-          .ifPresent(names::add);
+      BUNDLES.stream().map(Path::of).filter(Files::isReadable).findFirst().ifPresent(paths::add);
     }
     for (String directory : (isGiven(directories) ? directories : DIRECTORY).split(":")) {
-      names.addAll(filesIn(Path.of(directory)));
+      paths.addAll(filesIn(Path.of(directory)));
     }
     // A bundle and the files of its directory hold the same certificates.
     Set<PemFile.Block> blocks = new LinkedHashSet<>();
-    for (String name : names) {
+    for (Path path : paths) {
       try {
-        blocks.addAll(PemFile.read(name).blocks("CERTIFICATE"));
+        blocks.addAll(PemFile.read(path, path.toString()).blocks("CERTIFICATE"));
       } catch (IOException unreadable) {
-        LOG.atDebug().addKeyValue("file", name).setCause(unreadable).log("no authorities");
+        LOG.atDebug().addKeyValue("file", path).setCause(unreadable).log("no authorities");
       }
     }
     List<X509Certificate> all = new ArrayList<>();
@@ -102,9 +99,9 @@ public final class SystemAuthorities {
     return variable != null && !variable.isEmpty();
   }
 
-  private static List<String> filesIn(Path directory) {
+  private static List<Path> filesIn(Path directory) {
     try (Stream<Path> files = Files.list(directory)) {
-      return files.filter(Files::isRegularFile).map(Path::toString).sorted().toList();
+      return files.filter(Files::isRegularFile).sorted().toList();
     } catch (IOException none) {
       return List.of();
     }

@@ -8,6 +8,8 @@ import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests which CAs a machine trusts, given the two variables that Go and OpenSSL read. */
@@ -35,6 +37,17 @@ final class SystemAuthoritiesTest {
         names(SystemAuthorities.read(made.file("one"), "/nowhere:" + certs)));
     assertEquals(
         List.of("CN=two", "CN=three", "CN=one"), names(SystemAuthorities.read("/nowhere", certs)));
+  }
+
+  @Test
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs a file name that is not UTF-8")
+  void aFileNameNeedNotSuitTheLocale() throws Exception {
+    new Certificates(directory)
+        .openssl("req -x509 -newkey rsa:2048 -nodes -keyout key -subj /CN=one -out one");
+    var rename = new ProcessBuilder("sh", "-c", "mv one \"$(printf '\\377')\"");
+    assertEquals(0, rename.directory(directory.toFile()).start().waitFor());
+    assertEquals(
+        List.of("CN=one"), names(SystemAuthorities.read("/nowhere", directory.toString())));
   }
 
   @Test
