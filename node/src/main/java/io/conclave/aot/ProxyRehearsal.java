@@ -30,7 +30,16 @@ final class ProxyRehearsal {
    *
    * @param args the directory in which a temporary data directory is created and deleted again
    */
-  public static void main(String[] args) throws IOException {
+  public static void main(String[] args) {
+    try {
+      play(Path.of(args[0]));
+    } catch (IOException | RuntimeException | LinkageError failure) {
+      System.err.println("Proxies will start slowly, their rehearsal failed: " + failure);
+    }
+    System.exit(0); // The servers' threads would keep the build waiting.
+  }
+
+  private static void play(Path directory) throws IOException {
     InetAddress here = InetAddress.getLoopbackAddress();
     HttpServer member = HttpServer.create(new InetSocketAddress(here, 0), 0);
     String url = "http://127.0.0.1:" + member.getAddress().getPort();
@@ -46,7 +55,7 @@ final class ProxyRehearsal {
     member.createContext("/", exchange -> respond(exchange, members));
     member.createContext("/full", exchange -> respond(exchange, registered));
     member.start();
-    Path data = Files.createTempDirectory(Path.of(args[0]), "rehearsal");
+    Path data = Files.createTempDirectory(directory, "rehearsal");
     int port = FreePort.take();
     Main.main(
         new String[] {
@@ -63,7 +72,6 @@ final class ProxyRehearsal {
     Files.deleteIfExists(data.resolve("proxy/cluster"));
     Files.delete(data.resolve("proxy"));
     Files.delete(data);
-    System.exit(0);
   }
 
   private static void respond(HttpExchange exchange, String text) throws IOException {
