@@ -5,6 +5,7 @@ import io.conclave.member.recovery.JoinRules;
 import io.conclave.node.directory.DataDirectory;
 import io.conclave.node.directory.DataLayout;
 import io.conclave.node.directory.Identity;
+import io.conclave.node.directory.NearbyEtcdData;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.node.log.StartupLog;
@@ -14,6 +15,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /** Makes sure that a member joins only on an empty data directory, without deleting any data. */
@@ -52,6 +54,17 @@ public final class JoinDirectory {
 
   /** Refuses a directory that cannot be written, or that has the remains of a member. */
   static void requireEmpty(NodeSettings settings) throws StartRefused {
+    // The other members would found a cluster as soon as this one has reported an empty directory.
+    Optional<StartRefused> objection = NearbyEtcdData.objection(settings);
+    if (objection.isPresent()
+        && settings.restoreFrom().isEmpty()
+        && new JoinProtocol(settings)
+            .survey().values().stream()
+                .allMatch(
+                    peer ->
+                        peer instanceof JoinReport.Empty || peer instanceof JoinReport.Unknown)) {
+      throw objection.get();
+    }
     try (DataDirectory directory = DataDirectory.open(settings)) {
       boolean hasRun =
           Stream.of(DataFile.WITNESS, DataFile.PINS)

@@ -4,6 +4,7 @@ import io.conclave.member.Founding;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.node.directory.DataDirectory;
 import io.conclave.node.directory.Identity;
+import io.conclave.node.directory.NearbyEtcdData;
 import io.conclave.node.directory.PeerUrls;
 import io.conclave.node.flags.Flag;
 import io.conclave.node.flags.FlagValues;
@@ -54,6 +55,10 @@ public record Bootstrap(
     }
     if (settings.joinsCluster()) {
       return Joining.join(settings, log);
+    }
+    Optional<StartRefused> objection = NearbyEtcdData.objection(settings);
+    if (objection.isPresent()) {
+      throw objection.get();
     }
     Bootstrap bootstrap = of(settings);
     Joining.refuseSecondFounding(settings, bootstrap);

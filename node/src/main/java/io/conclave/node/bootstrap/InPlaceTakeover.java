@@ -62,6 +62,7 @@ final class InPlaceTakeover {
     List<Founder> known = members(data.members(), data.memberId(), data.position(), settings);
     List<Founder> founders = settings.forceNewCluster() ? alone(known, settings) : known;
     Founder self = founders.stream().filter(Founder::isSelf).findFirst().orElseThrow();
+    MoveAddresses.check(founders, self, settings);
     String options = settings.importFlags().text();
     // A learner cannot be elected, so no cluster could begin from its data alone.
     LogPosition rank = self.learner() ? LogPosition.ORIGIN : data.position();
