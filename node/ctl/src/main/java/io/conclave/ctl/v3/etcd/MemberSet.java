@@ -55,7 +55,48 @@ final class MemberSet extends AdminCommand {
     if (printer().format() != Printer.Format.SIMPLE) {
       throw printer().unsupported();
     }
-    MemberSurvey survey = MemberSurvey.of(client(), client().endpoints());
+    Optional<Rollout> rollout = Rollout.of(console().variables(), wanted);
+    if (rollout.isPresent()) {
+      prepare(rollout.get());
+    } else {
+      set(wanted, MemberSurvey.of(client(), client().endpoints()));
+    }
+  }
+
+  /** Sets the members before a change of the chart's StatefulSet, or refuses that change. */
+  private void prepare(Rollout rollout) throws Failure {
+    if (rollout.installed().isEmpty() && !PodSurvey.anyExists(rollout.wanted())) {
+      printLines("No pod exists yet, so nothing was changed");
+      return;
+    }
+    if (console().variable("ETCDCTL_USER").equals("root")
+        && console().variable("ETCDCTL_PASSWORD").isEmpty()) {
+      throw Exit.ERROR.because("root's password is missing: check the values under auth");
+    }
+    MemberSurvey survey;
+    try {
+      survey = MemberSurvey.of(client(), client().endpoints());
+    } catch (Failure lacksCertificate) {
+      var problem = new MemberSurvey.Problem(String.valueOf(lacksCertificate.getMessage()), true);
+      survey = new MemberSurvey(List.of(), List.of(problem));
+    }
+    if (survey.views().stream().anyMatch(View::hasLeader)) {
+      rollout.checkRestarts(survey.newest(View::hasLeader).members());
+    } else if (rollout.keepsMembers()) {
+      // A quorum may still serve, under other TLS settings than those of this upgrade.
+      rollout.checkRestarts(PodSurvey.members(rollout.wanted()));
+      printLines("The size stays, so nothing was changed");
+      return;
+    } else if (rollout.shrinks() && survey.nothingRuns()) {
+      throw Exit.ERROR.because(
+          "no member runs, so none can be removed: start the cluster at its old size first");
+    } else {
+      printLines("No leader responds. A change of size needs a quorum, and unchanged tls.client");
+    }
+    set(rollout.wanted(), survey);
+  }
+
+  private void set(Map<String, Set<String>> wanted, MemberSurvey survey) throws Failure {
     if (ifRunning && survey.nothingRuns()) {
       printLines("No member runs at the endpoints, so nothing was changed");
       return;

@@ -1,11 +1,9 @@
 package io.conclave.ctl.v3.own;
 
+import io.conclave.ctl.connection.ReadinessProbe;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.v3.command.Exit;
 import io.conclave.node.directory.DataLayout;
-import java.io.IOException;
-import java.net.HttpURLConnection;
-import java.net.Proxy;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -15,8 +13,6 @@ import picocli.CommandLine.Option;
 
 /** The flags with which {@code archive restore} runs before every start of every member. */
 final class FounderOptions {
-  private static final int PROBE_TIMEOUT_MILLIS = 5000;
-
   @Option(
       names = "--for-member",
       paramLabel = "DATA-DIR",
@@ -49,24 +45,8 @@ final class FounderOptions {
         .or(
             () ->
                 probes.stream()
-                    .filter(FounderOptions::isReady)
+                    .filter(ReadinessProbe::passes)
                     .findFirst()
                     .map(url -> url + " is ready"));
-  }
-
-  private static boolean isReady(URI probe) {
-    try {
-      var connection = (HttpURLConnection) probe.toURL().openConnection(Proxy.NO_PROXY);
-      connection.setConnectTimeout(PROBE_TIMEOUT_MILLIS);
-      connection.setReadTimeout(PROBE_TIMEOUT_MILLIS);
-      connection.setInstanceFollowRedirects(false);
-      try {
-        return connection.getResponseCode() == HttpURLConnection.HTTP_OK;
-      } finally {
-        connection.disconnect();
-      }
-    } catch (IOException unreachable) {
-      return false;
-    }
   }
 }

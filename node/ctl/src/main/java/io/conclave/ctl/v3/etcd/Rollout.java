@@ -1,0 +1,96 @@
+package io.conclave.ctl.v3.etcd;
+
+import io.conclave.ctl.process.Failure;
+import io.conclave.ctl.v3.command.Exit;
+import io.conclave.ctl.v3.etcd.MemberPlan.Entry;
+import io.conclave.raft.core.Membership;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * Decides whether a StatefulSet may change after {@code member set}.
+ *
+ * @param installed the peer URLs of its pods by name before the change, or none if that is unknown
+ * @param wanted those after the change
+ * @param allowsOutage whether its restarts may interrupt the quorum
+ */
+record Rollout(
+    Map<String, Set<String>> installed, Map<String, Set<String>> wanted, boolean allowsOutage) {
+
+  /**
+   * Reads the variables of the chart's Job. They are not flags, because the chart also runs images
+   * of earlier releases, which would refuse those.
+   */
+  static Optional<Rollout> of(Map<String, String> variables, Map<String, Set<String>> wanted)
+      throws Failure {
+    String mode = variables.getOrDefault("CONCLAVE_ROLLOUT", "");
+    if (mode.isEmpty()) {
+      return Optional.empty();
+    }
+    if (!Set.of("keep-quorum", "allow-outage").contains(mode)) {
+      throw Exit.BAD_ARGUMENTS.because("CONCLAVE_ROLLOUT must be keep-quorum or allow-outage");
+    }
+    String list = variables.getOrDefault("CONCLAVE_INSTALLED_MEMBERS", "");
+    Map<String, Set<String>> installed = list.isEmpty() ? Map.of() : MemberSet.parse(list);
+    for (var pod : installed.entrySet()) {
+      if (!pod.getValue().equals(wanted.getOrDefault(pod.getKey(), pod.getValue()))) {
+        throw Exit.ERROR.because(
+            "the peer URL of %s cannot change: keep tls.peer.enabled and the values under headless"
+                .formatted(pod));
+      }
+    }
+    return Optional.of(new Rollout(installed, wanted, mode.equals("allow-outage")));
+  }
+
+  boolean keepsMembers() {
+    return installed.equals(wanted);
+  }
+
+  boolean shrinks() {
+    return !wanted.keySet().containsAll(installed.keySet());
+  }
+
+  /**
+   * Refuses restarts that would interrupt a working quorum. Kubernetes restarts the pods from the
+   * last to the first and waits for each, but ignores the state of those that it has not reached.
+   */
+  void checkRestarts(List<Entry> current) throws Failure {
+    Set<String> voters = new TreeSet<>();
+    Set<String> serving = new TreeSet<>();
+    for (var pod : wanted.entrySet()) {
+      for (Entry member : current) {
+        if (member.votes() && member.peerUrls().equals(pod.getValue())) {
+          voters.add(pod.getKey());
+          if (member.responds()) {
+            serving.add(pod.getKey());
+          }
+        }
+      }
+    }
+    // A single member has no way to restart without an outage.
+    if (allowsOutage || wanted.size() == 1 || !hasQuorum(serving, voters)) {
+      return;
+    }
+    var pods = new TreeSet<>(wanted.keySet());
+    for (String pod : pods.descendingSet()) {
+      serving.remove(pod);
+      if (!hasQuorum(serving, voters)) {
+        List<String> absent =
+            pods.headSet(pod).stream().filter(other -> !serving.contains(other)).toList();
+        throw Exit.ERROR.because(
+            ("a restart of %s would cost the quorum: bring back %s first. If this upgrade is the"
+                    + " repair, set allowOutage=true for it")
+                .formatted(pod, String.join(", ", absent)));
+      }
+      voters.add(pod);
+      serving.add(pod);
+    }
+  }
+
+  private static boolean hasQuorum(Set<String> serving, Set<String> voters) {
+    return !voters.isEmpty() && serving.size() >= Membership.quorumOf(voters.size());
+  }
+}

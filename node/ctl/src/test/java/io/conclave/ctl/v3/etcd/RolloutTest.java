@@ -1,0 +1,81 @@
+package io.conclave.ctl.v3.etcd;
+
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.conclave.ctl.process.Failure;
+import io.conclave.ctl.v3.etcd.MemberPlan.Entry;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** A pod is a voter that responds (V), a silent voter (s), or a learner (l). */
+final class RolloutTest {
+  @ParameterizedTest
+  @CsvSource({
+    "VVV, 3",
+    "VVs, 3",
+    "VVl, 3",
+    "V, 1",
+    "V, 3",
+    "Vss, 3",
+    "ssV, 3",
+    "sVVVV, 5",
+    "sVVVs, 5",
+    "sVV, 5"
+  })
+  void restartsThatInterruptNoQuorumNeedlesslyPass(String pods, int size) {
+    assertDoesNotThrow(() -> rollout("keep-quorum", "", size).checkRestarts(members(pods)));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"sVV, 3, p0", "VsV, 3, p1", "lVV, 3, p0", "sVVsV, 5, 'p0, p3'", "sVVVV, 3, p0"})
+  void restartsThatCostTheQuorumNeedConsent(String pods, int size, String absent) throws Failure {
+    Rollout guarded = rollout("keep-quorum", "", size);
+    var refusal = assertThrows(Failure.class, () -> guarded.checkRestarts(members(pods)));
+    assertTrue(refusal.getMessage().contains("back " + absent + " first"), refusal.getMessage());
+    rollout("allow-outage", "", size).checkRestarts(members(pods));
+  }
+
+  @Test
+  void theVariablesDescribeTheChange() throws Failure {
+    assertEquals(Optional.empty(), Rollout.of(Map.of(), Map.of()));
+    assertTrue(rollout("keep-quorum", list(3), 3).keepsMembers());
+    assertTrue(rollout("keep-quorum", list(3), 1).shrinks());
+    assertFalse(rollout("keep-quorum", list(3), 5).shrinks());
+    assertFalse(rollout("keep-quorum", "", 3).keepsMembers());
+    assertThrows(Failure.class, () -> rollout("yes", "", 3));
+    assertThrows(Failure.class, () -> rollout("allow-outage", "p0=https://p0:1", 3));
+  }
+
+  private static Rollout rollout(String mode, String installed, int size) throws Failure {
+    var variables = Map.of("CONCLAVE_ROLLOUT", mode, "CONCLAVE_INSTALLED_MEMBERS", installed);
+    return Rollout.of(variables, MemberSet.parse(list(size))).orElseThrow();
+  }
+
+  private static String list(int size) {
+    return IntStream.range(0, size)
+        .mapToObj(pod -> "p%1$d=http://p%1$d:1".formatted(pod))
+        .collect(Collectors.joining(","));
+  }
+
+  private static List<Entry> members(String pods) {
+    List<Entry> members = new ArrayList<>();
+    for (int pod = 0; pod < pods.length(); pod++) {
+      char state = pods.charAt(pod);
+      Set<String> urls = Set.of("http://p" + pod + ":1");
+      members.add(new Entry(pod, "p" + pod, urls, state != 'l', state != 's', false));
+    }
+    return members;
+  }
+}
