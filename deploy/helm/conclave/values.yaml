@@ -4,6 +4,12 @@
 replicaCount: 3
 # With false, the chart has no hook, and replicaCount cannot change.
 resizable: true
+# With true, the hook permits an upgrade whose restarts interrupt the quorum because a member is down.
+allowOutage: false
+# With true, the members never found a cluster. They wait if no volume has data.
+existingCluster: false
+# Annotations for the Jobs and their pods, such as sidecar.istio.io/inject: "false".
+jobAnnotations: {}
 # The resources of the hook that adds and removes members.
 resizeResources:
   requests: {cpu: 100m, memory: 128Mi}
@@ -24,7 +30,8 @@ priorityClassName: ""
 podLabels: {}
 # An existing service account, such as one with a web identity for S3.
 serviceAccountName: ""
-# On OpenShift, set the three ids to null.
+# With true, the pods name no user and no groups. With auto, they omit the id 2379 on OpenShift, which assigns its own.
+omitIds: auto
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 2379
@@ -43,10 +50,12 @@ podAnnotations: {}
 resources:
   requests: {cpu: 500m, memory: 1Gi}
   limits: {memory: 1Gi}
-# Kubernetes refuses a later change of these two. To enlarge a volume, edit its claim.
+# These cannot change after the installation. To enlarge a volume, edit its claim.
 persistence:
   size: 10Gi
   storageClass: ""
+  # The data directory, relative to the volume.
+  directory: member.etcd
 
 # Members prefer different nodes and zones. With "required", two of them never share a node.
 spreading: preferred
@@ -57,6 +66,10 @@ topologySpreadConstraints: []
 service:
   type: ClusterIP
   annotations: {}
+# A member's host name is POD.NAME-SUFFIX.NAMESPACE.svc, followed by the domain if one is set. Neither value can change.
+headless:
+  suffix: members
+  clusterDomain: ""
 networkPolicy:
   # Only members may connect to the peer port.
   enabled: true

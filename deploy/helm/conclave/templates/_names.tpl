@@ -7,6 +7,30 @@
 app.kubernetes.io/name: {{ include "conclave.name" . }}
 {{- end }}
 
+{{/*
+The values that decide where a member finds its data and its peers. The defaults are repeated here, because
+--reuse-values from an earlier chart lacks them.
+*/}}
+{{- define "conclave.layout" -}}
+tls.peer.enabled: {{ quote .Values.tls.peer.enabled }}
+persistence.directory: {{ (.Values.persistence).directory | default "member.etcd" | quote }}
+headless.suffix: {{ (.Values.headless).suffix | default "members" | quote }}
+headless.clusterDomain: {{ (.Values.headless).clusterDomain | default "" | quote }}
+{{- end }}
+
+{{- define "conclave.dataDirectory" -}}
+{{ get (include "conclave.layout" . | fromYaml) "persistence.directory" | print "/data/" | clean }}
+{{- end }}
+
+{{- define "conclave.headless" -}}
+{{ include "conclave.name" . }}-{{ get (include "conclave.layout" . | fromYaml) "headless.suffix" }}
+{{- end }}
+
+{{/* The domain of the pods. The arguments are the context and the namespace. */}}
+{{- define "conclave.domain" -}}
+{{ include "conclave.headless" (first .) }}.{{ last . }}.svc{{ with ((first .).Values.headless).clusterDomain }}.{{ . }}{{ end }}
+{{- end }}
+
 {{- define "conclave.clientScheme" -}}
 {{ ternary "https" "http" .Values.tls.client.enabled }}
 {{- end }}

@@ -7,11 +7,24 @@ labels:
   {{- end }}
 {{- end }}
 
+{{/* OpenShift assigns the ids itself, and a null in a parent chart's values does not always remove a default. */}}
+{{- define "conclave.podSecurityContext" -}}
+{{- $context := deepCopy (.Values.podSecurityContext | default dict) }}
+{{- $omit := toString .Values.omitIds }}
+{{- $omitsDefaults := and (ne $omit "false") (.Capabilities.APIVersions.Has "security.openshift.io/v1") }}
+{{- range $field, $id := pick $context "runAsUser" "runAsGroup" "fsGroup" }}
+{{- if or (eq $omit "true") (and $omitsDefaults (eq (int $id) 2379)) }}
+{{- $_ := unset $context $field }}
+{{- end }}
+{{- end }}
+{{- toYaml $context }}
+{{- end }}
+
 {{- define "conclave.pod" -}}
 automountServiceAccountToken: false
 # A Service named etcd would otherwise add variables that begin with ETCD_.
 enableServiceLinks: false
-securityContext: {{- toYaml .Values.podSecurityContext | nindent 2 }}
+securityContext: {{- include "conclave.podSecurityContext" . | nindent 2 }}
 {{- range $field, $value := pick .Values "imagePullSecrets" "nodeSelector" "tolerations" "priorityClassName" "serviceAccountName" }}
 {{- if $value }}
 {{ $field }}: {{ toJson $value }}
@@ -34,7 +47,7 @@ securityContext:
   valueFrom:
     fieldRef: {fieldPath: metadata.namespace}
 - name: DOMAIN
-  value: {{ include "conclave.name" . }}-members.$(NAMESPACE).svc
+  value: {{ include "conclave.domain" (list . "$(NAMESPACE)") }}
 {{- end }}
 
 {{- define "conclave.ctlTlsVariables" -}}
@@ -45,7 +58,10 @@ securityContext:
 {{- end }}
 {{- end }}
 
-{{/* The next three connect conclavectl to the members as root, at any size of the cluster. */}}
+{{/*
+The next three connect conclavectl to the members as root, at any size of the cluster. With isHook in the context,
+the Secrets are optional, because a hook runs before the objects that create them.
+*/}}
 {{- define "conclave.ctlVariables" -}}
 {{ include "conclave.domainVariables" . }}
 - {name: ETCDCTL_API, value: "3"}
@@ -58,7 +74,7 @@ securityContext:
 - {name: ETCDCTL_USER, value: root}
 - name: ETCDCTL_PASSWORD
   valueFrom:
-    secretKeyRef: {name: {{ quote . }}, key: {{ quote $.Values.auth.passwordKey }}}
+    secretKeyRef: {name: {{ quote . }}, key: {{ quote $.Values.auth.passwordKey }}{{ if $.isHook }}, optional: true{{ end }}}
 {{- end }}
 {{- end }}
 
@@ -76,6 +92,9 @@ securityContext:
   secret:
     secretName: {{ include "conclave.tlsSecret" (list . "client") }}
     defaultMode: 0440
+    {{- if .isHook }}
+    optional: true
+    {{- end }}
     {{- if not .Values.tls.client.requireCertificate }}
     items: [{key: ca.crt, path: ca.crt}]
     {{- end }}

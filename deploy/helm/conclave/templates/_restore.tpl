@@ -9,7 +9,7 @@
     - /tmp/restored.db
     {{- /* Helm would print a large number from a file with an exponent. */}}
     - --to={{ ternary $restore.to (int64 $restore.to) (kindIs "string" $restore.to) }}
-    - --for-member=/data/member.etcd
+    - --for-member={{ include "conclave.dataDirectory" . }}
     - --unless-ready={{ include "conclave.allPods" (list . "http" "2381/readyz") }}
     {{- range $restore.extraArgs }}
     - {{ quote . }}

@@ -78,11 +78,18 @@ spec:
   schedule: {{ quote $archive.verifySchedule }}
   concurrencyPolicy: Replace
   jobTemplate:
+    {{- with .Values.jobAnnotations }}
+    metadata:
+      annotations: {{- toYaml . | nindent 8 }}
+    {{- end }}
     spec:
       backoffLimit: 0
       template:
         metadata:
           {{- include "conclave.podLabels" (list . "-verify") | nindent 10 }}
+          {{- with .Values.jobAnnotations }}
+          annotations: {{- toYaml . | nindent 12 }}
+          {{- end }}
         spec:
           {{- include "conclave.pod" . | nindent 10 }}
           restartPolicy: Never

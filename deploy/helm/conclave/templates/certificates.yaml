@@ -16,9 +16,13 @@ spec:
   privateKey: {algorithm: ECDSA, size: 256, encoding: PKCS8}
   usages: [digital signature, server auth, client auth]
   dnsNames:
-    - "*.{{ $name }}-members.{{ $namespace }}.svc"
+    {{- $domain := include "conclave.domain" (list $ $namespace) }}
+    - "*.{{ $domain }}"
     {{- if eq $side "client" }}
-    - "*.{{ $name }}-members.{{ $namespace }}.svc.{{ $manager.clusterDomain }}"
+    {{- $short := printf "%s.%s.svc" (include "conclave.headless" $) $namespace }}
+    {{- range without (list $short (print $short "." $manager.clusterDomain)) $domain }}
+    - "*.{{ . }}"
+    {{- end }}
     - {{ $name }}
     - {{ $name }}.{{ $namespace }}
     - {{ $name }}.{{ $namespace }}.svc

@@ -26,23 +26,24 @@
 {{- if ne (empty .Values.restore.from) (empty .Values.restore.to) }}
 {{- fail "set both restore.from and restore.to, so that all members get the same data; 'conclavectl archive status' shows the possible moments" }}
 {{- end }}
+{{- if and .Values.existingCluster .Values.restore.from }}
+{{- fail "restore.from founds a cluster, which existingCluster forbids: set existingCluster=false for the restore" }}
+{{- end }}
 
+{{- /* Helm goes on after the API server has refused an object of fixed.yaml, so it must stop here. */}}
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
-{{- if ne $.Values.tls.peer.enabled (contains "--listen-peer-urls=https" (toJson .spec.template)) }}
-{{- fail "tls.peer.enabled cannot change, because the members know each other by their URLs: keep it, or restore into a new installation" }}
+{{- $peer := dict "enabled" (contains "--listen-peer-urls=https" (toJson .spec.template)) }}
+{{- $unrecorded := include "conclave.layout" (dict "Values" (dict "tls" (dict "peer" $peer))) | fromYaml }}
+{{- $installed := (lookup "v1" "ConfigMap" $.Release.Namespace (print $name "-fixed-layout")).data | default $unrecorded }}
+{{- if ne (toJson .spec.selector.matchLabels) (include "conclave.label" $ | fromYaml | toJson) }}
+{{- fail (printf "the StatefulSet %s is of another chart: remove it and keep its volumes, as docs/helm-move.md describes" $name) }}
 {{- end }}
-{{- if and .spec.replicas (ne (int .spec.replicas) (int $.Values.replicaCount)) }}
-{{- if or $.Release.IsInstall (not $.Values.resizable) (include "conclave.changesClientTls" $) }}
-{{- fail (printf "the size changes only in an upgrade with resizable=true that keeps tls.client: set replicaCount=%d for now" (int .spec.replicas)) }}
+{{- range $key, $value := include "conclave.layout" $ | fromYaml }}
+{{- if ne $value (get $installed $key) }}
+{{- fail (printf "%s cannot change, because the members find their data and each other by it: keep %q, or restore into a new installation" $key (get $installed $key)) }}
 {{- end }}
 {{- end }}
-{{- end }}
-
-{{- /* Prints "true" if a client with the new TLS settings may be unable to reach the running members. */}}
-{{- define "conclave.changesClientTls" }}
-{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (include "conclave.name" .) }}
-{{- $pod := toJson .spec.template }}
-{{- $tls := $.Values.tls.client }}
-{{- if or (ne $tls.enabled (contains "--cert-file=" $pod)) (ne $tls.requireCertificate (contains "--client-cert-auth" $pod)) }}true{{ end }}
+{{- if and .spec.replicas (ne (int .spec.replicas) (int $.Values.replicaCount)) (or $.Release.IsInstall (not $.Values.resizable)) }}
+{{- fail (printf "the size changes only in an upgrade with resizable=true: set replicaCount=%d for now" (int .spec.replicas)) }}
 {{- end }}
 {{- end }}

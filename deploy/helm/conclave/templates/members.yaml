@@ -17,7 +17,7 @@ metadata:
   name: {{ $name }}
   labels: { {{- $label -}} }
 spec:
-  serviceName: {{ $name }}-members
+  serviceName: {{ include "conclave.headless" . }}
   # Changing only this number does not change the members of the cluster.
   replicas: {{ .Values.replicaCount }}
   # The first pod cannot become ready alone. Updates still replace one pod at a time.
@@ -105,11 +105,18 @@ spec:
             {{- include "conclave.domainVariables" . | nindent 12 }}
             # Unlike the flag, the variable lets the image of release 1.1.0 start after a rollback.
             - {name: ETCD_AUTO_JOIN, value: "true"}
+            {{- if ne (include "conclave.dataDirectory" .) "/data/member.etcd" }}
+            - {name: ETCD_DATA_DIR, value: {{ include "conclave.dataDirectory" . }}}
+            {{- end }}
+            {{- if .Values.existingCluster }}
+            - {name: ETCD_INITIAL_CLUSTER_STATE, value: existing}
+            {{- else }}
             # With this optional ConfigMap, the members found no new cluster even if all volumes are lost:
             #   kubectl create configmap {{ $name }} --from-literal=cluster-state=existing
             - name: ETCD_INITIAL_CLUSTER_STATE
               valueFrom:
                 configMapKeyRef: {name: {{ $name }}, key: cluster-state, optional: true}
+            {{- end }}
             # After a lost quorum, the operator sets this annotation on one pod.
             - name: ETCD_FORCE_NEW_CLUSTER
               valueFrom:

@@ -19,7 +19,7 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ $name }}-members
+  name: {{ include "conclave.headless" . }}
   labels: { {{- $label -}} }
 spec:
   clusterIP: None

@@ -1,6 +1,7 @@
 {{- if .Values.resizable }}
 {{- $name := include "conclave.name" . }}
-{{- $members := include "conclave.members" (list . (printf "%s-members.%s.svc" $name .Release.Namespace)) -}}
+{{- $hook := dict "Values" .Values "Release" .Release "isHook" true }}
+{{- $members := include "conclave.members" (list . (include "conclave.domain" (list . .Release.Namespace))) -}}
 # The list is outside the template of the pods, so that a change of size restarts no member.
 apiVersion: v1
 kind: ConfigMap
@@ -10,15 +11,15 @@ metadata:
 data:
   members: {{ $members }}
 ---
-# Changes the members before the number of pods. If it fails, Helm stops, and the Job stays with its log.
+# Changes the members before the number of pods, and checks that the quorum survives the restarts.
+# If it fails, Helm stops, and the Job stays with its log.
 apiVersion: batch/v1
 kind: Job
 metadata:
   name: {{ $name }}-resize
   labels: { {{- include "conclave.label" . }}-resize}
-  annotations:
-    helm.sh/hook: pre-rollback{{ if not (include "conclave.changesClientTls" .) }},pre-upgrade{{ end }}
-    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+  {{- $annotations := dict "helm.sh/hook" "pre-rollback,pre-upgrade" "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded" }}
+  annotations: {{- mergeOverwrite $annotations (.Values.jobAnnotations | default dict) | toYaml | nindent 4 }}
 spec:
   backoffLimit: 1
   # The Job must not change the members after Helm has given up, which is after five minutes by default.
@@ -26,6 +27,9 @@ spec:
   template:
     metadata:
       {{- include "conclave.podLabels" (list . "-resize") | nindent 6 }}
+      {{- with .Values.jobAnnotations }}
+      annotations: {{- toYaml . | nindent 8 }}
+      {{- end }}
     spec:
       {{- include "conclave.pod" . | nindent 6 }}
       restartPolicy: Never
@@ -33,12 +37,15 @@ spec:
         - name: resize
           {{- include "conclave.container" . | nindent 10 }}
           command: [conclavectl, member, set]
-          {{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "conclave.name" .) }}
-          {{- $shrinks := and $running (gt (int $running.spec.replicas) (int .Values.replicaCount)) }}
-          # Pods must not be stopped while they are still voters, so shrinking needs a running cluster.
-          args: [--if-running={{ not $shrinks }}, --dial-timeout=10s, --command-timeout=20s, {{ quote $members }}]
-          env: {{- include "conclave.ctlVariables" . | nindent 12 }}
+          args: [--if-running=true, --dial-timeout=10s, --command-timeout=20s, {{ quote $members }}]
+          env:
+            {{- include "conclave.ctlVariables" $hook | nindent 12 }}
+            - {name: CONCLAVE_ROLLOUT, value: {{ if .Values.allowOutage }}allow-outage{{ else }}keep-quorum{{ end }}}
+            # The Job runs before the ConfigMap changes.
+            - name: CONCLAVE_INSTALLED_MEMBERS
+              valueFrom:
+                configMapKeyRef: {name: {{ $name }}-members, key: members, optional: true}
           resources: {{- toYaml .Values.resizeResources | nindent 12 }}
           volumeMounts: {{- include "conclave.ctlMounts" . | nindent 12 }}
-      volumes: {{- include "conclave.ctlVolumes" . | nindent 8 }}
+      volumes: {{- include "conclave.ctlVolumes" $hook | nindent 8 }}
 {{- end }}

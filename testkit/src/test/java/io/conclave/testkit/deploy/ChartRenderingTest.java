@@ -43,6 +43,7 @@ final class ChartRenderingTest {
           """
           replicaCount: 2                        | replicaCount
           auth: {rootPassword: secret}           | rootPassword
+          persistence: {directory: ../a}         | not match pattern
           fullnameOverride: a.b                  | not a DNS label
           tls: {peer: {enabled: true}}           | needs a certificate
           tls: {client: {existingSecret: a}}     | tls.client.enabled=true
@@ -62,6 +63,7 @@ final class ChartRenderingTest {
         template(
             """
             fullnameOverride: db
+            jobAnnotations: {mesh: none}
             tls: {client: {enabled: true}, peer: {enabled: true}, certManager: {issuerRef: {name: ca}}}
             metrics: {serviceMonitor: {enabled: true, labels: {release: main}}, alerts: {enabled: true}}
             networkPolicy: {clientsFrom: [{podSelector: {matchLabels: {app: shop}}}]}
@@ -80,6 +82,13 @@ final class ChartRenderingTest {
         "[\"db\",\"db-resize\",\"db-archive\"]",
         object("NetworkPolicy", "db").findValue("values").toString());
 
+    for (JsonNode job :
+        List.of(
+            object("Job", "db-resize"), object("CronJob", "db-verify").at("/spec/jobTemplate"))) {
+      assertEquals("none", job.at("/metadata/annotations/mesh").asText());
+      assertEquals("none", job.at("/spec/template/metadata/annotations/mesh").asText());
+    }
+
     JsonNode monitor = object("ServiceMonitor", "db");
     assertEquals("main", monitor.at("/metadata/labels/release").asText());
     JsonNode labels = object("Service", "db-archive").at("/metadata/labels");
@@ -89,6 +98,40 @@ final class ChartRenderingTest {
       YAML.readTree(DEPLOY.resolve(file).toFile()).get("groups").forEach(groups::add);
     }
     assertEquals(groups, object("PrometheusRule", "db").at("/spec/groups"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "podSecurityContext.runAsUser=null, ''",
+    "podSecurityContext.runAsUser=5000, 5000",
+    "omitIds=false, 2379"
+  })
+  void aSubchartOnOpenShiftNamesOnlyAChosenUser(String value, String user) throws Exception {
+    Files.createDirectories(home.resolve("parent/charts"));
+    Files.createSymbolicLink(
+        home.resolve("parent/charts/conclave"), DEPLOY.resolve("helm/conclave"));
+    Files.writeString(
+        home.resolve("parent/Chart.yaml"), "{apiVersion: v2, name: a, version: 1.0.0}");
+    ShellScript.Outcome outcome =
+        run("\"$HELM\" template a parent -a security.openshift.io/v1 --set conclave." + value);
+    assertEquals(0, outcome.exitCode(), outcome.output());
+    for (JsonNode owner :
+        List.of(object("StatefulSet", "a-conclave"), object("Job", "a-conclave-resize"))) {
+      assertEquals(user, owner.at("/spec/template/spec/securityContext/runAsUser").asText());
+    }
+  }
+
+  @Test
+  void theValuesForBitnamiKeepItsNamesAndItsDirectory() throws Exception {
+    String values = Files.readString(DEPLOY.resolve("helm/conclave/values-bitnami.yaml"));
+    assertEquals(0, template(values + "fullnameOverride: db\nreplicaCount: 1").exitCode());
+    assertEquals(
+        "db-0=http://db-0.db-headless.shop.svc.cluster.local:2380",
+        object("ConfigMap", "db-members").at("/data/members").asText());
+    JsonNode set = object("StatefulSet", "db");
+    assertEquals(
+        object("Service", "db-headless").at("/metadata/name"), set.at("/spec/serviceName"));
+    assertTrue(set.findValuesAsText("value").containsAll(List.of("/data/data", "existing")));
   }
 
   private ShellScript.Outcome template(String values) throws Exception {

@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -86,6 +87,62 @@ final class HelmChartTest {
     assertEquals(0, untouched.restarts());
     assertRefused("tls.peer.enabled cannot change", () -> upgrade(PEER_TLS));
     assertRefused("set replicaCount=3", () -> upgrade("resizable=false,replicaCount=1"));
+    assertRefused("persistence.directory cannot change", () -> upgrade("persistence.directory=a"));
+  }
+
+  @Test
+  @Tag("nightly")
+  void renderedManifestsAreRefusedIfTheyWouldCostTheQuorum() throws Exception {
+    // A first sync runs the hook too, before the Secrets exist.
+    assertHook(AUTH + "," + CLIENT_TLS, "Complete", "No pod exists yet");
+    render("replicaCount=3");
+    api.kubectl("apply -f all.yaml -l app.kubernetes.io/name!=conclave-resize");
+    write();
+    assertCluster(3);
+    assertHook(CLIENT_TLS, "Complete", "The size stays");
+    assertHook(PEER_TLS, "Failed", "cannot change");
+
+    member(0).close();
+    assertHook(CLIENT_TLS, "Failed", "bring back conclave-0");
+    assertHook("podLabels.a=b", "Failed", "bring back conclave-0");
+    assertHook("allowOutage=true", "Complete", "The members are");
+    member(1).close();
+    member(2).close();
+    assertHook("podLabels.a=b", "Complete", "The size stays");
+    assertHook("replicaCount=1", "Failed", "none can be removed");
+
+    render("resizable=false");
+    api.kubectl("apply -f all.yaml");
+    for (String change : List.of("replicaCount=1", PEER_TLS)) {
+      render("resizable=false," + change);
+      assertRefused("immutable", () -> api.kubectl("apply -f all.yaml --dry-run=server"));
+    }
+  }
+
+  @Test
+  @Tag("nightly")
+  @Needs({Program.ETCD, Program.ETCDCTL})
+  void theVolumesOfBitnamisChartMoveInWithTheirUsers() throws Exception {
+    name = "shop-etcd";
+    BitnamiVolumes.create(api, home, name);
+    String values = "fullnameOverride=" + name;
+    install(values);
+    pods.await(name + "-0", pod -> pod.log().contains("/data has data of etcd"));
+    api.helm("uninstall " + name + " --cascade=foreground --wait");
+
+    api.kubectl(
+        "create secret generic auth --from-literal=etcd-root-password=secret"
+            + " --from-literal=join-secret="
+            + UUID.randomUUID());
+    install(values, AUTH + " -f deploy/helm/conclave/values-bitnami.yaml");
+    login = "--user=root:secret ";
+    assertCluster(3);
+    assertEquals("hello", member(0).ctl("--user=app:word get greeting --print-value-only"));
+    assertRefused("permission denied", () -> member(0).ctl("--user=app:word put greeting x"));
+    api.kubectl("get service/shop-etcd service/shop-etcd-headless");
+    wipe(1);
+    assertCluster(3);
+    resize(1);
   }
 
   @Test
@@ -217,6 +274,24 @@ final class HelmChartTest {
 
   private void upgrade(String values) throws Exception {
     api.helm("upgrade " + name + " deploy/helm/conclave --reuse-values --set " + values);
+  }
+
+  private void render(String values) throws Exception {
+    String output = api.helm("template conclave deploy/helm/conclave -n shop --set " + values);
+    // Helm's notices precede the manifests.
+    Files.writeString(home.resolve("all.yaml"), output.substring(output.indexOf("---\n")));
+  }
+
+  /** Runs only the rendered Job, as a tool does before it applies the other objects. */
+  private void assertHook(String values, String result, String message) throws Exception {
+    render(values);
+    api.kubectl("apply -f all.yaml -l app.kubernetes.io/name=conclave-resize");
+    api.kubectl("wait job/conclave-resize --timeout=2m --for=condition=" + result);
+    String pod =
+        api.kubectl("get pods -l job-name=conclave-resize -o jsonpath={.items[0].metadata.name}");
+    String log = pods.await(pod, any -> true).log();
+    assertTrue(log.contains(message), log);
+    api.kubectl("delete job/conclave-resize --cascade=foreground");
   }
 
   private void resize(int size) throws Exception {

@@ -154,7 +154,7 @@ record PodCommands(ControlPlane api, JsonNode pod, String address, Path home) {
           .forEach(
               item -> files.put(item.get("path").asText(), data.get(item.get("key").asText())));
       for (var file : (files.isEmpty() ? data : files).entrySet()) {
-        if (Files.notExists(directory.resolve(file.getKey()))) {
+        if (file.getValue() != null && Files.notExists(directory.resolve(file.getKey()))) {
           Files.writeString(directory.resolve(file.getKey()), file.getValue());
         }
       }

@@ -57,7 +57,7 @@ final class PodProcess implements AutoCloseable {
   /** Returns the pod's line of a hosts file. It has none until its startup probe has passed. */
   String hostsLine() {
     return hasStarted
-        ? "%s %s.%s.%s.svc\n"
+        ? "%1$s %2$s.%3$s.%4$s.svc %2$s.%3$s.%4$s.svc.cluster.local\n"
             .formatted(
                 address(), name(), pod.at("/spec/subdomain").asText(), ControlPlane.NAMESPACE)
         : "";
