@@ -62,6 +62,9 @@ final class KubernetesTest {
   private final String token = UUID.randomUUID().toString();
   private final URI metricsUrl = FreePorts.take().clientUrl();
 
+  /** The tests share the certificates, because kubeadm keeps those that exist. */
+  @TempDir private static Path certificates;
+
   @TempDir private Path home;
   private String manifest;
   private MemberProcess member;
@@ -224,7 +227,7 @@ final class KubernetesTest {
   }
 
   private String pki(String file) {
-    return home.resolve("pki").resolve(file).toString();
+    return certificates.resolve(file).toString();
   }
 
   /** Starts the member, and waits until the probes of the manifest pass. */
