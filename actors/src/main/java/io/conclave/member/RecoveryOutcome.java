@@ -1,16 +1,14 @@
 package io.conclave.member;
 
 import io.conclave.keyspace.state.KeySpace;
+import io.conclave.member.recovery.ForcedStart;
 import io.conclave.raft.core.BootstrapEntry;
 import io.conclave.raft.core.HardState;
 import io.conclave.raft.core.JournalEvent;
 import io.conclave.raft.core.LogEntry;
-import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
 import io.conclave.raft.core.RecoveredState;
-import io.conclave.raft.core.RequestId;
-import io.conclave.raft.core.Stamp;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -68,11 +66,6 @@ sealed interface RecoveryOutcome {
         : run;
   }
 
-  /**
-   * Implements {@code --force-new-cluster}. The other members are lost for good and can't vote on
-   * their removal, so it is written as if they had. The whole local log then counts as committed,
-   * because any of it may have been acknowledged (spec v2-cluster §17).
-   */
   private static RecoveryOutcome forceNewCluster(Run run, MemberId self) {
     RecoveredState state = run.recovered();
     Membership membership = state.membership();
@@ -82,37 +75,14 @@ sealed interface RecoveryOutcome {
           "--force-new-cluster: this member was removed from its cluster; take a backup of"
               + " its data directory and restore that.");
     }
-    List<Membership.Change> changes = new ArrayList<>();
-    if (membership.isLearner(self)) {
-      changes.add(new Membership.Change.Promote(self));
-    }
-    membership.members().keySet().stream()
-        .filter(member -> !member.equals(self))
-        .forEach(other -> changes.add(new Membership.Change.Remove(other)));
-    if (changes.isEmpty()) {
+    Optional<JournalEvent.Appended> removals = ForcedStart.removals(state, self);
+    if (removals.isEmpty()) {
       return run;
     }
     logForcedCluster(membership, run.tree(), self);
-    LogPosition last = state.newest();
-    Stamp stamp =
-        state.entries().isEmpty()
-            ? state.snapshot().orElseThrow().stamp()
-            : state.entries().getLast().stamp();
-    long term = state.hardState().term() + 1;
-    List<LogEntry> entries = new ArrayList<>();
-    for (Membership.Change change : changes) {
-      membership = membership.after(change);
-      entries.add(
-          new LogEntry(
-              new LogPosition(term, last.index() + entries.size() + 1),
-              RequestId.NONE,
-              stamp,
-              new LogEntry.Payload.Reconfigure(membership, change)));
-    }
-    var event =
-        new JournalEvent.Appended(new HardState(term, MemberId.NONE, last.index()), last, entries);
+    JournalEvent.Appended event = removals.get();
     List<LogEntry> log = new ArrayList<>(state.entries());
-    log.addAll(entries);
+    log.addAll(event.entries());
     var changed =
         new RecoveredState(
             event.hardState(), state.snapshot(), state.before(), log, state.clusterTime());

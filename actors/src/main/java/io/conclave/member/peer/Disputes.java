@@ -1,5 +1,8 @@
 package io.conclave.member.peer;
 
+import static io.conclave.base.Require.require;
+
+import io.conclave.member.peer.Dispute.State;
 import io.conclave.member.recovery.DirectoryRules;
 import io.conclave.member.recovery.DirectoryRules.Action;
 import io.conclave.member.recovery.DirectoryRules.Claim;
@@ -17,264 +20,210 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Tracks which members accept and refuse each other, and applies the {@link DirectoryRules} to
- * that.
+ * Moves each {@link Dispute} of this member through its states, as the {@link DirectoryRules} say.
  *
  * <p>Time is counted in ticks of {@link PeerHandshakes}. Not thread-safe.
  */
 final class Disputes {
-  /** How long a message counts as a sign that its sender runs. */
-  private static final int RECENT_TICKS = 3;
-
-  private static final long NEVER = Long.MIN_VALUE;
-
   private final MemberId self;
   private final Supplier<Evidence> own;
+  private final Acceptances peers;
+  private final Map<MemberId, Dispute> byObjector = new TreeMap<>();
 
-  /** The last tick in which each peer showed that it and this member accept each other. */
-  private final Map<MemberId, Long> agreedAt = new TreeMap<>();
+  /** What each trusted peer has reported about its own disputes. */
+  private final Map<MemberId, Report> reports = new TreeMap<>();
 
-  private final Map<MemberId, RefusedBoot> refused = new TreeMap<>();
-  private final Map<MemberId, Witness> witnesses = new TreeMap<>();
+  /** Present from the decision to stop, which is final. */
+  private Optional<Stop> stop = Optional.empty();
 
-  /** The peers that have reported that they are refused, and have no writes of their own. */
-  private final Set<MemberId> behind = new TreeSet<>();
+  private sealed interface Report {
+    /** The peer is refused, and has no writes of its own. */
+    record Behind() implements Report {}
 
-  private Optional<Stop> expelled = Optional.empty();
-  private Membership membership = Membership.EMPTY;
-  private long overruledAt = NEVER;
-  private long now;
-
-  /** A boot that this member refuses, with the ticks of the first and the last refusal. */
-  private record RefusedBoot(Boot boot, long first, long last) {}
-
-  /** A peer that refuses this member. */
-  private final class Witness {
-    private final MemberId id;
-
-    /** The last tick in which each peer reported that this witness refuses it too. */
-    private final Map<MemberId, Long> sharedAt = new TreeMap<>();
-
-    private Testimony testimony;
-    private long heardAt = NEVER;
-    private boolean isTrusted;
-    private boolean isOverruled;
-    private boolean hasYielded;
-
-    private Witness(MemberId id, Testimony testimony) {
-      this.id = id;
-      this.testimony = testimony;
-    }
-
-    private Objection objection() {
-      return testimony.why().objection();
-    }
-
-    /** A witness with an unknown id has responded at the address of a member, and stands for it. */
-    private boolean isStranger() {
-      return membership.member(id).isEmpty();
-    }
-
-    private Action action() {
-      if (hasYielded) {
-        return Action.YIELD;
-      }
-      Claim claim = claim(testimony);
-      boolean quorumIsRefused =
-          isOverruled
-              || isQuorum(
-                  voter -> voter.equals(self) || isRecent(sharedAt.getOrDefault(voter, NEVER)));
-      return DirectoryRules.action(
-          objection(),
-          claim,
-          new Sides(isRecent(heardAt), quorumIsRefused, othersMayHaveWritten()));
-    }
-
-    /** A stored refusal alone never ends a process. */
-    private boolean expels() {
-      return heardAt != NEVER
-          && testimony.why().endsProcess()
-          && DirectoryRules.mayExpel(objection(), claim(testimony), isTrusted);
-    }
-
-    private Stop stop() {
-      return own.get().newest().exists() || objection() == Objection.OLDER_STATE
-          ? Stop.refused(id, testimony)
-          : Stop.beganEmpty(id, testimony);
-    }
+    /** The peer is not behind these objectors. Each has the tick of its last report. */
+    record RefusedToo(Map<MemberId, Long> reportedAt) implements Report {}
   }
 
-  Disputes(MemberId self, Map<MemberId, IdentityRefusal> stored, Supplier<Evidence> own) {
+  Disputes(
+      MemberId self,
+      Acceptances peers,
+      Map<MemberId, IdentityRefusal> stored,
+      Supplier<Evidence> own) {
     this.self = self;
+    this.peers = peers;
     this.own = own;
-    stored.forEach(
-        (id, why) -> witnesses.put(id, new Witness(id, new Testimony(why, "", Optional.empty()))));
+    stored.forEach((objector, why) -> byObjector.put(objector, Dispute.stored(objector, why)));
   }
 
   void configured(Membership inForce) {
-    membership = inForce;
+    peers.configured(inForce);
     inForce.removed().forEach(this::removed);
   }
 
   void removed(MemberId member) {
-    agreedAt.remove(member);
-    witnesses.remove(member);
-    behind.remove(member);
-  }
-
-  void tick() {
-    now++;
-    witnesses
-        .values()
-        .forEach(witness -> witness.isOverruled = witness.action() == Action.OVERRULE);
-    if (membership.voters().stream().allMatch(this::agreesWith)) {
-      // A member of another cluster has another id, so its successor cannot withdraw its refusal.
-      witnesses
-          .values()
-          .removeIf(
-              witness -> !witness.testimony.why().endsProcess() && !isRecent(witness.heardAt));
-    }
-  }
-
-  /** Records that {@code witness} also refuses {@code peer}, which this member trusts. */
-  void shared(MemberId witness, MemberId peer) {
-    behind.remove(peer);
-    if (witnesses.containsKey(witness) && !witnesses.containsKey(peer)) {
-      witnesses.get(witness).sharedAt.put(peer, now);
-    }
-  }
-
-  void reportedBehind(MemberId peer) {
-    behind.add(peer);
-    witnesses.values().forEach(witness -> witness.sharedAt.remove(peer));
-  }
-
-  void overruledBy(MemberId peer, Boot boot) {
-    RefusedBoot known = refused.get(peer);
-    if (runningStrangers().anyMatch(peer::equals)
-        || (known != null && isRefused(peer) && known.boot().equals(boot))) {
-      overruledAt = now;
-    }
+    peers.endAgreement(member);
+    reports.remove(member);
+    end(dispute -> dispute.objector().equals(member));
   }
 
   /** Records that {@code peer} and this member accept each other. */
   void agreed(MemberId peer) {
-    agreedAt.put(peer, now);
-    witnesses.remove(peer);
+    peers.agreed(peer);
+    end(dispute -> dispute.objector().equals(peer));
   }
 
-  boolean agreesWith(MemberId peer) {
-    return hasAgreedSince(peer, now - RECENT_TICKS);
+  void tick() {
+    peers.tick();
+    List.copyOf(byObjector.values()).forEach(this::decide);
+    if (peers.membership().voters().stream().allMatch(peers::agreesWith)) {
+      // A member of another cluster has another id, so its successor cannot withdraw its refusal.
+      end(dispute -> !dispute.why().endsProcess() && !objectorRuns(dispute));
+    }
+    checkInvariants();
+  }
+
+  /** Records that {@code objector} also refuses {@code peer}, which this member trusts. */
+  void shared(MemberId objector, MemberId peer) {
+    Map<MemberId, Long> reportedAt = new TreeMap<>(objectorsOf(peer));
+    if (!byObjector.containsKey(peer)) {
+      reportedAt.put(objector, peers.now());
+    }
+    reportedAt.keySet().retainAll(byObjector.keySet());
+    reports.put(peer, new Report.RefusedToo(reportedAt));
+  }
+
+  void reportedBehind(MemberId peer) {
+    reports.put(peer, new Report.Behind());
   }
 
   /**
-   * Records that this member refuses a boot of {@code peer}, and returns whether a quorum confirms
-   * that. Only messages that come a whole tick after the first refusal count, because a process
-   * that was paused still finds messages of peers that have been replaced since.
+   * Stops this member if {@code peer} speaks for a running majority that it refuses. That refused
+   * members keep running proves nothing, because those of release 1.1.0 do so without any data.
    */
-  boolean refuse(MemberId peer, Boot boot) {
-    RefusedBoot before = refused.get(peer);
-    long first = before != null && before.boot().equals(boot) ? before.first() : now;
-    if (before == null && refused.size() >= Pins.MEMBERS_MAX) {
-      refused.keySet().retainAll(membership.members().keySet());
+  void overruledBy(MemberId peer, Boot boot) {
+    List<MemberId> opposing =
+        Stream.concat(peers.runningRefusedVoters(), runningStrangers()).toList();
+    if ((peers.refuses(peer, boot) || runningStrangers().anyMatch(peer::equals))
+        && opposing.size() >= peers.membership().quorum()) {
+      stop = Optional.of(Stop.overruled(opposing));
     }
-    refused.put(peer, new RefusedBoot(boot, first, now));
-    return isQuorum(voter -> hasAgreedSince(voter, Math.max(first + 2, now - RECENT_TICKS)));
   }
 
   /**
    * Whether a refusal matters that denies this member's place in the cluster. Between the members
    * of a move from etcd, who know each other's ids, such refusals are normal.
    */
-  boolean heeds(MemberId peer, Testimony refusal) {
-    boolean isOfOtherCluster = !refusal.why().endsProcess() && membership.member(peer).isEmpty();
-    return membership.isVoter(self) && (isOfOtherCluster || claim(refusal) == Claim.BEHIND);
+  boolean heeds(Dispute dispute) {
+    boolean isOfOtherCluster = !dispute.why().endsProcess() && isStranger(dispute);
+    return peers.membership().isVoter(self) && (isOfOtherCluster || isBehind(dispute));
   }
 
   /**
-   * Records that {@code peer} refuses this member. It is expelled if a quorum has confirmed that,
-   * or if too few voters are left with which it could form one.
+   * Records a refusal. This member is expelled if the objector's quorum has confirmed it, or if too
+   * few voters are left with which this member could form one.
    */
-  void refusedBy(MemberId peer, Testimony refusal, boolean confirmed, boolean isTrusted) {
-    agreedAt.remove(peer);
-    Witness witness = witnesses.getOrDefault(peer, new Witness(peer, refusal));
-    witness.testimony = refusal;
-    witness.heardAt = now;
-    witness.isTrusted = isTrusted;
-    if (witnesses.size() < Pins.MEMBERS_MAX && !membership.isRemoved(peer)) {
-      witnesses.put(peer, witness);
+  void refusedBy(Dispute heard, boolean confirmed) {
+    MemberId objector = heard.objector();
+    peers.endAgreement(objector);
+    if (peers.membership().isRemoved(objector)
+        || (byObjector.size() >= Pins.MEMBERS_MAX && !byObjector.containsKey(objector))) {
+      return;
     }
-    boolean isAlone = !membership.voters().isEmpty() && !isQuorum(this::mayFormQuorum);
-    if (witness.expels() && (confirmed || isAlone)) {
-      expelled = Optional.of(witness.stop());
-    } else if (witness.action() == Action.YIELD) {
-      // A write that arrives while the refusal is being saved must not revoke this.
-      witness.hasYielded = true;
-      expelled = Optional.of(witness.stop());
+    Dispute dispute = byObjector.merge(objector, heard, Dispute::repeated);
+    boolean isAlone =
+        !peers.membership().voters().isEmpty() && !peers.isQuorum(this::mayFormQuorum);
+    if (dispute.expels(own.get()) && (confirmed || isAlone)) {
+      lose(dispute);
+    } else {
+      decide(dispute);
+    }
+    checkInvariants();
+  }
+
+  private void decide(Dispute dispute) {
+    if (dispute.state() == State.OPEN || dispute.state() == State.OVERRULED) {
+      switch (action(dispute)) {
+        case YIELD -> lose(dispute);
+        case OVERRULE -> byObjector.put(dispute.objector(), dispute.become(State.OVERRULED));
+        case CONTINUE, DEFER, ABSTAIN ->
+            byObjector.put(dispute.objector(), dispute.become(State.OPEN));
+      }
     }
   }
 
-  private boolean mayFormQuorum(MemberId voter) {
-    Witness witness = witnesses.get(voter);
-    return voter.equals(self) || (witness == null ? !isRefused(voter) : !witness.expels());
+  private void lose(Dispute dispute) {
+    byObjector.put(dispute.objector(), dispute.become(State.LOST));
+    stop =
+        Optional.of(
+            own.get().newest().exists() || dispute.why().objection() == Objection.OLDER_STATE
+                ? Stop.refused(dispute.objector(), dispute)
+                : Stop.beganEmpty(dispute.objector(), dispute));
+  }
+
+  private void end(Predicate<Dispute> isOver) {
+    byObjector.values().removeIf(dispute -> dispute.state() != State.LOST && isOver.test(dispute));
+  }
+
+  private void checkInvariants() {
+    for (Dispute dispute : byObjector.values()) {
+      boolean isLost = dispute.state() == State.LOST;
+      MemberId objector = dispute.objector();
+      require(!isLost || stop.isPresent(), "the member has lost %s, and does not stop", dispute);
+      require(
+          isLost || objector.equals(self) || !peers.agreesWith(objector),
+          "the member agrees with the objector of %s",
+          dispute);
+      require(
+          !isBehind(dispute) || !action(dispute).votes(),
+          "the member votes although it is behind in %s",
+          dispute);
+    }
   }
 
   /** Returns why the process must end, if it must. */
   Optional<Stop> stop() {
-    if (witnesses.isEmpty() && !isRecent(overruledAt)) {
-      return expelled;
-    }
-    List<MemberId> opposing =
-        Stream.concat(
-                refused.keySet().stream().filter(membership::isVoter).filter(this::runsRefused),
-                runningStrangers())
-            .toList();
-    if (DirectoryRules.witnessStops(
-        opposing.size() >= membership.quorum(), isRecent(overruledAt))) {
-      return Optional.of(Stop.overruled(opposing));
-    }
-    return expelled.or(() -> witnesses(Action.YIELD::equals).findFirst().map(Witness::stop));
+    return stop;
   }
 
   /** Whether a write that this member acknowledged now could overrule better data. */
   boolean mustNotWrite() {
-    return expelled.isPresent()
-        || witnesses.values().stream()
-            .anyMatch(
-                witness -> isRecent(witness.heardAt) && claim(witness.testimony) == Claim.BEHIND);
+    return stop.isPresent()
+        || byObjector.values().stream()
+            .anyMatch(dispute -> objectorRuns(dispute) && isBehind(dispute));
   }
 
   /** Whether no refusal concerns this member, which is cheap to find out. */
   boolean isUndisputed() {
-    return witnesses.isEmpty();
+    return byObjector.isEmpty();
   }
 
   /** Returns the refusals to which this member reacts in one of the given ways. */
   Map<MemberId, IdentityRefusal> refusals(Predicate<Action> reaction) {
-    if (witnesses.isEmpty()) {
+    if (isUndisputed()) {
       return Map.of();
     }
     Map<MemberId, IdentityRefusal> refusals = new TreeMap<>();
-    witnesses(reaction).forEach(witness -> refusals.put(witness.id, witness.testimony.why()));
+    byObjector.values().stream()
+        .filter(dispute -> reaction.test(action(dispute)))
+        .forEach(dispute -> refusals.put(dispute.objector(), dispute.why()));
     return refusals;
   }
 
   /** Returns what the peers need to know for their own decisions. */
   List<HandshakeNote> notes() {
     List<HandshakeNote> notes = new ArrayList<>();
-    for (Witness witness : witnesses.values()) {
-      if (witness.isOverruled && isRecent(witness.heardAt)) {
-        notes.add(new HandshakeNote.Overruled(witness.id));
+    for (Dispute dispute : byObjector.values()) {
+      if (dispute.state() == State.OVERRULED && objectorRuns(dispute)) {
+        notes.add(new HandshakeNote.Overruled(dispute.objector()));
       }
-      if (!witness.hasYielded && claim(witness.testimony) != Claim.BEHIND) {
-        notes.add(new HandshakeNote.RefusedToo(witness.id));
-      } else if (witness.heardAt != NEVER) {
+      if (dispute.state() != State.LOST && !isBehind(dispute)) {
+        notes.add(new HandshakeNote.RefusedToo(dispute.objector()));
+      } else if (dispute.state() != State.STORED && isBehind(dispute)) {
         notes.add(new HandshakeNote.Behind());
       }
     }
@@ -283,72 +232,76 @@ final class Disputes {
 
   Set<Wait> waits() {
     Set<Wait> waits = EnumSet.noneOf(Wait.class);
-    for (Witness witness : witnesses.values()) {
-      if (!witness.action().votes()) {
+    for (Dispute dispute : byObjector.values()) {
+      if (!action(dispute).votes()) {
         waits.add(Wait.REFUSED_BY_PEER);
-      } else if (isQuorum(this::agreesWith)
-          && witness.testimony.newest().orElse(NewestWrite.SOME).exists()) {
+      } else if (peers.isQuorum(peers::agreesWith)
+          && dispute.theirs().orElse(NewestWrite.SOME).exists()) {
         waits.add(Wait.OVERRULED_PEER);
       } else {
         waits.add(Wait.REFUSES_PEER);
       }
     }
-    refused.forEach(
-        (peer, boot) -> {
-          if (membership.member(peer).isPresent()
-              && !agreesWith(peer)
-              && !hasAgreedSince(peer, boot.last() + 1)) {
-            waits.add(Wait.REFUSES_PEER);
-          }
-        });
+    if (peers.missesRefusedMember()) {
+      waits.add(Wait.REFUSES_PEER);
+    }
     return waits;
   }
 
-  private Stream<Witness> witnesses(Predicate<Action> reaction) {
-    return witnesses.values().stream().filter(witness -> reaction.test(witness.action()));
+  private Action action(Dispute dispute) {
+    if (dispute.state() == State.LOST) {
+      return Action.YIELD;
+    }
+    boolean quorumIsRefused =
+        dispute.state() == State.OVERRULED
+            || peers.isQuorum(
+                voter ->
+                    voter.equals(self)
+                        || peers.isRecent(
+                            objectorsOf(voter)
+                                .getOrDefault(dispute.objector(), Acceptances.NEVER)));
+    return DirectoryRules.action(
+        dispute.why().objection(),
+        dispute.claim(own.get()),
+        new Sides(objectorRuns(dispute), quorumIsRefused, othersMayHaveWritten()));
   }
 
-  private Claim claim(Testimony refusal) {
-    return DirectoryRules.claim(refusal.why().objection(), own.get(), refusal.newest());
+  private Map<MemberId, Long> objectorsOf(MemberId peer) {
+    return reports.get(peer) instanceof Report.RefusedToo report ? report.reportedAt() : Map.of();
   }
 
-  private Stream<MemberId> runningStrangers() {
-    return witnesses.values().stream()
-        .filter(witness -> witness.isStranger() && isRecent(witness.heardAt))
-        .map(witness -> witness.id);
+  private boolean mayFormQuorum(MemberId voter) {
+    Dispute dispute = byObjector.get(voter);
+    return voter.equals(self)
+        || (dispute == null ? !peers.refuses(voter) : !dispute.expels(own.get()));
   }
 
   private boolean othersMayHaveWritten() {
+    Membership membership = peers.membership();
     long open =
         membership.voters().stream()
-            .filter(
-                voter ->
-                    !voter.equals(self) && !behind.contains(voter) && !witnesses.containsKey(voter))
+            .filter(voter -> !voter.equals(self) && !byObjector.containsKey(voter))
+            .filter(voter -> !(reports.get(voter) instanceof Report.Behind))
             .count();
-    long strangers = runningStrangers().count();
-    return !membership.isVoter(self) || open - strangers >= membership.quorum();
+    return !membership.isVoter(self) || open - runningStrangers().count() >= membership.quorum();
   }
 
-  private boolean runsRefused(MemberId peer) {
-    RefusedBoot known = refused.get(peer);
-    return known != null && isRefused(peer) && isRecent(known.last());
+  private Stream<MemberId> runningStrangers() {
+    return byObjector.values().stream()
+        .filter(dispute -> isStranger(dispute) && objectorRuns(dispute))
+        .map(Dispute::objector);
   }
 
-  /** A refused copy does not count against a member whose original is in contact. */
-  private boolean isRefused(MemberId peer) {
-    return refused.containsKey(peer)
-        && !hasAgreedSince(peer, refused.get(peer).last() - RECENT_TICKS);
+  /** An objector with an unknown id has responded at the address of a member, and stands for it. */
+  private boolean isStranger(Dispute dispute) {
+    return peers.membership().member(dispute.objector()).isEmpty();
   }
 
-  private boolean isRecent(long tick) {
-    return tick >= now - RECENT_TICKS;
+  private boolean objectorRuns(Dispute dispute) {
+    return peers.isRecent(dispute.heardAt());
   }
 
-  private boolean hasAgreedSince(MemberId member, long tick) {
-    return member.equals(self) || agreedAt.getOrDefault(member, NEVER) >= tick;
-  }
-
-  private boolean isQuorum(Predicate<MemberId> counts) {
-    return membership.voters().stream().filter(counts).count() >= membership.quorum();
+  private boolean isBehind(Dispute dispute) {
+    return dispute.claim(own.get()) == Claim.BEHIND;
   }
 }

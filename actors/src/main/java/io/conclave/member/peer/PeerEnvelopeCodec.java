@@ -67,7 +67,7 @@ public final class PeerEnvelopeCodec {
     write(out, envelope.origin());
     write(out, envelope.receiver());
     out.writeVarint(envelope.number());
-    write(out, message);
+    write(out, envelope.origin(), message);
     return out.finish();
   }
 
@@ -88,7 +88,7 @@ public final class PeerEnvelopeCodec {
             readBoot(in),
             in.readNatural());
     PeerEnvelope envelope =
-        new PeerEnvelope(origin, readBoot(in), in.readNatural(), readMessage(in, kind));
+        new PeerEnvelope(origin, readBoot(in), in.readNatural(), readMessage(in, kind, origin));
     in.requireEnd();
     return envelope;
   }
@@ -99,6 +99,7 @@ public final class PeerEnvelopeCodec {
       case Greeting greeting -> GREETING;
       case Welcome welcome -> WELCOME;
       case Refused refused -> REFUSED;
+      case PeerMessage.Note note -> REFUSED;
       case Piece piece -> PIECE;
       case SnapshotOffer offer -> SNAPSHOT_OFFER;
       case FetchChunk fetch -> FETCH_CHUNK;
@@ -132,13 +133,14 @@ public final class PeerEnvelopeCodec {
       case Greeting greeting -> SMALL_MESSAGE_BYTES;
       case Welcome welcome -> SMALL_MESSAGE_BYTES;
       case Refused refused -> SMALL_MESSAGE_BYTES;
+      case PeerMessage.Note note -> SMALL_MESSAGE_BYTES;
       case SnapshotOffer offer -> SMALL_MESSAGE_BYTES;
       case FetchChunk fetch -> SMALL_MESSAGE_BYTES;
       case SnapshotGone gone -> SMALL_MESSAGE_BYTES;
     };
   }
 
-  private static void write(BinaryWriter out, PeerMessage message) {
+  private static void write(BinaryWriter out, Origin sender, PeerMessage message) {
     switch (message) {
       case Raft raft -> {
         PeerMessageCodec.write(out, raft.message());
@@ -147,11 +149,8 @@ public final class PeerEnvelopeCodec {
       }
       case Greeting(Introduction introduction) -> write(out, introduction);
       case Welcome(Introduction introduction) -> write(out, introduction);
-      case Refused refused -> {
-        write(out, refused.incarnation());
-        write(out, refused.boot());
-        out.writeByte(refused.why().ordinal()).writeText(refused.text());
-      }
+      case Refused refused -> RefusalCodec.write(out, refused);
+      case PeerMessage.Note(HandshakeNote note) -> RefusalCodec.write(out, sender, note);
       case Piece piece ->
           out.writeVarint(piece.transmission())
               .writeVarint(piece.part())
@@ -185,7 +184,7 @@ public final class PeerEnvelopeCodec {
     }
   }
 
-  private static PeerMessage readMessage(BinaryReader in, int kind) {
+  private static PeerMessage readMessage(BinaryReader in, int kind, Origin sender) {
     return switch (kind) {
       case RAFT ->
           new Raft(
@@ -193,8 +192,7 @@ public final class PeerEnvelopeCodec {
               in.readList(KNOWN_PEER_BYTES_MIN, PeerEnvelopeCodec::readKnownPeer));
       case GREETING -> new Greeting(readIntroduction(in));
       case WELCOME -> new Welcome(readIntroduction(in));
-      case REFUSED ->
-          new Refused(readIncarnation(in), readBoot(in), readRefusal(in), in.readText());
+      case REFUSED -> RefusalCodec.read(in, sender);
       case PIECE -> readPiece(in);
       case SNAPSHOT_OFFER -> readOffer(in);
       case FETCH_CHUNK -> new FetchChunk(EntryCodec.readPosition(in), in.readNatural());
@@ -242,14 +240,6 @@ public final class PeerEnvelopeCodec {
       throw new MalformedData("invalid message part " + part + " of " + parts);
     }
     return new Piece(transmission, (int) part, (int) parts, in.readBytes());
-  }
-
-  private static IdentityRefusal readRefusal(BinaryReader in) {
-    int ordinal = in.readByte();
-    if (ordinal >= IdentityRefusal.values().length) {
-      throw new MalformedData("unknown refusal " + ordinal);
-    }
-    return IdentityRefusal.values()[ordinal];
   }
 
   private static void write(BinaryWriter out, Origin origin) {

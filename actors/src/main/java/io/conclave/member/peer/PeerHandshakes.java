@@ -37,6 +37,7 @@ public final class PeerHandshakes {
   private final PeerDirectory directory;
   private final Supplier<Evidence> own;
   private final PeerIdentity identity;
+  private final Acceptances acceptances;
   private final Disputes disputes;
   private final Effects effects;
   private final Consumer<MemberId> onTrusted;
@@ -126,7 +127,9 @@ public final class PeerHandshakes {
     this.introduction = introduction;
     this.effects = effects;
     this.onTrusted = onTrusted;
-    this.disputes = new Disputes(directory.origin().member(), recovered.refusals(), own);
+    this.acceptances = new Acceptances(directory.origin().member());
+    this.disputes =
+        new Disputes(directory.origin().member(), acceptances, recovered.refusals(), own);
     var start = new Lineage.Start(directory.origin().boot(), introduction.recovered());
     this.identity =
         new PeerIdentity(
@@ -157,8 +160,7 @@ public final class PeerHandshakes {
           introduced(envelope, theirs);
         }
       }
-      case Refused note when HandshakeNote.isIn(note, envelope.origin()) ->
-          HandshakeNote.parse(note.text()).ifPresent(read -> noted(envelope.origin(), read));
+      case PeerMessage.Note(HandshakeNote note) -> noted(envelope.origin(), note);
       case Refused refused -> {
         contact.ifPresent(PeerContact::responded);
         refusedBy(envelope, refused, leader);
@@ -179,11 +181,8 @@ public final class PeerHandshakes {
         effects.refused(origin.member(), why, text);
         Refused response =
             new Refused(
-                origin.incarnation(),
-                origin.boot(),
-                why,
-                Testimony.encode(why, text, own.get().newest()));
-        boolean confirmed = why.endsProcess() && disputes.refuse(origin.member(), origin.boot());
+                origin.incarnation(), origin.boot(), why, text, Optional.of(own.get().newest()));
+        boolean confirmed = why.endsProcess() && acceptances.refuse(origin.member(), origin.boot());
         effects.send(theirs.address(), confirmed ? origin.boot() : Boot.NONE, response);
       }
       case Verdict.Accepted(boolean pinsChanged) -> {
@@ -213,13 +212,16 @@ public final class PeerHandshakes {
           refused.why() == IdentityRefusal.REMOVED
               && !leader.isNone()
               && !leader.equals(origin.member());
-      Testimony refusal = Testimony.of(refused);
-      effects.refusedBy(origin.member(), refused.why(), refusal.text());
-      if ((sameCluster && refused.why().endsProcess() && !isDoubtful)
-          || disputes.heeds(origin.member(), refusal)) {
+      Dispute dispute =
+          Dispute.opened(
+              origin.member(),
+              refused,
+              isPinned(origin.member(), origin.boot()),
+              acceptances.now());
+      effects.refusedBy(origin.member(), refused.why(), refused.text());
+      if ((sameCluster && refused.why().endsProcess() && !isDoubtful) || disputes.heeds(dispute)) {
         boolean confirmed = envelope.receiver().equals(refused.boot());
-        disputes.refusedBy(
-            origin.member(), refusal, confirmed, isPinned(origin.member(), origin.boot()));
+        disputes.refusedBy(dispute, confirmed);
         saveThenRespond();
       }
     }
@@ -230,11 +232,11 @@ public final class PeerHandshakes {
     boolean isTrusted = isPinned(peer, sender.boot());
     switch (note) {
       case HandshakeNote.Starts(Lineage lineage) -> identity.descends(sender, lineage);
-      case HandshakeNote.Overruled(MemberId witness)
-          when witness.equals(directory.origin().member()) ->
+      case HandshakeNote.Overruled(MemberId objector)
+          when objector.equals(directory.origin().member()) ->
           disputes.overruledBy(peer, sender.boot());
-      case HandshakeNote.RefusedToo(MemberId witness) when isTrusted ->
-          disputes.shared(witness, peer);
+      case HandshakeNote.RefusedToo(MemberId objector) when isTrusted ->
+          disputes.shared(objector, peer);
       case HandshakeNote.Behind() when isTrusted -> disputes.reportedBehind(peer);
       default -> {}
     }
@@ -251,13 +253,13 @@ public final class PeerHandshakes {
   /** Precedes an introduction to a peer that may not have seen this member's earlier starts. */
   private void sendLineage(MemberId member, String address) {
     Lineage lineage = identity.pins().lineage();
-    if (lineage.starts().size() > 1 && !disputes.agreesWith(member)) {
+    if (lineage.starts().size() > 1 && !acceptances.agreesWith(member)) {
       send(address, new HandshakeNote.Starts(lineage));
     }
   }
 
   private void send(String address, HandshakeNote note) {
-    effects.send(address, Boot.NONE, note.from(directory.origin()));
+    effects.send(address, Boot.NONE, new PeerMessage.Note(note));
   }
 
   /** Returns the states in which refusals keep this member. */
@@ -267,7 +269,7 @@ public final class PeerHandshakes {
 
   /**
    * Whether Raft may see {@code message}. It sees no election while a refusal stands. A member that
-   * lacks the data of a running witness sees nothing, so that it acknowledges no write.
+   * lacks the data of a running objector sees nothing, so that it acknowledges no write.
    */
   public boolean admits(RaftMessage message) {
     if (disputes.isUndisputed()) {
@@ -414,7 +416,7 @@ public final class PeerHandshakes {
     disputes
         .refusals(reaction)
         .forEach(
-            (witness, why) -> effects.refusedBy(witness, why, "this member " + state.advice()));
+            (objector, why) -> effects.refusedBy(objector, why, "this member " + state.advice()));
   }
 
   /**

@@ -4,10 +4,12 @@ import static io.conclave.base.Require.require;
 
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.key.ValueName;
+import io.conclave.member.recovery.NewestWrite;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.RaftMessage;
 import io.conclave.raft.core.SnapshotMeta;
 import java.util.List;
+import java.util.Optional;
 
 /** A message between members; the content of a {@link PeerEnvelope}. */
 public sealed interface PeerMessage {
@@ -38,9 +40,23 @@ public sealed interface PeerMessage {
    *
    * @param incarnation the incarnation that was refused
    * @param boot the boot that was refused
+   * @param text the reason for the log
+   * @param data what the sender holds; empty from releases up to 1.1.0
    */
-  record Refused(Incarnation incarnation, Boot boot, IdentityRefusal why, String text)
-      implements PeerMessage {}
+  record Refused(
+      Incarnation incarnation,
+      Boot boot,
+      IdentityRefusal why,
+      String text,
+      Optional<NewestWrite> data)
+      implements PeerMessage {
+    public Refused(Incarnation incarnation, Boot boot, IdentityRefusal why, String text) {
+      this(incarnation, boot, why, text, Optional.empty());
+    }
+  }
+
+  /** Tells a peer where the sender stands in a dispute, or how its directory was used. */
+  record Note(HandshakeNote note) implements PeerMessage {}
 
   /**
    * A part of an encoded {@link RaftMessage} too large for one frame of the ordinary lane.

@@ -5,7 +5,7 @@ import java.util.List;
 
 /** The reason to end the process after a dispute, with the remedies that keep the data first. */
 record Stop(IdentityRefusal why, String message) {
-  static Stop beganEmpty(MemberId witness, Testimony refusal) {
+  static Stop beganEmpty(MemberId objector, Dispute refusal) {
     return new Stop(
         refusal.why(),
         ("Member %s refuses this member: %s. This member began on an empty directory and has no"
@@ -14,10 +14,10 @@ record Stop(IdentityRefusal why, String message) {
              + " and add it again with an empty directory. Without a quorum, start the member that"
              + " has the data with --force-new-cluster, and add the others again. To begin an empty"
              + " store instead, stop that member, and empty the directories of the others again.")
-            .formatted(witness, refusal.text()));
+            .formatted(objector, refusal.text()));
   }
 
-  static Stop refused(MemberId witness, Testimony refusal) {
+  static Stop refused(MemberId objector, Dispute refusal) {
     return new Stop(
         refusal.why(),
         ("Member %s refuses this member: %s. Its files are intact: check the volume, and start this"
@@ -26,7 +26,7 @@ record Stop(IdentityRefusal why, String message) {
              + " copy with --force-new-cluster, and add the others again. The same steps keep the"
              + " data of this directory in service. To continue with the data of a running quorum"
              + " instead, move this directory aside, remove this member and add it again.")
-            .formatted(witness, refusal.text()));
+            .formatted(objector, refusal.text()));
   }
 
   static Stop overruled(List<MemberId> majority) {

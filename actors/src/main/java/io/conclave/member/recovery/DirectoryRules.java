@@ -3,7 +3,7 @@ package io.conclave.member.recovery;
 import java.util.Optional;
 
 /**
- * Decides what a member does when a peer, the <em>witness</em>, refuses its data directory. A
+ * Decides what a member does when a peer, the <em>objector</em>, refuses its data directory. A
  * refusal only shows that two directories do not belong together, so their data decides which one
  * is right. The comments name the rows of ADR 18.
  */
@@ -12,11 +12,11 @@ public final class DirectoryRules {
 
   /** The kinds of refusal. */
   public enum Objection {
-    /** The witness knows this member with another directory. */
+    /** The objector knows this member with another directory. */
     OTHER_DIRECTORY,
-    /** The witness has seen a later state of this very directory. */
+    /** The objector has seen a later state of this very directory. */
     OLDER_STATE,
-    /** The cluster of the witness has no such member. */
+    /** The cluster of the objector has no such member. */
     NOT_A_MEMBER
   }
 
@@ -29,34 +29,35 @@ public final class DirectoryRules {
    */
   public record Evidence(NewestWrite newest, boolean wroteSinceStart, boolean servedSinceStart) {}
 
-  /** How the data of a refused member relates to that of its witness. */
+  /** How the data of a refused member relates to that of its objector. */
   public enum Claim {
-    /** The member has no writes of its own, and the witness may have some that it lacks. */
+    /** The member has no writes of its own, and the objector may have some that it lacks. */
     BEHIND,
     /** Both have the same writes, or none. */
     EQUAL,
-    /** The member was restored or has writes of its own, and so may the witness. */
+    /** The member was restored or has writes of its own, and so may the objector. */
     OWN_DATA,
-    /** The member has data, and the witness has none, or only older writes. */
+    /** The member has data, and the objector has none, or only older writes. */
     AHEAD
   }
 
   /**
    * Where the other members stand.
    *
-   * @param witnessRuns whether the witness has repeated its refusal in the last seconds
-   * @param quorumIsRefused whether the witness refuses a running quorum of which none is behind
-   * @param othersMayHaveWritten whether a quorum is left without the witnesses and the members that
+   * @param objectorRuns whether the objector has repeated its refusal in the last seconds
+   * @param quorumIsRefused whether the objector refuses a running quorum of which none is behind
+   * @param othersMayHaveWritten whether a quorum is left without the objectors and the members that
    *     are behind. Otherwise the refused side cannot have committed a write
    */
-  public record Sides(boolean witnessRuns, boolean quorumIsRefused, boolean othersMayHaveWritten) {}
+  public record Sides(
+      boolean objectorRuns, boolean quorumIsRefused, boolean othersMayHaveWritten) {}
 
   /** What the refused member does. */
   public enum Action {
     CONTINUE,
-    /** It continues, and asks the witness to stop. */
+    /** It continues, and asks the objector to stop. */
     OVERRULE,
-    /** It does not vote while the witness runs. */
+    /** It does not vote while the objector runs. */
     DEFER,
     /** It does not vote, even after a restart. */
     ABSTAIN,
@@ -73,9 +74,9 @@ public final class DirectoryRules {
   }
 
   /**
-   * Compares the data of a refused member with that of its witness.
+   * Compares the data of a refused member with that of its objector.
    *
-   * @param theirs empty if the witness runs release 1.1.0 or older, or has not been heard since
+   * @param theirs empty if the objector runs release 1.1.0 or older, or has not been heard since
    *     this member's start. It is then taken to have newer data, unless this member is serving
    */
   public static Claim claim(Objection objection, Evidence own, Optional<NewestWrite> theirs) {
@@ -93,7 +94,7 @@ public final class DirectoryRules {
 
   public static Action action(Objection objection, Claim claim, Sides sides) {
     if (claim == Claim.BEHIND) { // D1, D2
-      return sides.witnessRuns() && !sides.othersMayHaveWritten() ? Action.YIELD : Action.ABSTAIN;
+      return sides.objectorRuns() && !sides.othersMayHaveWritten() ? Action.YIELD : Action.ABSTAIN;
     }
     if (sides.quorumIsRefused()) { // D3
       return Action.OVERRULE;
@@ -104,26 +105,18 @@ public final class DirectoryRules {
     if (claim == Claim.EQUAL) { // D2
       return Action.ABSTAIN;
     }
-    return sides.witnessRuns() ? Action.DEFER : Action.CONTINUE; // D4
+    return sides.objectorRuns() ? Action.DEFER : Action.CONTINUE; // D4
   }
 
   /**
    * Whether a refusal counts toward the majority that stops a member (D5, D6).
    *
-   * @param isWitnessTrusted whether the member accepts the directory of the witness. If that has
+   * @param isObjectorTrusted whether the member accepts the directory of the objector. If that has
    *     seen a later state of the member, a newer write that a quorum lacks was never committed
    */
-  public static boolean mayExpel(Objection objection, Claim claim, boolean isWitnessTrusted) {
+  public static boolean mayExpel(Objection objection, Claim claim, boolean isObjectorTrusted) {
     return objection == Objection.NOT_A_MEMBER
         || claim != Claim.AHEAD
-        || (objection == Objection.OLDER_STATE && isWitnessTrusted);
-  }
-
-  /**
-   * Whether a witness stops (D3, D6). That the refused members keep running proves nothing, because
-   * those of release 1.1.0 do so without any data.
-   */
-  public static boolean witnessStops(boolean refusesRunningQuorum, boolean wasOverruled) {
-    return refusesRunningQuorum && wasOverruled;
+        || (objection == Objection.OLDER_STATE && isObjectorTrusted);
   }
 }

@@ -141,7 +141,7 @@ final class DisputesTest {
   }
 
   @Test
-  void anOldCopyNeverVotesIfItsOnlyWitnessStopsBeforeALaggingMemberReturns() {
+  void anOldCopyNeverVotesIfItsOnlyObjectorStopsBeforeALaggingMemberReturns() {
     form();
     Disk lagging = stop(3);
     PeerProcess old = start(copyAndRestart(2));
@@ -155,7 +155,7 @@ final class DisputesTest {
   }
 
   @Test
-  void aRefusalOutlastsAPartitionItsWitnessAndARestartUntilTheWitnessIsRemoved() {
+  void aRefusalOutlastsAPartitionItsObjectorAndARestartUntilTheObjectorIsRemoved() {
     startInAnyOrder(List.of(empty(1), empty(2)));
     cutLink = Set.of(1, 3);
     PeerProcess wiped = start(wipe(2));

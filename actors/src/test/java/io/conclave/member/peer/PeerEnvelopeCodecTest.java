@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.conclave.base.Bytes;
 import io.conclave.base.MalformedData;
 import io.conclave.keyspace.key.ValueName;
+import io.conclave.member.recovery.NewestWrite;
 import io.conclave.metrics.Metrics;
 import io.conclave.raft.codec.GoldenValues;
 import io.conclave.raft.core.LogPosition;
@@ -22,6 +23,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
@@ -75,6 +77,14 @@ final class PeerEnvelopeCodecTest {
     messages.put(
         "value-response",
         new PeerMessage.ValueResponse(300, List.of(Bytes.utf8("v"), Bytes.EMPTY)));
+    messages.put(
+        "refused-with-data",
+        new PeerMessage.Refused(
+            DATA_DIR, BOOT, IdentityRefusal.OLD_COPY, "old", Optional.of(new NewestWrite(5, 6))));
+    messages.put("note-refused-too", new PeerMessage.Note(new HandshakeNote.RefusedToo(ONE)));
+    messages.put("note-behind", new PeerMessage.Note(new HandshakeNote.Behind()));
+    messages.put("note-overruled", new PeerMessage.Note(new HandshakeNote.Overruled(ONE)));
+    messages.put("note-starts", new PeerMessage.Note(new HandshakeNote.Starts(Lineage.NONE)));
     Map<String, PeerEnvelope> samples = new LinkedHashMap<>();
     Origin origin = new Origin(0x00ff00ff00ff00ffL, ONE, DATA_DIR, BOOT, 1L << 40);
     messages.forEach(

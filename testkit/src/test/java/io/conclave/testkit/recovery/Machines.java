@@ -2,10 +2,13 @@ package io.conclave.testkit.recovery;
 
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.loop.MemberLoop;
+import io.conclave.member.peer.HandshakeNote;
 import io.conclave.member.peer.IdentityRefusal;
 import io.conclave.member.peer.PeerEnvelope;
+import io.conclave.member.peer.PeerEnvelopeCodec;
 import io.conclave.member.peer.PeerLane;
 import io.conclave.member.peer.PeerMessage;
+import io.conclave.member.recovery.NewestWrite;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -107,21 +110,29 @@ final class Machines {
     soon(
         () ->
             sent.filter(unused -> running.containsKey(to) && connects(from.place, to))
-                .ifPresent(arrived -> running.get(to).receive(from, lane, arrived)));
+                .ifPresent(arrived -> running.get(to).receive(from, lane, decoded(arrived))));
+  }
+
+  /** Passes refusals and notes through their codec, which leaves out a part of the evidence. */
+  private static PeerEnvelope decoded(PeerEnvelope envelope) {
+    return envelope.message() instanceof PeerMessage.Refused
+            || envelope.message() instanceof PeerMessage.Note
+        ? PeerEnvelopeCodec.decode(PeerEnvelopeCodec.encode(envelope))
+        : envelope;
   }
 
   /**
-   * Removes what release 1.1.0 neither sends nor reads. That release does not yield to a witness of
-   * another directory, so it is shown one without data.
+   * Removes what release 1.1.0 neither sends nor reads. That release does not yield to an objector
+   * of another directory, so it is shown one without data.
    */
   private static Optional<PeerEnvelope> asReleased(PeerEnvelope envelope, boolean isReceiver) {
+    if (envelope.message() instanceof PeerMessage.Note(HandshakeNote note)) {
+      return note instanceof HandshakeNote.RefusedToo ? Optional.of(envelope) : Optional.empty();
+    }
     if (!(envelope.message() instanceof PeerMessage.Refused refusal)) {
       return envelope.message() instanceof PeerMessage.AlarmReport
           ? Optional.empty()
           : Optional.of(envelope);
-    }
-    if (refusal.boot().equals(envelope.origin().boot())) {
-      return refusal.text().matches("\\p{XDigit}+") ? Optional.of(envelope) : Optional.empty();
     }
     boolean neverYields =
         isReceiver
@@ -131,7 +142,8 @@ final class Machines {
             refusal.incarnation(),
             refusal.boot(),
             refusal.why(),
-            neverYields ? "refused [data 0/0]" : "refused");
+            "refused",
+            neverYields ? Optional.of(NewestWrite.NONE) : Optional.empty());
     return Optional.of(new PeerEnvelope(envelope.origin(), envelope.receiver(), 0, plain));
   }
 }

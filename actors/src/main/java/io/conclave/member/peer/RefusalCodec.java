@@ -1,0 +1,115 @@
+package io.conclave.member.peer;
+
+import io.conclave.base.BinaryReader;
+import io.conclave.base.BinaryWriter;
+import io.conclave.base.Bytes;
+import io.conclave.base.MalformedData;
+import io.conclave.member.peer.PeerMessage.Refused;
+import io.conclave.member.recovery.DirectoryRules.Objection;
+import io.conclave.member.recovery.NewestWrite;
+import io.conclave.raft.core.MemberId;
+import java.util.Base64;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Reads and writes refusals and {@link HandshakeNote}s in the form that released members expect.
+ *
+ * <p>Those members log an error for each handshake of an unknown kind, and fail on additional
+ * fields. So the sender's data is appended to the text of a refusal. A note travels as the text of
+ * a refusal of its own sender, which a release ignores unless it knows the note.
+ */
+final class RefusalCodec {
+  private static final Pattern DATA = Pattern.compile(" \\[data (\\d{1,18})/(\\d{1,18})]$");
+  private static final IdentityRefusal NOTE = IdentityRefusal.OTHER_DATA_DIR;
+
+  private RefusalCodec() {}
+
+  @SuppressWarnings("EnumOrdinal") // the ordinal is the released format
+  static void write(BinaryWriter out, Refused refused) {
+    PeerEnvelopeCodec.write(out, refused.incarnation());
+    PeerEnvelopeCodec.write(out, refused.boot());
+    out.writeByte(refused.why().ordinal())
+        .writeText(
+            refused.text() + refused.data().map(data -> suffix(refused.why(), data)).orElse(""));
+  }
+
+  static void write(BinaryWriter out, Origin sender, HandshakeNote note) {
+    String text =
+        switch (note) {
+          case HandshakeNote.RefusedToo(MemberId objector) -> objector.toString();
+          case HandshakeNote.Behind() -> "behind";
+          case HandshakeNote.Overruled(MemberId objector) -> "overruled " + objector;
+          case HandshakeNote.Starts(Lineage lineage) ->
+              "starts " + Base64.getEncoder().encodeToString(lineage.encode().unsafeArray());
+        };
+    write(out, new Refused(sender.incarnation(), sender.boot(), NOTE, text));
+  }
+
+  /** Leaves out a position that is not compared, because release 1.1.0 logs each distinct text. */
+  private static String suffix(IdentityRefusal why, NewestWrite data) {
+    NewestWrite sent =
+        data.exists() && why.objection() != Objection.OLDER_STATE ? NewestWrite.SOME : data;
+    return " [data " + sent.wallMillis() + "/" + sent.index() + "]";
+  }
+
+  /** Returns a note of a later version as a refusal of its sender, which concerns no receiver. */
+  static PeerMessage read(BinaryReader in, Origin sender) {
+    var plain =
+        new Refused(
+            PeerEnvelopeCodec.readIncarnation(in),
+            PeerEnvelopeCodec.readBoot(in),
+            readReason(in),
+            in.readText());
+    boolean isNote =
+        plain.why() == NOTE
+            && plain.boot().equals(sender.boot())
+            && plain.incarnation().equals(sender.incarnation());
+    return isNote
+        ? note(plain.text()).<PeerMessage>map(PeerMessage.Note::new).orElse(plain)
+        : withData(plain);
+  }
+
+  private static Refused withData(Refused plain) {
+    Matcher data = DATA.matcher(plain.text());
+    if (!data.find()) {
+      return plain;
+    }
+    var newest = new NewestWrite(Long.parseLong(data.group(1)), Long.parseLong(data.group(2)));
+    return new Refused(
+        plain.incarnation(),
+        plain.boot(),
+        plain.why(),
+        plain.text().substring(0, data.start()),
+        Optional.of(newest));
+  }
+
+  private static Optional<HandshakeNote> note(String text) {
+    String[] words = text.split(" ", 2);
+    String argument = words[words.length - 1];
+    try {
+      return Optional.of(
+          switch (words[0]) {
+            case "behind" -> new HandshakeNote.Behind();
+            case "overruled" -> new HandshakeNote.Overruled(MemberId.parse(argument));
+            case "starts" ->
+                new HandshakeNote.Starts(
+                    Lineage.decode(Bytes.adopt(Base64.getDecoder().decode(argument))));
+            default -> new HandshakeNote.RefusedToo(MemberId.parse(text));
+          });
+    } catch (IllegalArgumentException | MalformedData unknown) {
+      return Optional.empty();
+    }
+  }
+
+  private static IdentityRefusal readReason(BinaryReader in) {
+    List<IdentityRefusal> reasons = List.of(IdentityRefusal.values());
+    int ordinal = in.readByte();
+    if (ordinal >= reasons.size()) {
+      throw new MalformedData("unknown refusal " + ordinal);
+    }
+    return reasons.get(ordinal);
+  }
+}
