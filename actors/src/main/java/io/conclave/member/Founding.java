@@ -1,5 +1,6 @@
 package io.conclave.member;
 
+import io.conclave.member.recovery.Holdings;
 import io.conclave.raft.core.Membership;
 
 /**
@@ -25,6 +26,11 @@ public interface Founding {
   }
 
   Beginning beginning();
+
+  /** Returns the {@link Holdings#restoreFlags} of the data directory. */
+  default long restoreFlags() {
+    return 0;
+  }
 
   /**
    * Whether the member continues alone because the others are lost for good. It is true at most

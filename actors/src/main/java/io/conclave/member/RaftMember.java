@@ -124,7 +124,8 @@ final class RaftMember implements MemberPort {
                 start.recovered(),
                 start.tree(),
                 setup.peers().pins().saved(),
-                setup.peers().address()),
+                setup.peers().address(),
+                setup.founding().restoreFlags()),
             setup.clocks(),
             this,
             environment

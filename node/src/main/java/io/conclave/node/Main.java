@@ -5,6 +5,7 @@ import io.conclave.client.DnsCache;
 import io.conclave.member.ExitCode;
 import io.conclave.net.http.HostWhitelist;
 import io.conclave.net.http.MemberUrl;
+import io.conclave.node.autojoin.JoinDirectory;
 import io.conclave.node.bootstrap.Discovery.ClusterIsFull;
 import io.conclave.node.bootstrap.Founders;
 import io.conclave.node.bootstrap.OriginSearch;
@@ -33,6 +34,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -128,8 +131,7 @@ public final class Main {
         Relaunch.asMember(arguments);
       }
       HeapResizer heap = HeapResizer.start();
-      RunningMember member =
-          MemberStart.start(values, settings, log, RunningMember.SYSTEM_CLOCKS, new ServerHost());
+      RunningMember member = new ServerHost(values, settings, log).start();
       heap.growUntil(member::hasBecomeReady);
       return member::closeWithinGrace;
     } catch (ClusterIsFull full) {
@@ -206,6 +208,23 @@ public final class Main {
   private static final class ServerHost implements Host {
     private static final Logger LOG = LoggerFactory.getLogger(Main.class);
 
+    private final FlagValues flags;
+    private final NodeSettings settings;
+    private final StartupLog startup;
+    private final CompletableFuture<RunningMember> member = new CompletableFuture<>();
+
+    ServerHost(FlagValues flags, NodeSettings settings, StartupLog startup) {
+      this.flags = flags;
+      this.settings = settings;
+      this.startup = startup;
+    }
+
+    RunningMember start() throws ClusterIsFull, StartRefused {
+      member.complete(
+          MemberStart.start(flags, settings, startup, RunningMember.SYSTEM_CLOCKS, this));
+      return member.join();
+    }
+
     @Override
     public Config config() {
       return NodeConfig.ofServer();
@@ -239,6 +258,29 @@ public final class Main {
       if (code == ExitCode.JOURNAL_FAILED) {
         LogLevels.end();
         Runtime.getRuntime().halt(code.number());
+      }
+      // An operator who removes a serving member and adds its URL expects this process to be gone.
+      boolean hasServed = member.isDone() && member.join().hasBecomeReady();
+      if (settings.autoJoin().isPresent()
+          && (code == ExitCode.IDENTITY_REFUSED || (code == ExitCode.REMOVED && !hasServed))) {
+        Thread.ofPlatform().name("join-again").daemon(false).start(() -> joinAgainOrEnd(code));
+      } else {
+        end(code.number());
+      }
+    }
+
+    /** systemd does not restart a refused member, so the process itself begins the next start. */
+    private void joinAgainOrEnd(ExitCode code) {
+      try {
+        member.join().closeWithinGrace();
+        member.join().ended().toCompletableFuture().orTimeout(1, TimeUnit.MINUTES).join();
+        if (JoinDirectory.setAsideIfRefused(settings, startup)) {
+          stop = new ServerHost(flags, settings, startup).start()::closeWithinGrace;
+          return;
+        }
+      } catch (StartRefused | ClusterIsFull | RuntimeException failed) {
+        refuse("cannot join the cluster again: " + failed.getMessage());
+        return;
       }
       end(code.number());
     }

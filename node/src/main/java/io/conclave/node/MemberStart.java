@@ -13,7 +13,9 @@ import io.conclave.node.bootstrap.OriginSearch;
 import io.conclave.node.bootstrap.RestartChecks;
 import io.conclave.node.bootstrap.Restoring;
 import io.conclave.node.directory.DataDirectory;
+import io.conclave.node.directory.OneTimeFlags;
 import io.conclave.node.directory.OriginNote;
+import io.conclave.node.directory.PinFile;
 import io.conclave.node.flags.BuildVersion;
 import io.conclave.node.flags.Flag;
 import io.conclave.node.flags.FlagValues;
@@ -49,13 +51,13 @@ final class MemberStart {
     prepareTls(values, settings, log);
     DescriptorBudget.check();
     if (settings.autoJoin().isPresent() && content == DataDirectory.Content.MEMBER) {
-      JoinDirectory.setAsideIfAddedAgain(settings, log);
+      JoinDirectory.setAsideIfRefused(settings, log);
       content = DataDirectory.contentOf(settings);
     }
     boolean restoresAlone = settings.forceNewCluster() && settings.restoreFrom().isPresent();
     if (settings.autoJoin().isPresent()
         && content == DataDirectory.Content.NOTHING
-        && !restoresAlone) {
+        && (!restoresAlone || JoinDirectory.findsLeader(settings))) {
       return autoJoin(values, settings, log, clocks, host);
     }
     boolean anew = content == DataDirectory.Content.MEMBER && values.startsAnew();
@@ -76,12 +78,7 @@ final class MemberStart {
   private static RunningMember autoJoin(
       FlagValues values, NodeSettings settings, StartupLog log, Clocks clocks, Host host)
       throws StartRefused {
-    if (settings.forceNewCluster()) {
-      throw StartRefused.because(
-          "--force-new-cluster needs data, but %s is empty: give the flag to the member that has"
-              + " data",
-          settings.dataDirectory());
-    }
+    JoinDirectory.refuseForcing(settings);
     ListenCheck.check(settings);
     try (var waiting = new EmptyStart(settings, host.config(), log)) {
       Optional<Bootstrap> bootstrap = waiting.await(host::listening);
@@ -138,7 +135,7 @@ final class MemberStart {
     }
     DataDirectory directory = DataDirectory.open(settings);
     try {
-      settle(directory, origin, restoring, bootstrap, log);
+      settle(directory, settings, origin, restoring, bootstrap, log);
       log.info(
           "%s, member %s (%s), data %s"
               .formatted(
@@ -154,7 +151,7 @@ final class MemberStart {
           new RunningMember(
               settings,
               directory,
-              Bootstrap.founding(directory, bootstrap, settings.forceNewCluster()),
+              Bootstrap.founding(directory, bootstrap, prepareForce(directory, settings)),
               origin,
               peerTls(settings, log),
               clocks,
@@ -206,6 +203,7 @@ final class MemberStart {
   /** Initializes the data directory for this member, if it is being restored or bootstrapped. */
   private static void settle(
       DataDirectory directory,
+      NodeSettings settings,
       ClusterOrigin origin,
       Optional<Restoring> restoring,
       Optional<Bootstrap> bootstrap,
@@ -214,6 +212,11 @@ final class MemberStart {
     try {
       if (restoring.isPresent() || bootstrap.isPresent()) {
         directory.refuseMember();
+        new OneTimeFlags(directory.member()).recordCreation(settings, restoring.isPresent());
+      } else if (settings.forceNewCluster() && !OneTimeFlags.forces(settings)) {
+        log.warn(
+            "--force-new-cluster has acted at an earlier start, and removes no member now: to force"
+                + " again, first start once without it");
       }
       // The note comes first, because an identity without one counts as that of an old release.
       OriginNote.write(origin, directory.member());
@@ -229,10 +232,28 @@ final class MemberStart {
     }
   }
 
+  /** Returns whether this start forces a new cluster. That decision overrides stored refusals. */
+  private static boolean prepareForce(DataDirectory directory, NodeSettings settings)
+      throws StartRefused {
+    try {
+      if (OneTimeFlags.forces(settings)) {
+        var pins = new PinFile(directory);
+        pins.save(pins.load().withoutRefusals());
+        return true;
+      }
+      new OneTimeFlags(directory.member()).recordForce(settings.forceNewCluster());
+      return false;
+    } catch (IOException e) {
+      throw StartRefused.because(
+          "cannot write to the data directory: %s", StartRefused.problemOf(e));
+    }
+  }
+
   private static ArteryAddress address(
       DataDirectory directory, NodeSettings settings, StartupLog log) throws StartRefused {
     try {
-      return RestartChecks.address(settings, directory, log);
+      return RestartChecks.address(
+          settings, directory, JoinDirectory.mayRunBesideForced(settings, directory), log);
     } catch (IOException e) {
       throw StartRefused.because("cannot write the peers' URLs: %s", StartRefused.problemOf(e));
     }

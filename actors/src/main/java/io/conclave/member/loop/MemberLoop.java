@@ -114,7 +114,13 @@ public final class MemberLoop {
    * @param pins the saved identities of the peers
    * @param address the address at which other members reach this process
    */
-  public record Start(RecoveredState log, KeySpace tree, Pins pins, String address) {}
+  public record Start(
+      RecoveredState log, KeySpace tree, Pins pins, String address, long restoreFlags) {
+    /** Describes a directory that no {@code --restore-from} has created. */
+    public Start(RecoveredState log, KeySpace tree, Pins pins, String address) {
+      this(log, tree, pins, address, 0);
+    }
+  }
 
   /** A tree that has applied exactly up to {@code position}. */
   public record Applied(KeySpace tree, LogPosition position) {}
@@ -165,7 +171,9 @@ public final class MemberLoop {
     this.leases = new LeaseRequests(requests, this::sendLeaseRequest, leaseTiming, clock.nanos());
     this.snapshots = new MemberSnapshots(port, core, directory);
     this.alarms = new AlarmExchange(directory, port);
-    this.writes = new ClientWrites(start.log(), start.tree());
+    this.writes =
+        new ClientWrites(
+            start.log(), start.tree(), start.restoreFlags(), start.pins().lineage().covered());
     this.agreement =
         new AgreementCheck(
             core,
@@ -297,7 +305,7 @@ public final class MemberLoop {
         leases.received(response);
       }
     } else if (!(envelope.message() instanceof PeerMessage.Raft raft)) {
-      handshakes.received(envelope, core.leader());
+      handshakes.received(envelope);
     } else if (directory.accept(PeerLane.MEMBER, envelope)) {
       if (!raft.knownPeers().isEmpty()) {
         handshakes.mergeKnownPeers(raft.knownPeers());
@@ -348,6 +356,7 @@ public final class MemberLoop {
   public void snapshotSaved(long sizeBytes) {
     step(new Input.StoreSize(sizeBytes + applied.tree().storedBytes()));
     step(new Input.SnapshotSaved(snapshots.ended(), sizeBytes));
+    writes.coveredUpTo(core.snapshotIndex()).ifPresent(handshakes::record);
   }
 
   /** Reports that {@link MemberPort#save} has failed. */

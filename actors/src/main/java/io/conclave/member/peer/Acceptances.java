@@ -61,7 +61,21 @@ final class Acceptances {
   }
 
   void endAgreement(MemberId peer) {
-    agreedAt.remove(peer);
+    agreedAt.replace(peer, NEVER);
+  }
+
+  /** Whether this process has agreed with {@code peer} at any time. */
+  boolean hasWorkedWith(MemberId peer) {
+    return agreedAt.containsKey(peer);
+  }
+
+  boolean hasQuorum() {
+    return isQuorum(this::agreesWith);
+  }
+
+  /** Whether this member has no quorum, although it has had the time to greet its peers. */
+  boolean lacksQuorum() {
+    return !isRecent(0) && !hasQuorum();
   }
 
   boolean agreesWith(MemberId peer) {
@@ -91,10 +105,10 @@ final class Acceptances {
     return refusalOf(peer).filter(known -> known.boot().equals(boot)).isPresent();
   }
 
-  /** Returns the voters that run although this member refuses them. */
-  Stream<MemberId> runningRefusedVoters() {
-    return membership.voters().stream()
-        .filter(voter -> refusalOf(voter).filter(known -> isRecent(known.last())).isPresent());
+  /** Returns the peers that run although this member refuses them. */
+  Stream<MemberId> runningRefused() {
+    return refused.keySet().stream()
+        .filter(peer -> refusalOf(peer).filter(known -> isRecent(known.last())).isPresent());
   }
 
   /** Whether a member was refused, and has not returned with its right directory. */

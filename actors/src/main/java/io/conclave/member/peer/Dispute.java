@@ -4,8 +4,9 @@ import static io.conclave.base.Require.require;
 
 import io.conclave.member.recovery.DirectoryRules;
 import io.conclave.member.recovery.DirectoryRules.Claim;
+import io.conclave.member.recovery.DirectoryRules.Contact;
 import io.conclave.member.recovery.DirectoryRules.Evidence;
-import io.conclave.member.recovery.NewestWrite;
+import io.conclave.member.recovery.Holdings;
 import io.conclave.raft.core.MemberId;
 import java.util.Optional;
 
@@ -21,8 +22,8 @@ record Dispute(
     State state,
     IdentityRefusal why,
     String text,
-    Optional<NewestWrite> theirs,
-    boolean isTrusted,
+    Optional<Holdings> theirs,
+    Contact contact,
     long heardAt) {
   /** Unless it is lost, a dispute ends when the objector accepts this member or is removed. */
   enum State {
@@ -55,13 +56,19 @@ record Dispute(
   }
 
   static Dispute stored(MemberId objector, IdentityRefusal why) {
-    return new Dispute(objector, State.STORED, why, "", Optional.empty(), false, Acceptances.NEVER);
+    return new Dispute(
+        objector, State.STORED, why, "", Optional.empty(), Contact.NONE, Acceptances.NEVER);
   }
 
-  static Dispute opened(
-      MemberId objector, PeerMessage.Refused refusal, boolean isTrusted, long now) {
+  static Dispute opened(MemberId objector, PeerMessage.Refused refusal, Contact contact, long now) {
     return new Dispute(
-        objector, State.OPEN, refusal.why(), refusal.text(), refusal.data(), isTrusted, now);
+        objector, State.OPEN, refusal.why(), refusal.text(), refusal.data(), contact, now);
+  }
+
+  /** Returns the dispute with a member of the majority that has overruled this member. */
+  static Dispute lostTo(MemberId peer, long now) {
+    return new Dispute(
+        peer, State.LOST, IdentityRefusal.OTHER_DATA_DIR, "", Optional.empty(), Contact.NONE, now);
   }
 
   /** Takes the facts of a later refusal, and keeps what was decided. */
@@ -76,17 +83,23 @@ record Dispute(
 
   Dispute become(State next) {
     require(state.mayBecome(next), "a dispute that is %s cannot become %s", state, next);
-    return new Dispute(objector, next, why, text, theirs, isTrusted, heardAt);
+    return new Dispute(objector, next, why, text, theirs, contact, heardAt);
+  }
+
+  boolean isStoredRemoval() {
+    return state == State.STORED && why == IdentityRefusal.REMOVED;
   }
 
   Claim claim(Evidence own) {
-    return DirectoryRules.claim(why.objection(), own, theirs);
+    return state == State.STORED
+        ? DirectoryRules.claimAfterRestart(why.objection(), own)
+        : DirectoryRules.claim(why.objection(), own, theirs, contact);
   }
 
   /** Whether the objector counts toward a majority that stops this member. */
   boolean expels(Evidence own) {
     return state != State.STORED
         && why.endsProcess()
-        && DirectoryRules.mayExpel(why.objection(), claim(own), isTrusted);
+        && DirectoryRules.mayExpel(why.objection(), claim(own), contact);
   }
 }

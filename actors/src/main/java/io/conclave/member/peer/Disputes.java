@@ -9,17 +9,21 @@ import io.conclave.member.recovery.DirectoryRules.Claim;
 import io.conclave.member.recovery.DirectoryRules.Evidence;
 import io.conclave.member.recovery.DirectoryRules.Objection;
 import io.conclave.member.recovery.DirectoryRules.Sides;
+import io.conclave.member.recovery.Holdings;
 import io.conclave.member.recovery.NewestWrite;
 import io.conclave.member.recovery.Wait;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -30,6 +34,9 @@ import java.util.stream.Stream;
  * <p>Time is counted in ticks of {@link PeerHandshakes}. Not thread-safe.
  */
 final class Disputes {
+  /** An old copy waits this long before it stops, so that its message can name the newest peer. */
+  private static final int LISTENING_TICKS = 3;
+
   private final MemberId self;
   private final Supplier<Evidence> own;
   private final Acceptances peers;
@@ -40,6 +47,8 @@ final class Disputes {
 
   /** Present from the decision to stop, which is final. */
   private Optional<Stop> stop = Optional.empty();
+
+  private long stopAt = Long.MAX_VALUE;
 
   private sealed interface Report {
     /** The peer is refused, and has no writes of its own. */
@@ -61,7 +70,13 @@ final class Disputes {
   }
 
   void configured(Membership inForce) {
+    boolean isStart = peers.membership().members().isEmpty();
     peers.configured(inForce);
+    if (isStart && isOnlyVoter() && !isUndisputed()) {
+      // It would elect itself without a message, so abstaining does not keep it from serving.
+      loseTo(List.copyOf(byObjector.keySet()), Stop::secondCluster);
+    }
+    end(dispute -> dispute.state() == State.STORED && !isBehind(dispute));
     inForce.removed().forEach(this::removed);
   }
 
@@ -107,10 +122,38 @@ final class Disputes {
    */
   void overruledBy(MemberId peer, Boot boot) {
     List<MemberId> opposing =
-        Stream.concat(peers.runningRefusedVoters(), runningStrangers()).toList();
+        Stream.concat(
+                peers.runningRefused().filter(peers.membership()::isVoter), runningStrangers())
+            .toList();
     if ((peers.refuses(peer, boot) || runningStrangers().anyMatch(peer::equals))
         && opposing.size() >= peers.membership().quorum()) {
-      stop = Optional.of(Stop.overruled(opposing));
+      loseTo(opposing, Stop::overruled);
+    }
+  }
+
+  /**
+   * Stops this member for a majority that it has removed, if it was forced and has accepted no
+   * write since, or if that majority has taken the place of its own quorum.
+   */
+  void removalOverruledBy(MemberId peer, Boot boot) {
+    List<MemberId> opposing = peers.runningRefused().toList();
+    if (!peers.refuses(peer, boot)) {
+      return;
+    }
+    if (own.get().data().lastChange() == Holdings.LastChange.FORCED_START) {
+      loseTo(List.of(peer), Stop::secondCluster);
+    } else if (peers.lacksQuorum() && opposing.size() >= peers.membership().quorum()) {
+      loseTo(opposing, Stop::overruled);
+    }
+  }
+
+  /**
+   * Of two sides that have removed each other, the one continues that has an entry for this
+   * address.
+   */
+  void removedTooBy(MemberId peer, Boot boot) {
+    if (peers.refuses(peer, boot) && peers.membership().isRemoved(peer)) {
+      loseTo(List.of(peer), Stop::secondCluster);
     }
   }
 
@@ -137,8 +180,10 @@ final class Disputes {
     Dispute dispute = byObjector.merge(objector, heard, Dispute::repeated);
     boolean isAlone =
         !peers.membership().voters().isEmpty() && !peers.isQuorum(this::mayFormQuorum);
-    if (dispute.expels(own.get()) && (confirmed || isAlone)) {
-      lose(dispute);
+    boolean isFinal =
+        confirmed || DirectoryRules.isConclusive(dispute.why().objection(), dispute.contact());
+    if (dispute.state() == State.LOST || (dispute.expels(own.get()) && (isFinal || isAlone))) {
+      lose(dispute, isFinal);
     } else {
       decide(dispute);
     }
@@ -148,7 +193,7 @@ final class Disputes {
   private void decide(Dispute dispute) {
     if (dispute.state() == State.OPEN || dispute.state() == State.OVERRULED) {
       switch (action(dispute)) {
-        case YIELD -> lose(dispute);
+        case YIELD -> lose(dispute, false);
         case OVERRULE -> byObjector.put(dispute.objector(), dispute.become(State.OVERRULED));
         case CONTINUE, DEFER, ABSTAIN ->
             byObjector.put(dispute.objector(), dispute.become(State.OPEN));
@@ -156,13 +201,33 @@ final class Disputes {
     }
   }
 
-  private void lose(Dispute dispute) {
+  private void lose(Dispute dispute, boolean isFinal) {
     byObjector.put(dispute.objector(), dispute.become(State.LOST));
-    stop =
-        Optional.of(
-            own.get().newest().exists() || dispute.why().objection() == Objection.OLDER_STATE
-                ? Stop.refused(dispute.objector(), dispute)
-                : Stop.beganEmpty(dispute.objector(), dispute));
+    String newest = Stop.nameOf(newestObjector(), peers.membership());
+    stop = Optional.of(Stop.refused(dispute, own.get().data(), newest));
+    boolean listens =
+        !isFinal && !isOnlyVoter() && dispute.why().objection() == Objection.OLDER_STATE;
+    stopAt = Math.min(stopAt, peers.now() + (listens ? LISTENING_TICKS : 0));
+  }
+
+  private void loseTo(List<MemberId> majority, Function<List<MemberId>, Stop> reason) {
+    majority.forEach(peer -> byObjector.put(peer, Dispute.lostTo(peer, peers.now())));
+    stop = Optional.of(reason.apply(majority));
+    stopAt = peers.now();
+  }
+
+  /** Prefers an objector that is not refused itself, and then the one with the latest write. */
+  private MemberId newestObjector() {
+    return Collections.max(
+            byObjector.values(),
+            Comparator.<Dispute, Boolean>comparing(each -> !reports.containsKey(each.objector()))
+                .thenComparingLong(
+                    each -> each.theirs().map(data -> data.newest().index()).orElse(0L)))
+        .objector();
+  }
+
+  private boolean isOnlyVoter() {
+    return peers.membership().voters().equals(List.of(self));
   }
 
   private void end(Predicate<Dispute> isOver) {
@@ -187,14 +252,16 @@ final class Disputes {
 
   /** Returns why the process must end, if it must. */
   Optional<Stop> stop() {
-    return stop;
+    return peers.now() >= stopAt ? stop : Optional.empty();
   }
 
   /** Whether a write that this member acknowledged now could overrule better data. */
   boolean mustNotWrite() {
     return stop.isPresent()
         || byObjector.values().stream()
-            .anyMatch(dispute -> objectorRuns(dispute) && isBehind(dispute));
+            .anyMatch(
+                dispute ->
+                    isBehind(dispute) && (objectorRuns(dispute) || dispute.isStoredRemoval()));
   }
 
   /** Whether no refusal concerns this member, which is cheap to find out. */
@@ -202,14 +269,26 @@ final class Disputes {
     return byObjector.isEmpty();
   }
 
+  /** Returns the refusals to store. A stored removal is final, so an undecided one is left out. */
+  Map<MemberId, IdentityRefusal> lastingRefusals() {
+    return refusalsOf(
+        dispute ->
+            action(dispute).outlastsRestart()
+                && !(dispute.why() == IdentityRefusal.REMOVED && dispute.state() == State.OPEN));
+  }
+
   /** Returns the refusals to which this member reacts in one of the given ways. */
   Map<MemberId, IdentityRefusal> refusals(Predicate<Action> reaction) {
+    return refusalsOf(each -> reaction.test(action(each)));
+  }
+
+  private Map<MemberId, IdentityRefusal> refusalsOf(Predicate<Dispute> chosen) {
     if (isUndisputed()) {
       return Map.of();
     }
     Map<MemberId, IdentityRefusal> refusals = new TreeMap<>();
     byObjector.values().stream()
-        .filter(dispute -> reaction.test(action(dispute)))
+        .filter(chosen)
         .forEach(dispute -> refusals.put(dispute.objector(), dispute.why()));
     return refusals;
   }
@@ -219,7 +298,10 @@ final class Disputes {
     List<HandshakeNote> notes = new ArrayList<>();
     for (Dispute dispute : byObjector.values()) {
       if (dispute.state() == State.OVERRULED && objectorRuns(dispute)) {
-        notes.add(new HandshakeNote.Overruled(dispute.objector()));
+        notes.add(
+            dispute.why() == IdentityRefusal.REMOVED
+                ? new HandshakeNote.RemovalOverruled(dispute.objector())
+                : new HandshakeNote.Overruled(dispute.objector()));
       }
       if (dispute.state() != State.LOST && !isBehind(dispute)) {
         notes.add(new HandshakeNote.RefusedToo(dispute.objector()));
@@ -235,8 +317,8 @@ final class Disputes {
     for (Dispute dispute : byObjector.values()) {
       if (!action(dispute).votes()) {
         waits.add(Wait.REFUSED_BY_PEER);
-      } else if (peers.isQuorum(peers::agreesWith)
-          && dispute.theirs().orElse(NewestWrite.SOME).exists()) {
+      } else if (peers.hasQuorum()
+          && dispute.theirs().map(Holdings::newest).orElse(NewestWrite.SOME).exists()) {
         waits.add(Wait.OVERRULED_PEER);
       } else {
         waits.add(Wait.REFUSES_PEER);

@@ -17,6 +17,15 @@ public sealed interface HandshakeNote {
   /** The sender belongs to a majority that continues without the objector. */
   record Overruled(MemberId objector) implements HandshakeNote {}
 
+  /**
+   * The sender belongs to a majority that continues although the objector has removed it. Release
+   * 1.2.0 sends {@link Overruled} then, even from members that were rightly removed.
+   */
+  record RemovalOverruled(MemberId objector) implements HandshakeNote {}
+
+  /** The objector has removed the sender, whose working quorum has removed the objector too. */
+  record RemovedToo(MemberId objector) implements HandshakeNote {}
+
   /** The sender's directory has had these starts. */
   record Starts(Lineage lineage) implements HandshakeNote {}
 }

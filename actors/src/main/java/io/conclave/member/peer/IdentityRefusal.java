@@ -41,7 +41,8 @@ public enum IdentityRefusal {
     return switch (this) {
       case OTHER_DATA_DIR -> Objection.OTHER_DIRECTORY;
       case OLD_COPY, CLONE, LOST_WRITES -> Objection.OLDER_STATE;
-      case OTHER_CLUSTER, OTHER_FIRST_ENTRY, REMOVED, TOO_MANY_MEMBERS -> Objection.NOT_A_MEMBER;
+      case REMOVED -> Objection.REMOVED;
+      case OTHER_CLUSTER, OTHER_FIRST_ENTRY, TOO_MANY_MEMBERS -> Objection.NOT_A_MEMBER;
     };
   }
 }

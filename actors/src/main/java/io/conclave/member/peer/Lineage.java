@@ -3,15 +3,19 @@ package io.conclave.member.peer;
 import io.conclave.base.BinaryReader;
 import io.conclave.base.BinaryWriter;
 import io.conclave.base.Bytes;
+import io.conclave.member.recovery.ClientWrites;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The latest starts on one data directory, oldest first. An old copy that is started often enough
  * overtakes the counters of its original, but its starts are not those that the peers have seen.
  * Starts may be missing, for example those of release 1.1.0.
+ *
+ * @param covered what the directory knew about its writes when a snapshot replaced their entries
  */
-public record Lineage(List<Start> starts) {
+public record Lineage(List<Start> starts, Optional<ClientWrites.Covered> covered) {
   public static final Lineage NONE = new Lineage(List.of());
 
   private static final int STARTS_MAX = 64;
@@ -24,12 +28,17 @@ public record Lineage(List<Start> starts) {
     starts = List.copyOf(starts.subList(Math.max(0, starts.size() - STARTS_MAX), starts.size()));
   }
 
+  public Lineage(List<Start> starts) {
+    this(starts, Optional.empty());
+  }
+
   /** Appends a start. Starts with its counter or a higher one belong to an earlier member. */
   Lineage then(Start start) {
     List<Start> longer = new ArrayList<>(starts);
-    longer.removeIf(earlier -> earlier.boot.counter() >= start.boot.counter());
+    boolean isOfEarlierMember =
+        longer.removeIf(earlier -> earlier.boot.counter() >= start.boot.counter());
     longer.add(start);
-    return new Lineage(longer);
+    return new Lineage(longer, isOfEarlierMember ? Optional.empty() : covered);
   }
 
   /** Whether the directory has parted from the one that {@code pin} describes. */
@@ -43,21 +52,29 @@ public record Lineage(List<Start> starts) {
                     : start.boot.counter() > seen && start.recovered.lacks(pin.now()));
   }
 
+  /** Whether a start found at least the entry {@code first}, but not yet the entry {@code last}. */
+  boolean startedBetween(long first, long last) {
+    return starts.stream()
+        .anyMatch(start -> first <= start.recovered.index() && start.recovered.index() < last);
+  }
+
   public Bytes encode() {
     BinaryWriter out = new BinaryWriter(32 * starts.size() + 1).writeVarint(starts.size());
     for (Start start : starts) {
       PeerEnvelopeCodec.write(out, start.boot);
       PeerEnvelopeCodec.write(out, start.recovered);
     }
+    covered.ifPresent(writes -> writes.write(out));
     return out.finish();
   }
 
   /** Reads the result of {@link #encode}. A later version may append fields. */
   public static Lineage decode(Bytes bytes) {
+    var reader = new BinaryReader(bytes);
     return new Lineage(
-        new BinaryReader(bytes)
-            .readList(
-                START_BYTES_MIN,
-                in -> new Start(PeerEnvelopeCodec.readBoot(in), PeerEnvelopeCodec.readKnown(in))));
+        reader.readList(
+            START_BYTES_MIN,
+            in -> new Start(PeerEnvelopeCodec.readBoot(in), PeerEnvelopeCodec.readKnown(in))),
+        reader.remaining() > 0 ? Optional.of(ClientWrites.Covered.read(reader)) : Optional.empty());
   }
 }

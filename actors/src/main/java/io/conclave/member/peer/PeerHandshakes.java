@@ -4,7 +4,9 @@ import io.conclave.member.peer.PeerIdentity.Verdict;
 import io.conclave.member.peer.PeerMessage.Greeting;
 import io.conclave.member.peer.PeerMessage.Refused;
 import io.conclave.member.peer.PeerMessage.Welcome;
+import io.conclave.member.recovery.ClientWrites;
 import io.conclave.member.recovery.DirectoryRules.Action;
+import io.conclave.member.recovery.DirectoryRules.Contact;
 import io.conclave.member.recovery.DirectoryRules.Evidence;
 import io.conclave.member.recovery.Wait;
 import io.conclave.raft.core.MemberId;
@@ -139,12 +141,11 @@ public final class PeerHandshakes {
     directory.publish(identity.knownPeers());
   }
 
-  /**
-   * Handles greetings and their responses, and ignores other messages.
-   *
-   * @param leader the current leader, as far as it is known
-   */
-  public void received(PeerEnvelope envelope, MemberId leader) {
+  /** Handles greetings and their responses, and ignores other messages. */
+  public void received(PeerEnvelope envelope) {
+    if (disputes.stop().isPresent()) {
+      return; // a member that has lost must not make the other side stop too
+    }
     Optional<PeerContact> contact = Optional.ofNullable(contacts.get(envelope.origin().member()));
     switch (envelope.message()) {
       case Greeting(Introduction theirs) -> {
@@ -163,7 +164,7 @@ public final class PeerHandshakes {
       case PeerMessage.Note(HandshakeNote note) -> noted(envelope.origin(), note);
       case Refused refused -> {
         contact.ifPresent(PeerContact::responded);
-        refusedBy(envelope, refused, leader);
+        refusedBy(envelope, refused);
       }
       default -> {}
     }
@@ -181,7 +182,7 @@ public final class PeerHandshakes {
         effects.refused(origin.member(), why, text);
         Refused response =
             new Refused(
-                origin.incarnation(), origin.boot(), why, text, Optional.of(own.get().newest()));
+                origin.incarnation(), origin.boot(), why, text, Optional.of(own.get().data()));
         boolean confirmed = why.endsProcess() && acceptances.refuse(origin.member(), origin.boot());
         effects.send(theirs.address(), confirmed ? origin.boot() : Boot.NONE, response);
       }
@@ -196,58 +197,73 @@ public final class PeerHandshakes {
     }
   }
 
-  /**
-   * Handles a refusal of this member. A member that was forced to form a new cluster considers all
-   * others removed, so a {@code REMOVED} does not end the process while a leader other than the
-   * sender is known.
-   */
-  private void refusedBy(PeerEnvelope envelope, Refused refused, MemberId leader) {
+  private void refusedBy(PeerEnvelope envelope, Refused refused) {
     Origin origin = envelope.origin();
-    boolean current =
-        refused.incarnation().equals(directory.origin().incarnation())
-            && refused.boot().equals(directory.origin().boot());
-    if (current) {
-      boolean sameCluster = origin.clusterId() == directory.origin().clusterId();
-      boolean isDoubtful =
-          refused.why() == IdentityRefusal.REMOVED
-              && !leader.isNone()
-              && !leader.equals(origin.member());
-      Dispute dispute =
-          Dispute.opened(
-              origin.member(),
-              refused,
-              isPinned(origin.member(), origin.boot()),
-              acceptances.now());
-      effects.refusedBy(origin.member(), refused.why(), refused.text());
-      if ((sameCluster && refused.why().endsProcess() && !isDoubtful) || disputes.heeds(dispute)) {
-        boolean confirmed = envelope.receiver().equals(refused.boot());
-        disputes.refusedBy(dispute, confirmed);
-        saveThenRespond();
-      }
+    if (!refused.incarnation().equals(directory.origin().incarnation())
+        || !refused.boot().equals(directory.origin().boot())) {
+      return;
+    }
+    effects.refusedBy(origin.member(), refused.why(), refused.text());
+    if (refused.why() == IdentityRefusal.REMOVED
+        && removed.contains(origin.member())
+        && acceptances.hasQuorum()) {
+      sendToAll(new HandshakeNote.RemovedToo(origin.member()));
+    }
+    Dispute dispute =
+        Dispute.opened(origin.member(), refused, contactWith(origin), acceptances.now());
+    boolean sameCluster = origin.clusterId() == directory.origin().clusterId();
+    if ((sameCluster && refused.why().endsProcess()) || disputes.heeds(dispute)) {
+      boolean confirmed = envelope.receiver().equals(refused.boot());
+      disputes.refusedBy(dispute, confirmed);
+      saveThenRespond();
     }
   }
 
+  private Contact contactWith(Origin objector) {
+    long sharedIndex =
+        identity
+            .pins()
+            .of(objector.member())
+            .filter(pin -> pin.incarnation().equals(objector.incarnation()))
+            .map(pin -> pin.now().index())
+            .orElse(0L);
+    return new Contact(
+        isPinned(objector.member(), objector.boot()),
+        sharedIndex > 0,
+        identity.pins().lineage().startedBetween(sharedIndex, own.get().newest().index()),
+        acceptances.hasWorkedWith(objector.member()) && acceptances.hasQuorum());
+  }
+
   private void noted(Origin sender, HandshakeNote note) {
+    MemberId self = directory.origin().member();
     MemberId peer = sender.member();
     boolean isTrusted = isPinned(peer, sender.boot());
     switch (note) {
       case HandshakeNote.Starts(Lineage lineage) -> identity.descends(sender, lineage);
-      case HandshakeNote.Overruled(MemberId objector)
-          when objector.equals(directory.origin().member()) ->
+      case HandshakeNote.Overruled(MemberId objector) when objector.equals(self) ->
           disputes.overruledBy(peer, sender.boot());
+      case HandshakeNote.RemovalOverruled(MemberId objector) when objector.equals(self) ->
+          disputes.removalOverruledBy(peer, sender.boot());
+      case HandshakeNote.RemovedToo(MemberId objector) when objector.equals(self) ->
+          disputes.removedTooBy(peer, sender.boot());
       case HandshakeNote.RefusedToo(MemberId objector) when isTrusted ->
           disputes.shared(objector, peer);
       case HandshakeNote.Behind() when isTrusted -> disputes.reportedBehind(peer);
       default -> {}
     }
+    if (disputes.stop().isPresent()) {
+      saveThenRespond();
+    }
   }
 
   private void sendNotes() {
-    for (HandshakeNote note : disputes.notes()) {
-      contacts.values().stream()
-          .flatMap(contact -> contact.addresses().stream())
-          .forEach(address -> send(address, note));
-    }
+    disputes.notes().forEach(this::sendToAll);
+  }
+
+  private void sendToAll(HandshakeNote note) {
+    contacts.values().stream()
+        .flatMap(contact -> contact.addresses().stream())
+        .forEach(address -> send(address, note));
   }
 
   /** Precedes an introduction to a peer that may not have seen this member's earlier starts. */
@@ -291,9 +307,9 @@ public final class PeerHandshakes {
    * @param gone ids whose removal is committed
    */
   public void configured(Membership inForce, Set<MemberId> gone) {
+    disputes.configured(inForce);
     gone.stream().filter(member -> !removed.contains(member)).forEach(this::forget);
     removed = gone;
-    disputes.configured(inForce);
     contacts.keySet().retainAll(inForce.members().keySet());
     for (Membership.Member member : inForce.members().values()) {
       if (!member.id().equals(directory.origin().member())) {
@@ -358,6 +374,11 @@ public final class PeerHandshakes {
    */
   public void committed(MemberId member, Boot boot, long index) {
     identity.committed(member, boot, index);
+  }
+
+  /** Keeps this for the next start. It is saved at the next tick. */
+  public void record(ClientWrites.Covered writes) {
+    identity.record(writes);
   }
 
   /** Sets the hash of the bootstrap entry, which a joining member learns only after its start. */
@@ -461,7 +482,7 @@ public final class PeerHandshakes {
    * trusted or gets a response before everything known about it is on disk.
    */
   private void saveThenRespond() {
-    unsaved |= identity.refusedBy(disputes.refusals(Action::outlastsRestart));
+    unsaved |= identity.refusedBy(disputes.lastingRefusals());
     boolean isDurable = !unsaved && !awaitsSave;
     if (isDurable) {
       List.copyOf(pendingHandshakes.values()).forEach(this::completeHandshake);

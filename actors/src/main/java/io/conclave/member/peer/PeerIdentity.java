@@ -2,6 +2,7 @@ package io.conclave.member.peer;
 
 import io.conclave.member.peer.Pins.Known;
 import io.conclave.member.peer.Pins.Pin;
+import io.conclave.member.recovery.ClientWrites;
 import io.conclave.raft.core.MemberId;
 import java.util.List;
 import java.util.Map;
@@ -66,6 +67,10 @@ public final class PeerIdentity {
     }
     pins = new Pins(pins.byMember(), refusals, pins.lineage());
     return true;
+  }
+
+  void record(ClientWrites.Covered writes) {
+    pins = pins.withLineage(new Lineage(pins.lineage().starts(), Optional.of(writes)));
   }
 
   /** A joiner has received the first entry, or a snapshot with its hash. */

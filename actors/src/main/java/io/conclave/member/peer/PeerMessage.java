@@ -4,7 +4,7 @@ import static io.conclave.base.Require.require;
 
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.key.ValueName;
-import io.conclave.member.recovery.NewestWrite;
+import io.conclave.member.recovery.Holdings;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.RaftMessage;
 import io.conclave.raft.core.SnapshotMeta;
@@ -44,11 +44,7 @@ public sealed interface PeerMessage {
    * @param data what the sender holds; empty from releases up to 1.1.0
    */
   record Refused(
-      Incarnation incarnation,
-      Boot boot,
-      IdentityRefusal why,
-      String text,
-      Optional<NewestWrite> data)
+      Incarnation incarnation, Boot boot, IdentityRefusal why, String text, Optional<Holdings> data)
       implements PeerMessage {
     public Refused(Incarnation incarnation, Boot boot, IdentityRefusal why, String text) {
       this(incarnation, boot, why, text, Optional.empty());

@@ -84,6 +84,10 @@ public record Pins(
     return new Pins(byMember, refusals, own);
   }
 
+  public Pins withoutRefusals() {
+    return new Pins(byMember, Map.of(), lineage);
+  }
+
   public Optional<Pin> of(MemberId member) {
     return Optional.ofNullable(byMember.get(member));
   }

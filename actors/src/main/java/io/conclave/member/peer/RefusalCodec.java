@@ -6,6 +6,7 @@ import io.conclave.base.Bytes;
 import io.conclave.base.MalformedData;
 import io.conclave.member.peer.PeerMessage.Refused;
 import io.conclave.member.recovery.DirectoryRules.Objection;
+import io.conclave.member.recovery.Holdings;
 import io.conclave.member.recovery.NewestWrite;
 import io.conclave.raft.core.MemberId;
 import java.util.Base64;
@@ -22,7 +23,10 @@ import java.util.regex.Pattern;
  * a refusal of its own sender, which a release ignores unless it knows the note.
  */
 final class RefusalCodec {
-  private static final Pattern DATA = Pattern.compile(" \\[data (\\d{1,18})/(\\d{1,18})]$");
+  private static final Pattern DATA =
+      Pattern.compile(
+          "(?: \\[last (?<change>WRITE|RESTORE|FORCED_START)/(?<flags>\\p{XDigit}{1,16})])?"
+              + " \\[data (?<millis>\\d{1,18})/(?<index>\\d{1,18})]$");
   private static final IdentityRefusal NOTE = IdentityRefusal.OTHER_DATA_DIR;
 
   private RefusalCodec() {}
@@ -42,6 +46,8 @@ final class RefusalCodec {
           case HandshakeNote.RefusedToo(MemberId objector) -> objector.toString();
           case HandshakeNote.Behind() -> "behind";
           case HandshakeNote.Overruled(MemberId objector) -> "overruled " + objector;
+          case HandshakeNote.RemovalOverruled(MemberId objector) -> "removal-overruled " + objector;
+          case HandshakeNote.RemovedToo(MemberId objector) -> "removed-too " + objector;
           case HandshakeNote.Starts(Lineage lineage) ->
               "starts " + Base64.getEncoder().encodeToString(lineage.encode().unsafeArray());
         };
@@ -49,10 +55,15 @@ final class RefusalCodec {
   }
 
   /** Leaves out a position that is not compared, because release 1.1.0 logs each distinct text. */
-  private static String suffix(IdentityRefusal why, NewestWrite data) {
-    NewestWrite sent =
-        data.exists() && why.objection() != Objection.OLDER_STATE ? NewestWrite.SOME : data;
-    return " [data " + sent.wallMillis() + "/" + sent.index() + "]";
+  private static String suffix(IdentityRefusal why, Holdings data) {
+    boolean isCompared =
+        why.objection() == Objection.OLDER_STATE || why.objection() == Objection.REMOVED;
+    NewestWrite sent = data.newest().exists() && !isCompared ? NewestWrite.SOME : data.newest();
+    String last =
+        data.equals(Holdings.of(data.newest()))
+            ? ""
+            : " [last %s/%x]".formatted(data.lastChange(), data.restoreFlags());
+    return last + " [data " + sent.wallMillis() + "/" + sent.index() + "]";
   }
 
   /** Returns a note of a later version as a refusal of its sender, which concerns no receiver. */
@@ -77,13 +88,21 @@ final class RefusalCodec {
     if (!data.find()) {
       return plain;
     }
-    var newest = new NewestWrite(Long.parseLong(data.group(1)), Long.parseLong(data.group(2)));
+    var newest =
+        new NewestWrite(Long.parseLong(data.group("millis")), Long.parseLong(data.group("index")));
+    Holdings held =
+        data.group("change") == null
+            ? Holdings.of(newest)
+            : new Holdings(
+                newest,
+                Holdings.LastChange.valueOf(data.group("change")),
+                Long.parseUnsignedLong(data.group("flags"), 16));
     return new Refused(
         plain.incarnation(),
         plain.boot(),
         plain.why(),
         plain.text().substring(0, data.start()),
-        Optional.of(newest));
+        Optional.of(held));
   }
 
   private static Optional<HandshakeNote> note(String text) {
@@ -94,6 +113,9 @@ final class RefusalCodec {
           switch (words[0]) {
             case "behind" -> new HandshakeNote.Behind();
             case "overruled" -> new HandshakeNote.Overruled(MemberId.parse(argument));
+            case "removal-overruled" ->
+                new HandshakeNote.RemovalOverruled(MemberId.parse(argument));
+            case "removed-too" -> new HandshakeNote.RemovedToo(MemberId.parse(argument));
             case "starts" ->
                 new HandshakeNote.Starts(
                     Lineage.decode(Bytes.adopt(Base64.getDecoder().decode(argument))));

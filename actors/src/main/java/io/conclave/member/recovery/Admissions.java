@@ -9,17 +9,19 @@ import io.conclave.raft.core.Membership;
 import io.conclave.raft.core.Membership.Change;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
- * Decides, on one running member, which empty processes may join (rows J2, J4 and J5 of ADR 18).
- * Nobody can request that. The member itself looks at the declared URLs from which it hears
- * nothing, and the leader acts when all responding voters have come to the same verdict.
+ * Decides, on one running member, which empty processes may join (ADR 18). Nobody can request that.
+ * The member itself looks at the declared URLs from which it hears nothing, and the leader acts
+ * when all responding voters have come to the same verdict.
  *
  * <p>The caller runs {@link #round} periodically. Not thread-safe.
  */
@@ -45,6 +47,9 @@ public final class Admissions {
 
   /** The replacements of the last hour, the oldest first. */
   private final List<Replacement> history = new ArrayList<>();
+
+  /** The peer URLs that have had an entry while this process had a quorum. */
+  private final Set<List<String>> hadEntry = new HashSet<>();
 
   private boolean delays;
 
@@ -108,6 +113,10 @@ public final class Admissions {
   /** Looks for empty processes, proposes at most one change, and returns the verdicts to report. */
   public List<Verdict> round(Facts facts) {
     settleConsents(facts);
+    if (facts.reachable().stream().filter(facts.membership()::isVoter).count()
+        >= facts.membership().quorum()) {
+      facts.members().forEach(entry -> hadEntry.add(entry.peerUrls()));
+    }
     delays = false;
     List<Verdict> verdicts = new ArrayList<>();
     Optional<Change> change = Optional.empty();
@@ -137,6 +146,17 @@ public final class Admissions {
     return List.copyOf(verdicts);
   }
 
+  /**
+   * Returns the peer URLs without an entry at which a refused member may join again. Of {@code
+   * --initial-cluster} and an operator's removal, the later one counts.
+   */
+  public List<List<String>> declared() {
+    return Stream.concat(
+            initialCluster.values().stream().filter(urls -> !hadEntry.contains(urls)),
+            consents.keySet().stream())
+        .toList();
+  }
+
   /** Whether the last round has put off a repeated replacement. */
   public boolean delays() {
     return delays;
@@ -163,7 +183,7 @@ public final class Admissions {
                     || facts.reachable().contains(consent.verdict().replaces()));
   }
 
-  /** Returns the declared URLs that no responding member has (J4). */
+  /** Returns the declared URLs that no responding member has. */
   private List<List<String>> vacantUrls(Facts facts) {
     List<String> taken =
         facts.members().stream()
@@ -206,7 +226,7 @@ public final class Admissions {
       return "this voter has only just started";
     }
     List<Replacement> earlier = replacementsAt(process.peerUrls());
-    if (!earlier.isEmpty()) { // J5
+    if (!earlier.isEmpty()) {
       long delay = FIRST_DELAY_MILLIS << Math.min(earlier.size() - 1, DOUBLINGS_MAX);
       if (facts.nowMillis() - earlier.getLast().atMillis() < delay) {
         delays = true;
@@ -231,7 +251,7 @@ public final class Admissions {
     return history.stream().filter(one -> one.peerUrls().equals(peerUrls)).toList();
   }
 
-  /** Returns the next change if all responding voters share the verdict, and are a quorum (J2). */
+  /** Returns the next change if all responding voters share the verdict, and are a quorum. */
   private Optional<Change> agreedChange(Facts facts, Empty process, Verdict own) {
     Consent first = consents.get(process.peerUrls());
     boolean followsRemoval =

@@ -1,22 +1,28 @@
 package io.conclave.member.recovery;
 
 import io.conclave.auth.AuthState;
+import io.conclave.base.BinaryReader;
+import io.conclave.base.BinaryWriter;
 import io.conclave.keyspace.CommandCodec;
 import io.conclave.keyspace.state.KeySpace;
+import io.conclave.member.recovery.Holdings.LastChange;
 import io.conclave.raft.core.JournalEvent;
 import io.conclave.raft.core.LogEntry;
 import io.conclave.raft.core.LogEntry.Payload;
 import io.conclave.raft.core.RecoveredState;
 import io.conclave.raft.core.SnapshotMeta;
 import io.conclave.raft.core.Stamp;
+import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * Finds out from a member's log and tree which writes of clients it holds. It needs no file of its
- * own, so it is right after a crash, and for directories of earlier releases.
+ * Finds out from a member's log and tree which writes of clients it holds. That works after a
+ * crash, and for directories of earlier releases.
  */
 public final class ClientWrites implements Supplier<DirectoryRules.Evidence> {
   private final boolean isRestored;
+  private final long restoreFlags;
+  private LastChange lastChange;
   private KeySpace tree;
   private long appliedIndex;
   private long wallMillis;
@@ -24,16 +30,43 @@ public final class ClientWrites implements Supplier<DirectoryRules.Evidence> {
   private boolean wroteSinceStart;
   private boolean hadLeader;
 
+  /**
+   * The newest write up to a snapshot's index, which the snapshot does not tell. Without this, an
+   * idle cluster would seem to have written whenever it takes a snapshot.
+   */
+  public record Covered(long snapshotIndex, NewestWrite newest, boolean isOnlyRestored) {
+    public void write(BinaryWriter out) {
+      out.writeVarint(snapshotIndex)
+          .writeLong(newest.wallMillis())
+          .writeVarint(newest.index())
+          .writeBoolean(isOnlyRestored);
+    }
+
+    public static Covered read(BinaryReader in) {
+      return new Covered(
+          in.readNatural(), new NewestWrite(in.readLong(), in.readNatural()), in.readBoolean());
+    }
+  }
+
   /** Begins with the recovered log, and the tree of its snapshot. */
-  public ClientWrites(RecoveredState log, KeySpace tree) {
+  public ClientWrites(
+      RecoveredState log, KeySpace tree, long restoreFlags, Optional<Covered> recorded) {
+    this.restoreFlags = restoreFlags;
     this.isRestored =
         log.snapshot().isPresent()
             && tree.members().stream().allMatch(member -> member.clientUrls().isEmpty());
     this.tree = tree;
     this.appliedIndex = log.covered().index();
-    log.entries().stream()
-        .filter(ClientWrites::isWrite)
-        .forEach(entry -> advance(entry.stamp(), entry.index()));
+    this.lastChange = isRestored ? LastChange.RESTORE : LastChange.WRITE;
+    recorded
+        .filter(covered -> covered.snapshotIndex == appliedIndex)
+        .ifPresent(
+            covered -> {
+              wallMillis = covered.newest.wallMillis();
+              index = covered.newest.index();
+              lastChange = covered.isOnlyRestored ? LastChange.RESTORE : LastChange.WRITE;
+            });
+    log.entries().forEach(this::observe);
     if (index == 0 && log.before().index() < appliedIndex) {
       LogEntry first = log.entries().getFirst(); // every write precedes it
       advance(first.stamp(), first.index());
@@ -46,16 +79,38 @@ public final class ClientWrites implements Supplier<DirectoryRules.Evidence> {
   public void persisting(JournalEvent event) {
     if (event instanceof JournalEvent.Restored restored) {
       coveredBy(restored.snapshot());
+      lastChange = LastChange.WRITE;
     } else if (event instanceof JournalEvent.Appended appended) {
       for (LogEntry entry : appended.entries()) {
         boolean isOfRunningLeader = entry.term() == event.hardState().term();
         hadLeader |= isOfRunningLeader;
-        if (isWrite(entry)) {
-          advance(entry.stamp(), entry.index());
-          wroteSinceStart |= isOfRunningLeader;
-        }
+        wroteSinceStart |= isOfRunningLeader && isWrite(entry);
+        observe(entry);
       }
     }
+  }
+
+  private void observe(LogEntry entry) {
+    if (isWrite(entry)) {
+      advance(entry.stamp(), entry.index());
+      lastChange = LastChange.WRITE;
+    } else if (ForcedStart.hasWritten(entry)) {
+      lastChange = LastChange.FORCED_START;
+    } else if (lastChange == LastChange.FORCED_START
+        && entry.payload() instanceof Payload.Reconfigure) {
+      lastChange = LastChange.WRITE; // the forced member is no longer the whole of its side
+    }
+  }
+
+  /** Returns what to record for a snapshot, unless the log still has a later write. */
+  public Optional<Covered> coveredUpTo(long snapshotIndex) {
+    return index > snapshotIndex
+        ? Optional.empty()
+        : Optional.of(
+            new Covered(
+                snapshotIndex,
+                new NewestWrite(wallMillis, index),
+                lastChange == LastChange.RESTORE));
   }
 
   public void applied(KeySpace newest, long logIndex) {
@@ -68,7 +123,10 @@ public final class ClientWrites implements Supplier<DirectoryRules.Evidence> {
   public DirectoryRules.Evidence get() {
     boolean hasData = isRestored || index > appliedIndex || hasTracesOfClients();
     return new DirectoryRules.Evidence(
-        hasData ? new NewestWrite(wallMillis, index) : NewestWrite.NONE,
+        new Holdings(
+            hasData ? new NewestWrite(wallMillis, index) : NewestWrite.NONE,
+            lastChange,
+            restoreFlags),
         hasData && wroteSinceStart,
         hasData && hadLeader);
   }

@@ -1,11 +1,12 @@
 package io.conclave.member.recovery;
 
+import io.conclave.member.recovery.Holdings.LastChange;
 import java.util.Optional;
 
 /**
  * Decides what a member does when a peer, the <em>objector</em>, refuses its data directory. A
  * refusal only shows that two directories do not belong together, so their data decides which one
- * is right. The comments name the rows of ADR 18.
+ * is right. ADR 18 explains the rules.
  */
 public final class DirectoryRules {
   private DirectoryRules() {}
@@ -16,7 +17,9 @@ public final class DirectoryRules {
     OTHER_DIRECTORY,
     /** The objector has seen a later state of this very directory. */
     OLDER_STATE,
-    /** The cluster of the objector has no such member. */
+    /** The cluster of the objector has removed this member. */
+    REMOVED,
+    /** The cluster of the objector never had this member. */
     NOT_A_MEMBER
   }
 
@@ -27,7 +30,26 @@ public final class DirectoryRules {
    *     leader, which is known without clocks
    * @param servedSinceStart whether it has data, and has stored any entry of such a term
    */
-  public record Evidence(NewestWrite newest, boolean wroteSinceStart, boolean servedSinceStart) {}
+  public record Evidence(Holdings data, boolean wroteSinceStart, boolean servedSinceStart) {
+    public NewestWrite newest() {
+      return data.newest();
+    }
+  }
+
+  /**
+   * What a member has seen of its objector. None of this depends on a clock.
+   *
+   * @param isTrusted whether the member accepts the objector's directory
+   * @param sharedLog whether that directory has acknowledged entries of the member's cluster
+   * @param wroteApart whether the member stored its newest write after a start that followed the
+   *     last of these entries
+   * @param keptQuorum whether this very process has worked with the objector, and still has a
+   *     quorum
+   */
+  public record Contact(
+      boolean isTrusted, boolean sharedLog, boolean wroteApart, boolean keptQuorum) {
+    public static final Contact NONE = new Contact(false, false, false, false);
+  }
 
   /** How the data of a refused member relates to that of its objector. */
   public enum Claim {
@@ -76,14 +98,72 @@ public final class DirectoryRules {
   /**
    * Compares the data of a refused member with that of its objector.
    *
-   * @param theirs empty if the objector runs release 1.1.0 or older, or has not been heard since
-   *     this member's start. It is then taken to have newer data, unless this member is serving
+   * @param theirs empty if the objector runs release 1.1.0 or older. It is then taken to have newer
+   *     data, unless this member is serving
    */
-  public static Claim claim(Objection objection, Evidence own, Optional<NewestWrite> theirs) {
-    if (objection != Objection.OLDER_STATE && own.newest().exists()) {
-      return theirs.equals(Optional.of(NewestWrite.NONE)) ? Claim.AHEAD : Claim.OWN_DATA;
+  public static Claim claim(
+      Objection objection, Evidence own, Optional<Holdings> theirs, Contact contact) {
+    boolean haveSameFounders = objection != Objection.NOT_A_MEMBER;
+    if (theirs.filter(data -> own.data().repeatsRestoreOf(data, haveSameFounders)).isPresent()) {
+      return Claim.BEHIND;
     }
-    if (theirs.filter(own.newest()::isAfter).isPresent()) {
+    if (objection == Objection.REMOVED) {
+      return claimAgainstRemoval(own, theirs, contact);
+    }
+    if (objection != Objection.OLDER_STATE && own.newest().exists()) {
+      return theirs
+              .filter(
+                  data ->
+                      !data.newest().exists()
+                          || data.repeatsRestoreOf(own.data(), haveSameFounders))
+              .isPresent()
+          ? Claim.AHEAD
+          : Claim.OWN_DATA;
+    }
+    return compareWrites(own, theirs.map(Holdings::newest), contact);
+  }
+
+  /**
+   * Returns the claim while only a stored refusal is known. A removed member and a repeated restore
+   * have data, but must not form a cluster while the objector is out of reach.
+   */
+  public static Claim claimAfterRestart(Objection objection, Evidence own) {
+    return objection == Objection.REMOVED || own.data().isOnlyRestoredByFlags()
+        ? Claim.BEHIND
+        : claim(objection, own, Optional.empty(), Contact.NONE);
+  }
+
+  /**
+   * A removed member is ahead in one case: the objector was forced although the quorum never
+   * stopped, and only that quorum has accepted writes since.
+   */
+  private static Claim claimAgainstRemoval(
+      Evidence own, Optional<Holdings> theirs, Contact contact) {
+    if (contact.keptQuorum()
+        && theirs
+            .filter(
+                data ->
+                    data.lastChange() == LastChange.FORCED_START
+                        && data.newest().index() < own.newest().index())
+            .isPresent()) {
+      return Claim.AHEAD;
+    }
+    if (own.data().lastChange() == LastChange.RESTORE
+        || (theirs.isEmpty() && own.newest().exists())) {
+      return Claim.OWN_DATA;
+    }
+    Claim claim = compareWrites(own, theirs.map(Holdings::newest), contact);
+    return claim == Claim.AHEAD ? Claim.OWN_DATA : claim;
+  }
+
+  /**
+   * A later time alone proves no write of its own, because a clock may have been set back since.
+   */
+  private static Claim compareWrites(Evidence own, Optional<NewestWrite> theirs, Contact contact) {
+    if (theirs
+        .filter(own.newest()::isAfter)
+        .filter(write -> contact.wroteApart() || own.newest().index() > write.index())
+        .isPresent()) {
       return Claim.AHEAD;
     }
     if (theirs.isPresent() ? own.wroteSinceStart() : own.servedSinceStart()) {
@@ -92,31 +172,37 @@ public final class DirectoryRules {
     return theirs.equals(Optional.of(own.newest())) ? Claim.EQUAL : Claim.BEHIND;
   }
 
+  /** Returns what a refused member does as long as no quorum expels it. */
   public static Action action(Objection objection, Claim claim, Sides sides) {
-    if (claim == Claim.BEHIND) { // D1, D2
+    if (claim == Claim.BEHIND) {
+      // If the others have written, they need this member for their quorum once it has caught up.
       return sides.objectorRuns() && !sides.othersMayHaveWritten() ? Action.YIELD : Action.ABSTAIN;
     }
-    if (sides.quorumIsRefused()) { // D3
+    if (sides.quorumIsRefused()) {
       return Action.OVERRULE;
     }
-    if (objection == Objection.NOT_A_MEMBER) { // D4
-      return Action.CONTINUE;
+    if (objection == Objection.NOT_A_MEMBER || objection == Objection.REMOVED) {
+      return Action.CONTINUE; // the objector's side does not count a vote under this id
     }
-    if (claim == Claim.EQUAL) { // D2
-      return Action.ABSTAIN;
+    if (claim == Claim.EQUAL) {
+      return Action.ABSTAIN; // the earlier directory may have voted in the same term
     }
-    return sides.objectorRuns() ? Action.DEFER : Action.CONTINUE; // D4
+    return sides.objectorRuns() ? Action.DEFER : Action.CONTINUE;
   }
 
   /**
-   * Whether a refusal counts toward the majority that stops a member (D5, D6).
-   *
-   * @param isObjectorTrusted whether the member accepts the directory of the objector. If that has
-   *     seen a later state of the member, a newer write that a quorum lacks was never committed
+   * Whether a refusal counts toward the majority that stops a member. If a trusted objector has
+   * seen a later state of the member, a newer write that a quorum lacks was never committed.
    */
-  public static boolean mayExpel(Objection objection, Claim claim, boolean isObjectorTrusted) {
-    return objection == Objection.NOT_A_MEMBER
-        || claim != Claim.AHEAD
-        || (objection == Objection.OLDER_STATE && isObjectorTrusted);
+  public static boolean mayExpel(Objection objection, Claim claim, Contact contact) {
+    return claim != Claim.AHEAD || (objection == Objection.OLDER_STATE && contact.isTrusted());
+  }
+
+  /**
+   * Whether one objector stands for a quorum. A removal was committed, so it needs no second
+   * confirmation, unless it may stem from an earlier cluster with the same ids.
+   */
+  public static boolean isConclusive(Objection objection, Contact contact) {
+    return objection == Objection.REMOVED && contact.sharedLog();
   }
 }

@@ -18,6 +18,20 @@ public final class ForcedStart {
   private ForcedStart() {}
 
   /**
+   * Whether the flag acts. It does so once, because a supervisor repeats a command line unasked.
+   */
+  public static boolean acts(boolean isGiven, boolean wasGivenAtLastStart) {
+    return isGiven && !wasGivenAtLastStart;
+  }
+
+  /** Whether {@link #removals} has made this entry. All other removals were requested. */
+  static boolean hasWritten(LogEntry entry) {
+    return entry.requestId().equals(RequestId.NONE)
+        && entry.payload() instanceof LogEntry.Payload.Reconfigure step
+        && step.change() instanceof Membership.Change.Remove;
+  }
+
+  /**
    * Returns the entries that leave {@code self} as the only member, unless it is that already. The
    * others are lost for good and cannot vote on their removal, so it is written as if they had. The
    * whole local log then counts as committed, because any of it may have been acknowledged (spec

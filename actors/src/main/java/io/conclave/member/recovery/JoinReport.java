@@ -12,6 +12,26 @@ import java.util.Set;
  */
 public sealed interface JoinReport {
   /**
+   * Returns this report as the response of the member at {@code peerUrls}. A cached address may
+   * lead to another process, whose lack of data says nothing about that member.
+   */
+  default JoinReport from(List<String> peerUrls) {
+    boolean isOfOther =
+        switch (this) {
+          case Empty process -> !process.peerUrls().equals(peerUrls);
+          case Running member ->
+              !member.plan().isEmpty()
+                  && member.members().stream()
+                      .noneMatch(
+                          entry ->
+                              entry.id().equals(member.self())
+                                  && entry.peerUrls().equals(peerUrls));
+          default -> false;
+        };
+    return isOfOther ? new Unknown("its address leads to a member with other peer URLs") : this;
+  }
+
+  /**
    * A process that waits on an empty data directory.
    *
    * @param ticket the random id under which this process, and no later one, would join
@@ -27,6 +47,8 @@ public sealed interface JoinReport {
    * @param plan as for {@link Empty} while its cluster has never had a leader, and otherwise ""
    * @param members the committed configuration
    * @param verdicts its decisions on the empty processes that it has found
+   * @param declared the peer URLs without an entry at which it expects a member; none from 1.2.0
+   * @param isBlocked whether it has no leader, and refuses a peer or is refused by one
    */
   record Running(
       long clusterId,
@@ -35,8 +57,19 @@ public sealed interface JoinReport {
       String plan,
       List<ClusterMember> members,
       Set<MemberId> removed,
-      List<Verdict> verdicts)
+      List<Verdict> verdicts,
+      List<List<String>> declared,
+      boolean isBlocked)
       implements JoinReport {
+    boolean declares(List<String> peerUrls) {
+      return declared.contains(peerUrls)
+          || members.stream().anyMatch(entry -> entry.peerUrls().equals(peerUrls));
+    }
+
+    boolean has(MemberId id) {
+      return members.stream().anyMatch(entry -> entry.id().equals(id));
+    }
+
     Optional<Verdict> verdictOn(MemberId ticket) {
       return verdicts.stream().filter(verdict -> verdict.ticket().equals(ticket)).findFirst();
     }

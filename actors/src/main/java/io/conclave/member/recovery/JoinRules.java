@@ -13,10 +13,11 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Decides how a process with {@code --auto-join} starts. {@link Admissions} decides for the members
- * that already run. The comments name the rows of ADR 18.
+ * that already run. ADR 18 explains the rules.
  */
 public final class JoinRules {
   private JoinRules() {}
@@ -53,7 +54,7 @@ public final class JoinRules {
     if (running.stream().anyMatch(peer -> peer.removed().contains(self.ticket()))) {
       return new Step.RenewTicket();
     }
-    // J2. A follower may lag, and show an entry as unused whose member has run since.
+    // A follower may lag, and show an entry as unused whose member has run since.
     Optional<Running> leader = running.stream().filter(Running::leads).findFirst();
     if (leader.isPresent()) {
       return leader.get().members().stream()
@@ -73,7 +74,7 @@ public final class JoinRules {
     peers.forEach(
         (name, report) ->
             obstacle(self, report).ifPresent(text -> obstacles.add(name + " " + text)));
-    if (running.stream().anyMatch(peer -> peer.plan().isEmpty())) { // J3
+    if (running.stream().anyMatch(peer -> peer.plan().isEmpty())) {
       return new Step.Hold(Wait.JOIN_LACKS_LEADER, String.join("; ", obstacles));
     }
     if (!mayFound) {
@@ -86,19 +87,48 @@ public final class JoinRules {
     if (obstacles.isEmpty() && running.size() >= Membership.quorumOf(peers.size() + 1)) {
       obstacles.add("a quorum has founded the cluster, and is electing a leader");
     }
-    return obstacles.isEmpty() // J1
+    return obstacles.isEmpty()
         ? new Step.Found()
         : new Step.Hold(Wait.JOIN_LACKS_FOUNDERS, String.join("; ", obstacles));
   }
 
-  /** Whether the member {@code id} was removed, and its URLs have a new entry (J6). */
-  public static boolean isAddedAgain(
-      long clusterId, MemberId id, List<String> peerUrls, Collection<JoinReport> peers) {
-    return running(peers).stream()
-        .filter(
-            peer -> peer.leads() && peer.clusterId() == clusterId && peer.removed().contains(id))
-        .flatMap(leader -> leader.members().stream())
-        .anyMatch(entry -> entry.peerUrls().equals(peerUrls));
+  /**
+   * The member whose files a data directory holds.
+   *
+   * @param objectors the peers whose refusals it has stored
+   */
+  public record Stored(
+      long clusterId, MemberId id, List<String> peerUrls, Set<MemberId> objectors) {}
+
+  /**
+   * Whether a member that does not run sets its files aside, and joins like an empty one. It does
+   * so if a working quorum has removed or refused it, and still declares its peer URLs.
+   */
+  public static boolean joinsAgain(Stored self, Collection<JoinReport> reports) {
+    List<Running> peers = running(reports);
+    List<Running> leaders = peers.stream().filter(Running::leads).toList();
+    return !leaders.isEmpty()
+        && leaders.stream()
+            .allMatch(leader -> refuses(leader, self) && isDeclared(self, leader, peers));
+  }
+
+  private static boolean refuses(Running leader, Stored member) {
+    return (leader.clusterId() == member.clusterId() && leader.removed().contains(member.id()))
+        || member.objectors().stream().anyMatch(leader::has);
+  }
+
+  private static boolean isDeclared(Stored member, Running leader, List<Running> peers) {
+    return peers.stream()
+        .filter(peer -> leader.has(peer.self()))
+        .allMatch(peer -> peer.declares(member.peerUrls()));
+  }
+
+  /**
+   * Whether a member may be forced while {@code peer} runs. A supervisor keeps the older copies of
+   * volumes running, so they must not prevent the start from the newest.
+   */
+  public static boolean mayForceBeside(JoinReport peer, Set<MemberId> ownObjectors) {
+    return ownObjectors.isEmpty() && peer instanceof Running member && member.isBlocked();
   }
 
   /**

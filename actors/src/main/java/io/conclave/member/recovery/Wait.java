@@ -17,8 +17,8 @@ public enum Wait {
       1,
       "has refused a peer that started on another data directory or an old copy: check the volume"
           + " of that peer, which the log names. If its latest directory is lost, keep its files"
-          + " and replace it, or without a leader follow \"Quorum lost for good\" in"
-          + " docs/recovery.md"),
+          + " and replace it. Without a leader, start a member that no peer refuses with"
+          + " --force-new-cluster: see \"Quorum lost for good\" in docs/recovery.md"),
   OVERRULED_PEER(
       2,
       "has overruled a stale peer that refused it, because the majority was restored or set up anew"
@@ -96,6 +96,11 @@ public enum Wait {
   /** Returns whether this is a state of a move in place. A member is in at most one of them. */
   public boolean isOfMove() {
     return this == MOVE_LACKS_MAJORITY || this == MOVE_LACKS_DATA || this == MOVE_CONFLICT;
+  }
+
+  /** Returns whether this member refuses a peer or is refused, and neither has prevailed. */
+  public boolean isOfRefusal() {
+    return this == REFUSED_BY_PEER || this == REFUSES_PEER;
   }
 
   public static long toBits(Set<Wait> waits) {

@@ -1,5 +1,5 @@
 /**
- * Decides which side is right when members disagree, by the table of ADR 18. Start at {@code
+ * Decides which side is right when members disagree, by the rules of ADR 18. Start at {@code
  * DirectoryRules} and {@code StateRules}. It may use {@code raft} and the key space, but no actor,
  * clock or file.
  */

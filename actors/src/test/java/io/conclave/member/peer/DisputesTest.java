@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.member.recovery.DirectoryRules;
+import io.conclave.member.recovery.Holdings;
 import io.conclave.member.recovery.NewestWrite;
 import io.conclave.member.recovery.Wait;
 import io.conclave.raft.core.MemberId;
@@ -298,7 +299,7 @@ final class DisputesTest {
               introduction,
               () ->
                   new DirectoryRules.Evidence(
-                      written.getOrDefault(id, NewestWrite.NONE), false, false),
+                      Holdings.of(written.getOrDefault(id, NewestWrite.NONE)), false, false),
               this,
               unused -> {});
     }
@@ -315,7 +316,7 @@ final class DisputesTest {
       pending.add(
           () -> {
             if (running.containsKey(to) && !cutLink.containsAll(List.of(id, to))) {
-              running.get(to).handshakes.received(envelope, MemberId.NONE);
+              running.get(to).handshakes.received(envelope);
             }
           });
     }

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.conclave.base.Bytes;
 import io.conclave.base.MalformedData;
 import io.conclave.keyspace.key.ValueName;
+import io.conclave.member.recovery.Holdings;
 import io.conclave.member.recovery.NewestWrite;
 import io.conclave.metrics.Metrics;
 import io.conclave.raft.codec.GoldenValues;
@@ -80,11 +81,23 @@ final class PeerEnvelopeCodecTest {
     messages.put(
         "refused-with-data",
         new PeerMessage.Refused(
-            DATA_DIR, BOOT, IdentityRefusal.OLD_COPY, "old", Optional.of(new NewestWrite(5, 6))));
+            DATA_DIR,
+            BOOT,
+            IdentityRefusal.OLD_COPY,
+            "old",
+            Optional.of(Holdings.of(new NewestWrite(5, 6)))));
     messages.put("note-refused-too", new PeerMessage.Note(new HandshakeNote.RefusedToo(ONE)));
     messages.put("note-behind", new PeerMessage.Note(new HandshakeNote.Behind()));
     messages.put("note-overruled", new PeerMessage.Note(new HandshakeNote.Overruled(ONE)));
     messages.put("note-starts", new PeerMessage.Note(new HandshakeNote.Starts(Lineage.NONE)));
+    var forced = new Holdings(new NewestWrite(5, 6), Holdings.LastChange.FORCED_START, -1);
+    messages.put(
+        "refused-by-forced",
+        new PeerMessage.Refused(
+            DATA_DIR, BOOT, IdentityRefusal.REMOVED, "gone", Optional.of(forced)));
+    messages.put(
+        "note-removal-overruled", new PeerMessage.Note(new HandshakeNote.RemovalOverruled(ONE)));
+    messages.put("note-removed-too", new PeerMessage.Note(new HandshakeNote.RemovedToo(ONE)));
     Map<String, PeerEnvelope> samples = new LinkedHashMap<>();
     Origin origin = new Origin(0x00ff00ff00ff00ffL, ONE, DATA_DIR, BOOT, 1L << 40);
     messages.forEach(

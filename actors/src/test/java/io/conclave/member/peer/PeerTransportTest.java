@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.loopback.FreePort;
 import io.conclave.member.recovery.DirectoryRules;
+import io.conclave.member.recovery.Holdings;
 import io.conclave.member.recovery.NewestWrite;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
@@ -296,7 +297,9 @@ final class PeerTransportTest {
                             directory,
                             recovered,
                             introduction,
-                            () -> new DirectoryRules.Evidence(NewestWrite.SOME, false, false),
+                            () ->
+                                new DirectoryRules.Evidence(
+                                    Holdings.of(NewestWrite.SOME), false, false),
                             post,
                             peer -> news.add(directory.peer(peer).orElseThrow()));
                     return Behaviors.receiveMessage(
@@ -361,7 +364,7 @@ final class PeerTransportTest {
       Behavior<PeerEnvelope> greetings =
           Behaviors.receiveMessage(
               envelope -> {
-                handshakes.tell(new Order(each -> each.received(envelope, MemberId.NONE)));
+                handshakes.tell(new Order(each -> each.received(envelope)));
                 return Behaviors.same();
               });
       Adapter.spawn(getContext(), greetings, "peers");

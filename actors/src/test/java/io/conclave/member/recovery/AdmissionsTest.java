@@ -80,7 +80,9 @@ final class AdmissionsTest {
     assertTrue(refused().getFirst().consents(), "a process of 1.2.0 waits for the consent");
     var ofOlderLeader = new Verdict(process.ticket(), MemberId.NONE, false, "no proof");
     for (List<Verdict> verdicts : List.of(List.<Verdict>of(), List.of(ofOlderLeader))) {
-      var report = new Running(1, new MemberId(1), true, "", members(), Set.of(), verdicts);
+      var report =
+          new Running(
+              1, new MemberId(1), true, "", members(), Set.of(), verdicts, List.of(), false);
       Map<String, JoinReport> peers = Map.of("m1", report);
       assertEquals(new Step.Join(OLD, report), JoinRules.next(process, false, true, peers));
       for (Empty other : List.of(process("m2", 2, 20), process("m3", 4, 40))) {
@@ -141,6 +143,44 @@ final class AdmissionsTest {
     assertInstanceOf(Step.Hold.class, JoinRules.next(process, true, false, other));
     assertInstanceOf(Step.Hold.class, JoinRules.next(process, true, true, equal));
     assertInstanceOf(Step.Hold.class, JoinRules.next(process, false, false, equal));
+  }
+
+  @Test
+  void aMemberThatAnOperatorRemovedStaysOutUntilItIsDeclaredAgain() {
+    reachable.add(OLD);
+    rounds();
+    assertFalse(joinsAgain(Set.of(), leader, follower), "nobody refuses it");
+    assertFalse(
+        joinsAgain(Set.of(new MemberId(9)), leader, follower), "only a stranger refuses it");
+    assertTrue(joinsAgain(Set.of(new MemberId(2)), leader, follower));
+
+    membership = membership.after(new Change.Remove(OLD));
+    assertFalse(joinsAgain(Set.of(new MemberId(2)), leader, follower));
+    assertFalse(joinsAgain(Set.of(), admissions(), follower), "only one voter has restarted");
+    assertTrue(joinsAgain(Set.of(), admissions(), admissions()));
+
+    membership =
+        membership.after(new Change.Add(new Membership.Member(new MemberId(4), "", urls(3), true)));
+    assertTrue(joinsAgain(Set.of(), leader, follower));
+  }
+
+  private boolean joinsAgain(Set<MemberId> objectors, Admissions first, Admissions second) {
+    return JoinRules.joinsAgain(
+        new JoinRules.Stored(1, OLD, urls(3), objectors),
+        List.of(report(1, first), report(2, second)));
+  }
+
+  private Running report(int self, Admissions state) {
+    return new Running(
+        1,
+        new MemberId(self),
+        self == 1,
+        "",
+        members(),
+        membership.removed(),
+        List.of(),
+        state.declared(),
+        false);
   }
 
   private void assertObjection(String part) {
@@ -210,7 +250,15 @@ final class AdmissionsTest {
     public JoinReport ask(ClusterMember member) {
       return followerHasFlag
           ? new Running(
-              1, member.id(), false, "", members(), membership.removed(), followersVerdicts)
+              1,
+              member.id(),
+              false,
+              "",
+              members(),
+              membership.removed(),
+              followersVerdicts,
+              List.of(),
+              false)
           : new JoinReport.Manual(members());
     }
 

@@ -49,6 +49,7 @@ public final class AdmissionService implements Admissions.Port {
   private final boolean isTakenOver;
 
   private volatile List<Verdict> verdicts = List.of();
+  private volatile List<List<String>> declared = List.of();
   private List<Candidate> candidates = List.of();
   private String loggedFailure = "";
   private boolean hasWarnedOfProof;
@@ -88,7 +89,9 @@ public final class AdmissionService implements Admissions.Port {
             isUnused() ? protocol.plan() : "",
             tree.members(),
             tree.membership().removed(),
-            verdicts));
+            verdicts,
+            declared,
+            !view.hasLeader() && published.waits().stream().anyMatch(Wait::isOfRefusal)));
   }
 
   private boolean hasRecovered() {
@@ -159,6 +162,7 @@ public final class AdmissionService implements Admissions.Port {
     verdicts.stream()
         .filter(verdict -> !verdict.consents() && !before.contains(verdict))
         .forEach(this::logObjection);
+    declared = admissions.declared();
     if (admissions.delays()) {
       published.waits().add(Wait.DELAYS_REPLACEMENT);
     } else {

@@ -3,53 +3,85 @@ package io.conclave.node.autojoin;
 import io.conclave.member.recovery.JoinReport;
 import io.conclave.member.recovery.JoinRules;
 import io.conclave.node.directory.DataDirectory;
-import io.conclave.node.directory.DataLayout;
 import io.conclave.node.directory.Identity;
 import io.conclave.node.directory.NearbyEtcdData;
+import io.conclave.node.directory.OneTimeFlags;
+import io.conclave.node.directory.PinFile;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.node.log.StartupLog;
 import io.conclave.persistence.disk.DataFile;
 import io.conclave.persistence.disk.DurableFiles;
+import io.conclave.raft.core.MemberId;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** Makes sure that a member joins only on an empty data directory, without deleting any data. */
 public final class JoinDirectory {
   private JoinDirectory() {}
 
-  /** Renames the files of a removed member if its peer URLs belong to a successor that is down. */
-  public static void setAsideIfAddedAgain(NodeSettings settings, StartupLog log)
+  /**
+   * Sets the files of a member aside that a working quorum refuses but declares, and returns
+   * whether it did. The member must not run in this process.
+   */
+  public static boolean setAsideIfRefused(NodeSettings settings, StartupLog log)
       throws StartRefused {
-    DataLayout layout = DataDirectory.layoutOf(settings);
-    if (layout.separateJournal().isPresent() || settings.forceNewCluster()) {
-      return;
+    if (OneTimeFlags.forces(settings)) {
+      return false;
     }
     try (DataDirectory directory = DataDirectory.open(settings)) {
       Identity old = directory.identity().orElseThrow();
       var protocol = new JoinProtocol(settings);
       List<String> urls = ownUrls(settings);
-      // This process does not listen yet, so a response at its URLs is the successor's.
-      if (JoinRules.isAddedAgain(old.clusterId(), old.member(), urls, protocol.survey().values())
-          && protocol.ask(urls) instanceof JoinReport.Unknown) {
-        // The result is a data directory of its own, which 'conclavectl backup' can read.
-        Path kept = layout.root().resolve("removed-" + old.member());
-        DurableFiles.createDirectories(kept);
-        Files.move(layout.member(), DataFile.MEMBER.in(kept));
-        DurableFiles.forceDirectory(kept);
-        DurableFiles.forceDirectory(layout.root());
-        log.warn(
-            "member %s was removed, and its peer URL was added again: its files are now in %s, which you may delete"
-                .formatted(old.member(), kept));
+      var stored = new JoinRules.Stored(old.clusterId(), old.member(), urls, objectors(directory));
+      // This process does not listen, so a response at its URLs is that of a successor.
+      if (!JoinRules.joinsAgain(stored, protocol.survey().values())
+          || !(protocol.ask(urls) instanceof JoinReport.Unknown)) {
+        return false;
       }
+      log.warn(
+          "a working quorum refuses member %s, which now joins under a new id: its files are in %s, and may hold writes that the cluster lacks"
+              .formatted(old.member(), directory.setAside()));
+      return true;
     } catch (IOException e) {
       throw StartRefused.because(
-          "cannot move the files of the removed member aside: %s", StartRefused.problemOf(e));
+          "cannot move the files of the refused member aside: %s", StartRefused.problemOf(e));
     }
+  }
+
+  /** Returns a test of peer URLs for whether their member may run during a forced start. */
+  public static Predicate<List<String>> mayRunBesideForced(
+      NodeSettings settings, DataDirectory directory) throws StartRefused {
+    Set<MemberId> objectors = objectors(directory);
+    return urls ->
+        settings.autoJoin().isPresent()
+            && JoinRules.mayForceBeside(new JoinProtocol(settings).ask(urls), objectors);
+  }
+
+  /** Refuses to force an empty directory, unless the flag has only stayed and the cluster runs. */
+  public static void refuseForcing(NodeSettings settings) throws StartRefused {
+    if (settings.forceNewCluster() && !findsLeader(settings)) {
+      throw StartRefused.because(
+          "--force-new-cluster needs data, but %s is empty: give the flag to the member that has"
+              + " data",
+          settings.dataDirectory());
+    }
+  }
+
+  /** Whether one of the other members leads a cluster. */
+  public static boolean findsLeader(NodeSettings settings) {
+    return new JoinProtocol(settings)
+        .survey().values().stream()
+            .anyMatch(report -> report instanceof JoinReport.Running peer && peer.leads());
+  }
+
+  private static Set<MemberId> objectors(DataDirectory directory) throws StartRefused {
+    return new PinFile(directory).load().refusals().keySet();
   }
 
   /** Refuses a directory that cannot be written, or that has the remains of a member. */

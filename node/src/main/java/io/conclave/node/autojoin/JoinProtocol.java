@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.MapperFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.member.recovery.Admissions.Candidate;
@@ -54,7 +55,7 @@ final class JoinProtocol {
 
   private final NodeSettings settings;
 
-  private record Signed(JoinReport report, String signature) {}
+  record Signed(JoinReport report, String signature) {}
 
   JoinProtocol(NodeSettings settings) {
     this.settings = settings;
@@ -104,7 +105,9 @@ final class JoinProtocol {
 
   private Map<String, JoinReport> askAll(Map<String, List<String>> urlsByName) {
     Map<String, JoinReport> reports = new TreeMap<>();
-    inParallel(urlsByName.entrySet(), peer -> Map.entry(peer.getKey(), ask(peer.getValue())))
+    inParallel(
+            urlsByName.entrySet(),
+            peer -> Map.entry(peer.getKey(), ask(peer.getValue()).from(peer.getValue())))
         .forEach(report -> reports.put(report.getKey(), report.getValue()));
     return reports;
   }
@@ -121,9 +124,7 @@ final class JoinProtocol {
   private Optional<Candidate> challengeOne(List<String> urls) {
     String query = CHALLENGE + UUID.randomUUID();
     Signed response = fetch(urls, PATH + "?" + query);
-    if (!(response.report() instanceof Empty process)
-        || !process.peerUrls().equals(urls)
-        || process.ticket().isNone()) {
+    if (!(response.report().from(urls) instanceof Empty process) || process.ticket().isNone()) {
       return Optional.empty();
     }
     byte[] given = Bytes.utf8(response.signature()).toArray();
@@ -194,12 +195,15 @@ final class JoinProtocol {
         "");
   }
 
-  private static Signed decode(String body) {
+  static Signed decode(String body) {
     Signed foreign = unknown("another program listens at its peer URL");
     try {
       JsonNode json = JSON.readTree(body);
-      if (json.hasNonNull("running")) {
-        return new Signed(JSON.treeToValue(json.get("running"), Running.class), "");
+      if (json.get("running") instanceof ObjectNode running) {
+        // Release 1.2.0 lacks these fields.
+        running.putIfAbsent("declared", running.arrayNode());
+        running.putIfAbsent("isBlocked", running.booleanNode(false));
+        return new Signed(JSON.treeToValue(running, Running.class), "");
       }
       return json.hasNonNull("empty")
           ? new Signed(

@@ -5,6 +5,7 @@ import io.conclave.net.http.MemberUrl;
 import io.conclave.node.directory.DataDirectory;
 import io.conclave.node.directory.Identity;
 import io.conclave.node.directory.NearbyEtcdData;
+import io.conclave.node.directory.OneTimeFlags;
 import io.conclave.node.directory.PeerUrls;
 import io.conclave.node.flags.Flag;
 import io.conclave.node.flags.FlagValues;
@@ -203,6 +204,11 @@ public record Bootstrap(
     }
 
     @Override
+    public long restoreFlags() {
+      return new OneTimeFlags(directory.member()).restoreFlags();
+    }
+
+    @Override
     public Beginning beginning() {
       if (identity().formed()) {
         return new Beginning.AlreadyBegun();
@@ -218,11 +224,14 @@ public record Bootstrap(
 
     @Override
     public void formed() {
-      forced.set(false);
-      if (identity().formed()) {
-        return;
-      }
       try {
+        if (forced.get()) {
+          new OneTimeFlags(directory.member()).recordForce(true);
+          forced.set(false);
+        }
+        if (identity().formed()) {
+          return;
+        }
         directory.write(identity().asFormed());
         Files.deleteIfExists(directory.member().resolveSibling(DataFile.DISCOVERY.fileName));
       } catch (IOException e) {

@@ -3,6 +3,7 @@ package io.conclave.node.bootstrap;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.node.directory.DataDirectory;
 import io.conclave.node.directory.Identity;
+import io.conclave.node.directory.OneTimeFlags;
 import io.conclave.node.directory.PeerUrls;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
@@ -12,6 +13,8 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /**
  * Runs the startup checks of a member whose data directory already has an identity. It determines
@@ -45,12 +48,16 @@ public final class RestartChecks {
    *     use
    */
   public static ArteryAddress address(
-      NodeSettings settings, DataDirectory directory, StartupLog log)
+      NodeSettings settings,
+      DataDirectory directory,
+      Predicate<List<String>> mayRunBesideForced,
+      StartupLog log)
       throws IOException, StartRefused {
-    return new RestartChecks(settings, directory, log).address();
+    return new RestartChecks(settings, directory, log).address(mayRunBesideForced);
   }
 
-  private ArteryAddress address() throws IOException, StartRefused {
+  private ArteryAddress address(Predicate<List<String>> mayRunBesideForced)
+      throws IOException, StartRefused {
     PeerUrls known = PeerUrls.read(directory.member()).orElse(PeerUrls.NONE);
     List<MemberUrl> advertised = settings.advertisePeerUrls();
     boolean given = settings.advertisePeerUrlsGiven();
@@ -64,13 +71,16 @@ public final class RestartChecks {
     if (given) {
       refuseOther(known.otherOwner(identity.member(), advertised));
     }
-    if (settings.forceNewCluster()) {
-      refuseIfOthersRun(known);
+    boolean forces = OneTimeFlags.forces(settings);
+    if (forces) {
+      var others = new TreeMap<>(known.byMember());
+      others.values().removeIf(mayRunBesideForced);
+      refuseIfOthersRun(new PeerUrls(others));
     }
     List<MemberUrl> own = known.of(identity.member());
     boolean isAlone = known.byMember().size() <= 1 && !identity.joined();
     if (known.byMember().size() > 1
-        && !settings.forceNewCluster()
+        && !forces
         && settings.listenPeerUrls().stream().allMatch(MemberUrl::isUnix)) {
       throw StartRefused.because("--listen-peer-urls: %s", MemberUrl.PEERS_NEED_TCP);
     }
@@ -98,7 +108,7 @@ public final class RestartChecks {
       return;
     }
     int founders = settings.initialCluster().members().size();
-    if (known.byMember().size() == 1 && founders > 1) {
+    if (known.byMember().size() == 1 && founders > 1 && settings.autoJoin().isEmpty()) {
       log.warn(
           ("--initial-cluster names %d members and is ignored: %s belongs to a single-member"
                   + " cluster, and the flag applies only to an empty data directory")

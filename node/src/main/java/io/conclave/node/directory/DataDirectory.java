@@ -336,6 +336,22 @@ public final class DataDirectory implements AutoCloseable {
     discardUnformed();
   }
 
+  /**
+   * Moves the member's files to a subdirectory, which is a data directory of its own that {@code
+   * conclavectl backup} can read. A separate journal goes to a subdirectory of that name on its own
+   * disk. This object must then be closed.
+   */
+  public Path setAside() throws IOException {
+    Path kept =
+        FileSteps.unused(
+            layout.root().resolve("removed-" + identity.orElseThrow().member()).toString());
+    FileSteps.PLAIN.moveInto(kept, List.of(member));
+    FileSteps.PLAIN.moveInto(
+        FileSteps.unused(journal.resolve(kept.getFileName()).toString()),
+        MemberFiles.journalFiles(journal));
+    return kept;
+  }
+
   /** Releases the locks, as the end of the process also does. */
   @Override
   public void close() throws IOException {

@@ -30,8 +30,16 @@ final class JoinProtocolTest {
     var verdict = new JoinReport.Verdict(new MemberId(7), new MemberId(4), true, "no");
     var report =
         new JoinReport.Running(
-            1, self.id(), true, "p", List.of(self), Set.of(new MemberId(3)), List.of(verdict));
-    assertJson(
+            1,
+            self.id(),
+            true,
+            "p",
+            List.of(self),
+            Set.of(new MemberId(3)),
+            List.of(verdict),
+            List.of(),
+            false);
+    String released =
         """
         {"running": {"clusterId": 1, "self": {"value": 2}, "leads": true, "plan": "p",
           "members": [{"id": {"value": 2}, "name": "a", "peerUrls": ["http://127.0.0.1:2380"],
@@ -39,7 +47,10 @@ final class JoinProtocolTest {
           "removed": [{"value": 3}],
           "verdicts": [{"ticket": {"value": 7}, "replaces": {"value": 4}, "standby": true,
             "objection": "no"}]}}
-        """,
+        """;
+    assertEquals(report, JoinProtocol.decode(released).report());
+    assertJson(
+        released.replace("]}}", "], \"declared\": [], \"isBlocked\": false}}"),
         JoinProtocol.response(report));
   }
 

@@ -67,7 +67,8 @@ final class RestartChecksTest {
   }
 
   private String address(String... advertised) throws Exception {
-    return RestartChecks.address(settings(advertised), directory, log.log()).toString();
+    return RestartChecks.address(settings(advertised), directory, urls -> false, log.log())
+        .toString();
   }
 
   private StartRefused refused(String... advertised) {
@@ -186,11 +187,14 @@ final class RestartChecksTest {
     var start = (Request.Start) CommandLine.read(flags, Map.of(), log.log());
     NodeSettings settings = NodeSettings.from(start.values(), log.log());
     know(Map.of(SELF, List.of("unix://p:0")));
-    assertEquals("localhost:1", RestartChecks.address(settings, directory, log.log()).toString());
+    assertEquals(
+        "localhost:1",
+        RestartChecks.address(settings, directory, urls -> false, log.log()).toString());
     know(Map.of(SELF, List.of("unix://p:0"), OTHER, List.of(peer.url())));
     var refused =
         assertThrows(
-            StartRefused.class, () -> RestartChecks.address(settings, directory, log.log()));
+            StartRefused.class,
+            () -> RestartChecks.address(settings, directory, urls -> false, log.log()));
     assertTrue(refused.getMessage().contains("only over TCP"));
   }
 }

@@ -64,6 +64,26 @@ final class DataDirectoryTest {
   }
 
   @Test
+  void filesThatAreSetAsideKeepTheirSeparateJournalAndReplaceNothing() throws Exception {
+    Path journal = temporary.resolve("journal");
+    NodeSettings settings = settings("--wal-dir", journal.toString());
+    for (String name : List.of("removed-fffffffffffffffe", "removed-fffffffffffffffe2")) {
+      try (DataDirectory directory = DataDirectory.open(settings)) {
+        directory.discardUnformed();
+        directory.write(identity().asFormed());
+        Files.createDirectory(journal.resolve("0000000001"));
+        assertEquals(root.resolve(name), directory.setAside());
+      }
+      assertEquals(DataDirectory.Content.NOTHING, DataDirectory.contentOf(settings));
+      try (DataDirectory kept =
+          DataDirectory.open(
+              DataLayout.of(root.resolve(name), Optional.of(journal.resolve(name))))) {
+        assertEquals(Optional.of(identity().asFormed()), kept.identity());
+      }
+    }
+  }
+
+  @Test
   void onlyTheOwnerCanLookInside() throws Exception {
     try (DataDirectory directory = DataDirectory.open(settings())) {
       directory.write(identity());

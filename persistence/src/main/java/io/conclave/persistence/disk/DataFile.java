@@ -16,6 +16,8 @@ public enum DataFile {
   IDENTITY("identity"), // the member that owns the data
   PINS("pins"), // the peers' known identities
   STARTS("starts"), // this directory's earlier starts
+  FORCED("forced"), // if the last start had --force-new-cluster
+  RESTORED("restored"), // a digest of the --restore-from and the token that created the member
   PEER_URLS("peer-urls"), // the members' last known peer URLs
   ORIGIN("origin"), // what decides the TLS rules
   JOURNAL("journal"), // unless --wal-dir is set

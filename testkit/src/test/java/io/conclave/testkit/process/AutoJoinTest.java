@@ -61,6 +61,18 @@ class AutoJoinTest {
           DurableFiles.list(third.dataDirectory()).stream()
               .anyMatch(kept -> Files.exists(kept.resolve("member/identity"))));
 
+      // An old copy of a current member joins without a supervisor.
+      second.kill();
+      IdentityTest.copy(second.dataDirectory(), old);
+      cluster.start(second, flags);
+      awaitVoter(cluster, second);
+      second.kill();
+      DurableFiles.deleteTree(second.dataDirectory());
+      Files.move(old, second.dataDirectory());
+      cluster.start(second, flags);
+      cluster.awaitFact("the new id", () -> second.log().contains("joining cluster"));
+      awaitVoter(cluster, second);
+
       second.kill();
       third.kill();
       for (MemberProcess lost : List.of(second, third)) {

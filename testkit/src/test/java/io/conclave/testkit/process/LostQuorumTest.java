@@ -116,7 +116,9 @@ class LostQuorumTest {
     lost.startAll();
     for (MemberProcess member : lost.others(newest)) {
       assertEquals(OptionalInt.of(13), member.awaitExit(ProcessCluster.PATIENCE), member::logTail);
-      assertTrue(member.log().contains("newest copy with --force-new-cluster"), member::logTail);
+      assertTrue(
+          member.log().contains("--force-new-cluster, because it has the newest copy"),
+          member::logTail);
     }
     lost.close();
     lost.start(newest, "--force-new-cluster");
@@ -141,18 +143,21 @@ class LostQuorumTest {
     String members = ProcessCluster.ask(survivor, "/v2/members");
     assertEquals(1, JSON.readTree(members).path("members").size(), members);
 
-    // The cluster grows again, and a start without the flag keeps the new member.
+    // The cluster grows again, and a flag that stays keeps the new member.
     MemberProcess fourth = lost.prepareOneMore();
     Members.of(survivor).add(fourth);
     lost.join(fourth, List.of(survivor));
     fourth.awaitReady();
     lost.awaitFact("a note of where the fourth is", () -> notes(survivor, fourth));
+    fourth.kill();
+    lost.start(fourth, "--force-new-cluster");
+    assertEquals(OptionalInt.of(1), fourth.awaitExit(ProcessCluster.PATIENCE));
+    assertTrue(fourth.log().contains("one of them still runs"), fourth::log);
     survivor.kill();
     lost.start(survivor, "--force-new-cluster");
-    assertEquals(OptionalInt.of(1), survivor.awaitExit(ProcessCluster.PATIENCE));
-    assertTrue(survivor.log().contains("one of them still runs"), survivor::log);
-    lost.start(survivor);
-    survivor.awaitReady();
+    lost.awaitFact("the warning", () -> survivor.log().contains("removes no member now"));
+    lost.start(fourth);
+    lost.awaitReady(List.of(survivor, fourth));
     Keys.of(fourth).set("after", "2");
     assertEquals(Optional.of("2"), Keys.of(survivor).quorumGet("after"));
 

@@ -8,6 +8,7 @@ import io.conclave.member.recovery.Admissions.Candidate;
 import io.conclave.member.recovery.JoinReport;
 import io.conclave.member.recovery.JoinReport.Running;
 import io.conclave.member.recovery.JoinReport.Verdict;
+import io.conclave.member.recovery.Wait;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership.Change;
 import io.conclave.raft.core.Proposal;
@@ -74,7 +75,10 @@ final class AdmissionRun implements Admissions.Port {
             isUnused() ? JoiningMachines.PLAN : "",
             tree.members(),
             tree.membership().removed(),
-            verdicts)
+            verdicts,
+            admissions.map(Admissions::declared).orElse(List.of()),
+            member.loop.core().leader().isNone()
+                && member.loop.waits().stream().anyMatch(Wait::isOfRefusal))
         : new JoinReport.Unknown("it is recovering");
   }
 

@@ -24,6 +24,7 @@ public final class JoinCheckTest {
     public Optional<String> apply(long seed) {
       return violations(JoinPlan.undisturbed(3))
           .findFirst()
+          .or(() -> violations(wrongAddresses()).findFirst())
           .or(() -> violations(wipedFounders()).findFirst())
           .or(() -> violations(crashes()).findFirst())
           .or(() -> violations(samplesOfFive()).findFirst());
@@ -63,6 +64,19 @@ public final class JoinCheckTest {
   @Tag("nightly")
   void plantedFaultsAreFound() throws IOException {
     RecoveryRulesTest.assertFound("join-mutants", Search.class);
+  }
+
+  @Test
+  @Tag("campaign")
+  void theAddressOfEachMemberLeadsToAnother() {
+    check(wrongAddresses());
+  }
+
+  private static List<JoinPlan> wrongAddresses() {
+    return JoinPlan.undisturbed(3).stream()
+        .flatMap(plan -> plan.disturbed(0).stream())
+        .filter(plan -> plan.mishap() == JoinPlan.Mishap.WRONG_ADDRESS)
+        .toList();
   }
 
   private static List<JoinPlan> crashes() {

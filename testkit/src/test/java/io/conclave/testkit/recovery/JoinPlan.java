@@ -22,7 +22,7 @@ record JoinPlan(
     RUNNING
   }
 
-  /** What entitles the empty members to join. */
+  /** How the empty members are admitted. */
   enum Admission {
     LISTED,
     /** They are declared only by their entries in the cluster. */
@@ -38,6 +38,8 @@ record JoinPlan(
     OUTAGE,
     /** The victim is cut off for the time of an outage. */
     PARTITION,
+    /** During an outage of the victim, its address leads to the next machine. */
+    WRONG_ADDRESS,
     /** All machines crash. */
     POWER_CUT,
     /** The victim restarts on an empty directory. */
@@ -88,7 +90,7 @@ record JoinPlan(
               case NONE -> false;
               case POWER_CUT -> place == 0;
               case OLD_VOLUME -> !founds() && directories.get(place) == Kind.EMPTY;
-              case CRASH, OUTAGE, PARTITION, WIPE -> true;
+              case CRASH, OUTAGE, PARTITION, WRONG_ADDRESS, WIPE -> true;
             };
         for (int at = 0; applies && at <= steps; at++) {
           plans.add(new JoinPlan(directories, start, admission, each, place, at));

@@ -131,6 +131,7 @@ final class JoinTrial {
     int victim = plan.victim();
     if (cluster.millis() >= returnMillis) {
       returnMillis = Long.MAX_VALUE;
+      machines.misdirected.clear();
       if (!machines.cutOff.remove(victim)) {
         cluster.start(victim);
       }
@@ -143,7 +144,10 @@ final class JoinTrial {
       case NONE -> {}
       case CRASH -> cluster.start(victim);
       case POWER_CUT -> places().forEach(cluster::start);
-      case OUTAGE -> {
+      case OUTAGE, WRONG_ADDRESS -> {
+        if (plan.mishap() == Mishap.WRONG_ADDRESS) {
+          machines.misdirected.put(victim, (victim + 1) % plan.size());
+        }
         cluster.kill(victim);
         returnMillis = cluster.millis() + PAUSE_SECONDS * 1000L;
       }

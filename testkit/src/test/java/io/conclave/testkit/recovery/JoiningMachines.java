@@ -1,6 +1,7 @@
 package io.conclave.testkit.recovery;
 
 import io.conclave.member.recovery.Admissions.Candidate;
+import io.conclave.member.recovery.ForcedStart;
 import io.conclave.member.recovery.JoinReport;
 import io.conclave.member.recovery.JoinReport.Empty;
 import io.conclave.member.recovery.JoinReport.Running;
@@ -36,6 +37,8 @@ final class JoiningMachines {
   /** The ids under which processes have joined, in order. */
   final List<MemberId> joined = new ArrayList<>();
 
+  final List<Volume> setAside = new ArrayList<>();
+
   int foundings;
   private int decisions;
   private final Machines machines;
@@ -57,14 +60,16 @@ final class JoiningMachines {
   JoiningMachines(Machines machines) {
     this.machines = machines;
     machines.afterTick = this::takeTurns;
+    machines.running.forEach(
+        (place, member) -> services.put(place, new AdmissionRun(this, member)));
   }
 
   static List<String> urls(int place) {
     return List.of("http://" + Machines.address(place));
   }
 
-  private static int placeOf(List<String> urls) {
-    return Integer.parseInt(urls.getFirst().substring("http://m:".length())) - 1;
+  private int placeOf(List<String> urls) {
+    return machines.reachedAt(urls.getFirst());
   }
 
   long millis() {
@@ -86,12 +91,44 @@ final class JoiningMachines {
 
   void start(int place) {
     kill(place);
+    if (mustSetAside(place)) {
+      setAside.add(machines.volumes.get(place));
+      machines.exits.remove(place);
+      empty.add(place);
+    }
     if (empty.contains(place)) {
       waiting.put(place, new Newcomer(newReport(place, false)));
     } else {
       machines.start(place);
-      services.put(place, new AdmissionRun(this, machines.running.get(place)));
+      if (machines.running.containsKey(place)) {
+        services.put(place, new AdmissionRun(this, machines.running.get(place)));
+      }
     }
+  }
+
+  /** Starts the members that have ended by themselves, as a supervisor does. */
+  void supervise() {
+    List.copyOf(machines.exits.keySet()).stream()
+        .filter(place -> !empty.contains(place))
+        .forEach(this::start);
+  }
+
+  private boolean mustSetAside(int place) {
+    Volume volume = machines.volumes.get(place);
+    return !empty.contains(place)
+        && !ForcedStart.acts(machines.forceFlags.contains(place), volume.hadForceFlag)
+        && JoinRules.joinsAgain(
+            new JoinRules.Stored(
+                volume.clusterId, volume.member, urls(place), volume.pins.refusals().keySet()),
+            survey(place).values());
+  }
+
+  private Map<String, JoinReport> survey(int place) {
+    Map<String, JoinReport> peers = new TreeMap<>();
+    IntStream.range(0, machines.volumes.size())
+        .filter(other -> other != place)
+        .forEach(other -> peers.put("m" + other, ask(place, urls(other)).from(urls(other))));
+    return peers;
   }
 
   void kill(int place) {
@@ -117,6 +154,9 @@ final class JoiningMachines {
       return Optional.empty();
     }
     waiting.get(placeOf(urls)).challengedMillis = millis();
+    if (!process.peerUrls().equals(urls)) {
+      return Optional.empty();
+    }
     return Optional.of(new Candidate(process, !unproven.contains(placeOf(urls))));
   }
 
@@ -138,18 +178,15 @@ final class JoiningMachines {
 
   private void advance(int place, Newcomer process) {
     if (process.decided.isPresent()) {
+      process.decided.get().hadForceFlag = machines.forceFlags.contains(place);
       machines.volumes.set(place, process.decided.get());
       empty.remove(place);
       start(place);
       decisions++;
       return;
     }
-    Map<String, JoinReport> peers = new TreeMap<>();
-    IntStream.range(0, machines.volumes.size())
-        .filter(other -> other != place)
-        .forEach(other -> peers.put("m" + other, ask(place, urls(other))));
     boolean wasChallenged = millis() - process.challengedMillis < CHALLENGE_MILLIS;
-    switch (JoinRules.next(process.self, true, wasChallenged, peers)) {
+    switch (JoinRules.next(process.self, true, wasChallenged, survey(place))) {
       case Step.Found() -> {
         foundings++;
         process.self = newReport(place, true);

@@ -8,6 +8,7 @@ import io.conclave.member.peer.PeerEnvelope;
 import io.conclave.member.peer.PeerEnvelopeCodec;
 import io.conclave.member.peer.PeerLane;
 import io.conclave.member.peer.PeerMessage;
+import io.conclave.member.recovery.Holdings;
 import io.conclave.member.recovery.NewestWrite;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -37,6 +38,15 @@ final class Machines {
   /** The places that exchange no messages with the others. */
   final Set<Integer> cutOff = new TreeSet<>();
 
+  /** For each place whose address leads to another machine, the place of that machine. */
+  final Map<Integer, Integer> misdirected = new TreeMap<>();
+
+  /** The places that have {@code --force-new-cluster} among their flags. */
+  final Set<Integer> forceFlags = new TreeSet<>();
+
+  /** How far the wall clock of each machine is ahead. */
+  final Map<Integer, Long> skewMillis = new TreeMap<>();
+
   Runnable afterTick = () -> {};
   Runnable afterTask = () -> {};
   long nanos;
@@ -58,7 +68,11 @@ final class Machines {
 
   void start(int place) {
     exits.remove(place);
+    volumes.get(place).prepareStart(forceFlags.contains(place));
     running.put(place, new MemberRun(this, place));
+    if (exits.containsKey(place)) {
+      kill(place);
+    }
   }
 
   void kill(int place) {
@@ -97,12 +111,17 @@ final class Machines {
     }
   }
 
+  int reachedAt(String address) {
+    int meant = Integer.parseInt(address.substring(address.lastIndexOf(':') + 1)) - 1;
+    return misdirected.getOrDefault(meant, meant);
+  }
+
   boolean connects(int from, int to) {
     return !cutOff.contains(from) && !cutOff.contains(to);
   }
 
   void send(MemberRun from, String address, PeerLane lane, PeerEnvelope envelope) {
-    int to = Integer.parseInt(address.substring("m:".length())) - 1;
+    int to = reachedAt(address);
     Optional<PeerEnvelope> sent =
         released.contains(from.place) || released.contains(to)
             ? asReleased(envelope, released.contains(to))
@@ -143,7 +162,7 @@ final class Machines {
             refusal.boot(),
             refusal.why(),
             "refused",
-            neverYields ? Optional.of(NewestWrite.NONE) : Optional.empty());
+            neverYields ? Optional.of(Holdings.of(NewestWrite.NONE)) : Optional.empty());
     return Optional.of(new PeerEnvelope(envelope.origin(), envelope.receiver(), 0, plain));
   }
 }

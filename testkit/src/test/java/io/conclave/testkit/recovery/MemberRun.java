@@ -17,6 +17,7 @@ import io.conclave.member.loop.MemberPort;
 import io.conclave.member.loop.Request;
 import io.conclave.member.peer.Boot;
 import io.conclave.member.peer.IdentityRefusal;
+import io.conclave.member.peer.Lineage;
 import io.conclave.member.peer.Origin;
 import io.conclave.member.peer.PeerDirectory;
 import io.conclave.member.peer.PeerEnvelope;
@@ -89,8 +90,14 @@ final class MemberRun implements MemberPort, AgreementPort, PeerHandshakes.Effec
                 new MemberLoop.Intervals(Machines.TICK_NANOS, SECOND, SECOND, 3 * SECOND)),
             directory,
             new MemberLoop.Start(
-                volume.log(), volume.snapshotTree, volume.pins, Machines.address(place)),
-            new Clocks(() -> machines.nanos, () -> machines.nanos / 1_000_000),
+                volume.log(),
+                volume.snapshotTree,
+                volume.pins,
+                Machines.address(place),
+                volume.restoreFlags),
+            new Clocks(
+                () -> machines.nanos,
+                () -> machines.nanos / 1_000_000 + machines.skewMillis.getOrDefault(place, 0L)),
             this,
             this,
             machines.random.split());
@@ -175,12 +182,13 @@ final class MemberRun implements MemberPort, AgreementPort, PeerHandshakes.Effec
   public void save(Snapshot snapshot) {
     volume.snapshot = Optional.of(snapshot.meta());
     volume.snapshotTree = snapshot.tree();
+    volume.dropEntriesBefore(snapshot.firstKept());
     soon(member -> member.snapshotSaved(1));
   }
 
   @Override
   public void save(Pins pins) {
-    volume.pins = pins;
+    volume.pins = pins.withLineage(Lineage.decode(pins.lineage().encode()));
     machines.diskWrites++;
     soon(member -> member.pinsSaved(true));
   }

@@ -66,7 +66,9 @@ final class Oracle {
       return Optional.of("an acknowledged write was destroyed");
     }
     boolean isGivenUp =
-        hasForked || Collections.frequency(plan.directories(), Kind.RESTORED) > plan.size() / 2;
+        hasForked
+            || (isRestoredOnPurpose()
+                && Collections.frequency(plan.directories(), Kind.RESTORED) > plan.size() / 2);
     List<Integer> holders =
         isGivenUp ? List.of() : present().filter(place -> is(place, Kind.CURRENT)).toList();
     if (holders.stream()
@@ -92,7 +94,7 @@ final class Oracle {
     boolean isCurrent = isMajority(place -> is(place, Kind.CURRENT));
     boolean mustServe =
         isCurrent
-            || isMajority(place -> is(place, Kind.RESTORED))
+            || (isRestoredOnPurpose() && isMajority(place -> is(place, Kind.RESTORED)))
             || isMajority(laterWriters::contains);
     if (mustServe && serving.isEmpty()) {
       return Optional.of("a majority with data does not serve");
@@ -123,6 +125,16 @@ final class Oracle {
     return wasExpelled && !serving.isEmpty() && !isExplained
         ? Optional.of("the majority does not report the member that it stopped")
         : Optional.empty();
+  }
+
+  /**
+   * The flags of the cluster's own restore are no decision, because a supervisor repeats them. They
+   * count only if no directory has later writes.
+   */
+  private boolean isRestoredOnPurpose() {
+    return !plan.wasRestored()
+        || plan.directories().stream()
+            .allMatch(kind -> kind == Kind.RESTORED || kind == Kind.EMPTY);
   }
 
   private boolean isOnSomeDisk(String key) {

@@ -11,6 +11,7 @@ import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.agreement.Agreement;
 import io.conclave.member.peer.Incarnation;
 import io.conclave.member.peer.Pins;
+import io.conclave.member.recovery.ForcedStart;
 import io.conclave.raft.core.BootstrapEntry;
 import io.conclave.raft.core.HardState;
 import io.conclave.raft.core.JournalEvent;
@@ -39,12 +40,36 @@ final class Volume {
   Pins pins = Pins.NONE;
   Agreement alarm = Agreement.UNCHECKED;
   boolean isCopy;
+  long restoreFlags;
+  boolean hadForceFlag;
   Optional<SnapshotMeta> snapshot = Optional.empty();
   KeySpace snapshotTree = KeySpace.initial(HISTORY);
   Optional<Volume> inspection = Optional.empty();
   private HardState hardState = HardState.INITIAL;
   private LogPosition before = LogPosition.ORIGIN;
   private final List<LogEntry> entries = new ArrayList<>();
+
+  /** What a founder begins with. The ids depend on the token and the data. */
+  enum Source {
+    NOTHING(0x10, 0x10, 0),
+    /** {@code --restore-from} with a file and a token. */
+    BACKUP(0x20, 0x20, 1),
+    /** The same flags, after a newer backup has replaced the file. */
+    NEWER_BACKUP(0x20, 0x30, 1),
+    NEW_TOKEN(0x40, 0x40, 2),
+    /** The command {@code snapshot restore}, with the file and the token of {@link #BACKUP}. */
+    COMMAND(0x20, 0x20, 0);
+
+    private final long clusterId;
+    private final long firstId;
+    private final long flags;
+
+    Source(long clusterId, long firstId, long flags) {
+      this.clusterId = clusterId;
+      this.firstId = firstId;
+      this.flags = flags;
+    }
+  }
 
   private Volume(long clusterId, MemberId member, Incarnation incarnation) {
     this.clusterId = clusterId;
@@ -54,19 +79,23 @@ final class Volume {
 
   /** Returns the directory of a founder. As in the product, a restored cluster has other ids. */
   static Volume founder(int place, int size, boolean isRestored, SplittableRandom random) {
-    long clusterId = isRestored ? 0x20 : 0x10;
+    return founder(place, size, isRestored ? Source.BACKUP : Source.NOTHING, random);
+  }
+
+  static Volume founder(int place, int size, Source source, SplittableRandom random) {
     List<Membership.Member> founders =
         IntStream.range(0, size)
             .mapToObj(
                 each ->
                     new Membership.Member(
-                        new MemberId(clusterId + each),
+                        new MemberId(source.firstId + each),
                         "m" + each,
                         List.of("http://" + Machines.address(each)),
                         false))
             .toList();
-    var volume = new Volume(clusterId, founders.get(place).id(), Incarnation.random(random));
-    if (isRestored) {
+    var volume = new Volume(source.clusterId, founders.get(place).id(), Incarnation.random(random));
+    volume.restoreFlags = source.flags;
+    if (source != Source.NOTHING) {
       Membership membership = Membership.of(founders);
       var meta =
           new SnapshotMeta(
@@ -106,6 +135,8 @@ final class Volume {
     copy.pins = pins;
     copy.alarm = alarm;
     copy.isCopy = isCopy;
+    copy.restoreFlags = restoreFlags;
+    copy.hadForceFlag = hadForceFlag;
     copy.snapshot = snapshot;
     copy.snapshotTree = snapshotTree;
     copy.hardState = hardState;
@@ -135,6 +166,20 @@ final class Volume {
       snapshot = Optional.of(restored.snapshot());
       before = restored.snapshot().position();
       entries.clear();
+    }
+  }
+
+  void prepareStart(boolean hasForceFlag) {
+    if (ForcedStart.acts(hasForceFlag, hadForceFlag)) {
+      pins = pins.withoutRefusals();
+      ForcedStart.removals(log(), member).ifPresent(this::append);
+    }
+    hadForceFlag = hasForceFlag;
+  }
+
+  void dropEntriesBefore(long index) {
+    while (!entries.isEmpty() && entries.getFirst().index() < index) {
+      before = entries.removeFirst().position();
     }
   }
 
