@@ -40,6 +40,7 @@ final class AuthLogTest {
     captured.start();
     log.setLevel(Level.INFO);
     log.addAppender(captured);
+    log.setAdditive(false); // the layout of tests would print binary patterns unescaped
     apply(new AuthChange.PutUser(User.ROOT, HASH, Names.NULL, List.of(), List.of()));
     apply(new AuthChange.Switch(true));
     published.caughtUp().complete(null);
@@ -49,6 +50,7 @@ final class AuthLogTest {
   void detach() {
     log.detachAppender(captured);
     log.setLevel(null);
+    log.setAdditive(true);
   }
 
   private void apply(AuthChange change) {
