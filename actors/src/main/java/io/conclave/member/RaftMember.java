@@ -35,6 +35,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -73,6 +74,10 @@ final class RaftMember implements MemberPort {
   private final MemberAccess.Session session;
   private final MemberLoop loop;
   private final ViewPublisher view;
+
+  /** The index of the last snapshot that was logged as unreadable. Its offer is repeated often. */
+  private final AtomicLong unreadableSnapshot = new AtomicLong();
+
   private final CompactionLog compactions = new CompactionLog();
   private RoleBehavior behavior;
   private boolean begun;
@@ -376,9 +381,13 @@ final class RaftMember implements MemberPort {
     try {
       return environment.journals().snapshots().offer(saved);
     } catch (IOException failed) {
-      log(LOG.atWarn(), saved.position())
-          .setCause(failed)
-          .log("could not read a snapshot to offer it to a follower");
+      if (unreadableSnapshot.getAndSet(saved.position().index()) != saved.position().index()) {
+        log(LOG.atWarn(), saved.position())
+            .setCause(failed)
+            .log(
+                "could not read a snapshot to offer it to a follower, so a newer one will be sent:"
+                    + " check the disk");
+      }
       return Optional.empty();
     }
   }

@@ -1,7 +1,10 @@
 package io.conclave.member.loop;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.peer.LocalPeer;
 import io.conclave.member.peer.PeerLane;
 import io.conclave.member.peer.PeerMessage.SnapshotOffer;
@@ -15,6 +18,7 @@ import io.conclave.raft.core.SnapshotMeta;
 import io.conclave.raft.core.Stamp;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -51,6 +55,18 @@ final class MemberSnapshotsTest {
     assertEquals(0, offers());
     offer();
     assertEquals(1, offers());
+  }
+
+  @Test
+  void anUnreadableSnapshotIsReplaced() {
+    snapshots.found(Optional.of(OFFER), follower.id());
+    assertFalse(wantsSnapshotSoon());
+    snapshots.found(Optional.empty(), follower.id());
+    assertTrue(wantsSnapshotSoon());
+  }
+
+  private boolean wantsSnapshotSoon() {
+    return IntStream.range(0, 30).anyMatch(heartbeat -> snapshots.isWanted(KeySpace.initial(10)));
   }
 
   private void offer() {

@@ -2,6 +2,7 @@ package io.conclave.persistence.snapshot;
 
 import io.conclave.base.Bytes;
 import io.conclave.member.peer.PeerMessage.SnapshotOffer;
+import io.conclave.persistence.disk.DamagedData;
 import io.conclave.persistence.values.ValueLog;
 import io.conclave.raft.core.LogPosition;
 import java.io.IOException;
@@ -38,6 +39,11 @@ final class ServedSnapshots {
     private final SnapshotExport export;
     private long usedNanos = System.nanoTime();
 
+    /**
+     * Whether a read has failed. Nothing more is sent until an offer has verified the file again.
+     */
+    private boolean failed;
+
     private Open(SnapshotExport export) {
       this.export = export;
     }
@@ -54,25 +60,34 @@ final class ServedSnapshots {
    * @throws IOException if the file or one of its values is damaged or unreadable
    */
   Optional<SnapshotOffer> offer(LogPosition position) throws IOException {
-    return opened(position).map(SnapshotExport::offer);
+    closeIfFailed(position);
+    return opened(position).map(held -> held.export.offer());
   }
 
   Optional<Bytes> read(LogPosition position, long offset, int length) throws IOException {
-    Optional<SnapshotExport> found =
-        opened(position).filter(export -> offset >= 0 && offset < export.offer().sizeBytes());
+    Optional<Open> found =
+        opened(position).filter(held -> offset >= 0 && offset < held.export.offer().sizeBytes());
     synchronized (this) {
-      return found.isEmpty() ? Optional.empty() : Optional.of(found.get().read(offset, length));
+      if (found.isEmpty() || found.get().failed) {
+        return Optional.empty();
+      }
+      try {
+        return Optional.of(found.get().export.read(offset, length));
+      } catch (IOException unreadable) {
+        found.get().failed = true;
+        throw unreadable;
+      }
     }
   }
 
-  private synchronized Optional<SnapshotExport> ifOpen(LogPosition position) {
+  private synchronized Optional<Open> ifOpen(LogPosition position) {
     Optional<Open> held = Optional.ofNullable(open.get(position));
     held.ifPresent(found -> found.usedNanos = System.nanoTime());
-    return held.map(found -> found.export);
+    return held;
   }
 
-  private Optional<SnapshotExport> opened(LogPosition position) throws IOException {
-    Optional<SnapshotExport> held = ifOpen(position);
+  private Optional<Open> opened(LogPosition position) throws IOException {
+    Optional<Open> held = ifOpen(position);
     if (held.isPresent()) {
       return held;
     }
@@ -92,26 +107,38 @@ final class ServedSnapshots {
       synchronized (this) {
         open.put(name.position(), opened);
       }
-      closeLater(name.position());
+      closeLater(name.position(), opened);
     } catch (NoSuchFileException deletedMeanwhile) {
       // The leader offers a newer snapshot instead.
+    } catch (DamagedData damage) {
+      // Its advice to replace the member does not apply, because a new snapshot is enough.
+      throw new IOException(name + ": " + damage.finding());
     }
   }
 
-  private void closeLater(LogPosition position) {
+  private void closeLater(LogPosition position, Open held) {
     Executor later =
         CompletableFuture.delayedExecutor(
             IDLE_SECONDS, TimeUnit.SECONDS, Thread::startVirtualThread);
-    later.execute(() -> closeIfIdle(position));
+    later.execute(() -> closeIfIdle(position, held));
   }
 
-  private synchronized void closeIfIdle(LogPosition position) {
-    Open held = open.get(position);
+  private synchronized void closeIfIdle(LogPosition position, Open held) {
     if (System.nanoTime() - held.usedNanos < TimeUnit.SECONDS.toNanos(IDLE_SECONDS)) {
-      closeLater(position);
+      closeLater(position, held);
+    } else {
+      close(position, held);
+    }
+  }
+
+  private synchronized void closeIfFailed(LogPosition position) {
+    ifOpen(position).filter(held -> held.failed).ifPresent(held -> close(position, held));
+  }
+
+  private void close(LogPosition position, Open held) {
+    if (!open.remove(position, held)) {
       return;
     }
-    open.remove(position);
     try {
       held.export.close();
     } catch (IOException failed) {

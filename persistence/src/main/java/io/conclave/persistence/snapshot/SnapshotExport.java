@@ -5,7 +5,6 @@ import static java.nio.file.StandardOpenOption.READ;
 import io.conclave.base.Bytes;
 import io.conclave.base.UnreadableValue;
 import io.conclave.member.peer.PeerMessage.SnapshotOffer;
-import io.conclave.persistence.disk.DamagedData;
 import io.conclave.persistence.values.Handle;
 import io.conclave.persistence.values.ValueLog;
 import java.io.IOException;
@@ -31,6 +30,7 @@ final class SnapshotExport {
   private static final int RENDERED_MAX = 4;
 
   private final FileChannel channel;
+  private final UnchangedFile source;
   private final SnapshotFile file;
   private final ValueLog values;
   private final Runnable hold;
@@ -46,8 +46,10 @@ final class SnapshotExport {
    */
   private record Piece(byte kind, long fileOffset, int length, long ordinal) {}
 
-  private SnapshotExport(FileChannel channel, SnapshotFile file, ValueLog values) {
+  private SnapshotExport(
+      FileChannel channel, UnchangedFile source, SnapshotFile file, ValueLog values) {
     this.channel = channel;
+    this.source = source;
     this.file = file;
     this.values = values;
     this.hold = values.hold(file.values().files());
@@ -62,7 +64,9 @@ final class SnapshotExport {
     FileChannel channel = FileChannel.open(path, READ);
     SnapshotExport export = null;
     try {
-      export = new SnapshotExport(channel, SnapshotReader.verify(path), values);
+      // The checksums come first, so that they describe the bytes that are then verified.
+      var source = new UnchangedFile(path, channel);
+      export = new SnapshotExport(channel, source, SnapshotReader.verify(path), values);
       if (!export.file.values().files().isEmpty()) {
         export.index();
       }
@@ -81,7 +85,7 @@ final class SnapshotExport {
     long size = 0;
     long ordinal = 0;
     for (long at = SnapshotFile.BEGIN; at < SnapshotFile.BEGIN + file.offer().sizeBytes(); ) {
-      ByteBuffer header = readFile(at, SnapshotFile.HEADER_BYTES).asBuffer();
+      ByteBuffer header = source.read(at, SnapshotFile.HEADER_BYTES).asBuffer();
       Piece piece = new Piece(header.get(), at + header.limit(), header.getInt(), ordinal);
       pieces.put(size, piece);
       List<Bytes> parts = render(piece);
@@ -97,7 +101,7 @@ final class SnapshotExport {
 
   /** Returns the header and the content of each piece that {@code piece} becomes. */
   private List<Bytes> render(Piece piece) throws IOException {
-    Bytes content = readFile(piece.fileOffset, piece.length);
+    Bytes content = source.read(piece.fileOffset, piece.length);
     List<Bytes> parts = new ArrayList<>();
     switch (piece.kind) {
       case SnapshotFile.HANDLES -> {
@@ -137,7 +141,7 @@ final class SnapshotExport {
   Bytes read(long offset, int length) throws IOException {
     long end = Math.min(offset + length, offer.sizeBytes());
     if (pieces.isEmpty()) {
-      return readFile(SnapshotFile.BEGIN + offset, (int) (end - offset));
+      return source.read(SnapshotFile.BEGIN + offset, (int) (end - offset));
     }
     ByteBuffer chunk = ByteBuffer.allocate((int) (end - offset));
     while (chunk.hasRemaining()) {
@@ -160,17 +164,6 @@ final class SnapshotExport {
       rendered.pollFirstEntry();
     }
     return bytes;
-  }
-
-  private Bytes readFile(long offset, int length) throws IOException {
-    ByteBuffer buffer = ByteBuffer.allocate(length);
-    while (buffer.hasRemaining()) {
-      if (channel.read(buffer, offset + buffer.position()) < 0) {
-        throw new DamagedData(
-            "Snapshot " + file.path() + " was truncated while it was being sent.");
-      }
-    }
-    return Bytes.adopt(buffer.array());
   }
 
   void close() throws IOException {

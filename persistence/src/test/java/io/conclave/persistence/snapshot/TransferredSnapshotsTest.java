@@ -14,7 +14,6 @@ import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.member.peer.PeerMessage.SnapshotOffer;
 import io.conclave.member.peer.SnapshotFiles.Incoming;
-import io.conclave.persistence.disk.DamagedData;
 import io.conclave.persistence.disk.DiskReserve;
 import io.conclave.persistence.disk.DurableFiles;
 import io.conclave.raft.core.LogPosition;
@@ -23,11 +22,14 @@ import io.conclave.raft.core.Stamp;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Two snapshot directories; the test carries the chunks. */
 final class TransferredSnapshotsTest {
@@ -163,6 +165,25 @@ final class TransferredSnapshotsTest {
     assertEquals(tree, receiver.receivedTree(META));
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aSnapshotThatIsDamagedAfterItsOfferIsNotOfferedAgain(boolean truncated) throws IOException {
+    save(12, 40);
+    SnapshotOffer offer = sender.offer(META).orElseThrow();
+    Path file = SnapshotDirectory.names(sending).getFirst().in(sending);
+    byte[] intact = Files.readAllBytes(file);
+    byte[] flipped = intact.clone();
+    flipped[CHUNK + 100] ^= 1;
+    Files.write(file, truncated ? Arrays.copyOf(intact, CHUNK + 100) : flipped);
+    assertThrows(IOException.class, () -> chunk(CHUNK));
+    assertEquals(Optional.empty(), sender.read(META.position(), 0, CHUNK));
+    assertThrows(IOException.class, () -> sender.offer(META));
+
+    Files.write(file, intact);
+    assertEquals(Optional.of(offer), sender.offer(META));
+    assertTrue(transfer(offer));
+  }
+
   @Test
   void anySavedSnapshotIsServedAlsoIfItWasNotOffered() throws IOException {
     save(12, 40);
@@ -179,8 +200,9 @@ final class TransferredSnapshotsTest {
     byte[] content = Files.readAllBytes(file);
     content[content.length / 2] ^= 1;
     Files.write(file, content);
-    assertThrows(DamagedData.class, () -> sender.offer(META));
-    assertThrows(DamagedData.class, () -> sender.read(META.position(), 0, CHUNK));
+    String reason = assertThrows(IOException.class, () -> sender.offer(META)).getMessage();
+    assertTrue(reason.endsWith("has a wrong checksum."), reason);
+    assertThrows(IOException.class, () -> sender.read(META.position(), 0, CHUNK));
   }
 
   @Test
