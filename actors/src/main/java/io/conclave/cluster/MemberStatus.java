@@ -70,6 +70,8 @@ public record MemberStatus(
     DIFFERS("differs"),
     /** 1 while the members have different data and no majority agrees; otherwise absent. */
     NO_MAJORITY("noMajority"),
+    /** 1 while an added member serves no clients because it has no vote yet. */
+    AWAITS_PROMOTION("awaitsPromotion"),
     /** The waiting states of the member, one bit for each; absent if it has none. */
     WAITS("waits"),
     /** 1 if the member runs with {@code --hold-version}, and otherwise 0. */

@@ -63,6 +63,9 @@ public final class StatusSampler implements Supplier<MemberStatus> {
       case NO_MAJORITY -> figures.put(Figure.NO_MAJORITY, 1L);
       case UNCHECKED, AGREES -> {}
     }
+    if (raft.awaitsPromotion().get()) {
+      figures.put(Figure.AWAITS_PROMOTION, 1L);
+    }
     if (!raft.waits().isEmpty()) {
       figures.put(Figure.WAITS, Wait.toBits(raft.waits()));
     }

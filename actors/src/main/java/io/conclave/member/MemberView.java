@@ -9,7 +9,8 @@ import io.conclave.raft.core.Role;
  * @param leader {@link MemberId#NONE} if none is known
  * @param leaderSinceMillis Unix time at which this leader became known, 0 if none ever was
  * @param appliedIndex index of the newest entry applied to the published tree
- * @param ready whether the member has published its attributes and the cluster version is set
+ * @param ready whether the member has published its attributes and awaits no promotion, and the
+ *     cluster version is set
  */
 public record MemberView(
     MemberId self,

@@ -36,10 +36,12 @@ import java.util.concurrent.ConcurrentHashMap;
  * @param agreement the result of the latest comparison with the other members
  * @param stall why this member makes no progress, if one of its disks is the cause
  * @param waits the states in which this member waits for an operator or a peer; thread-safe
+ * @param awaitsPromotion whether this member has been added, and has not caught up because it has
+ *     no vote yet
  * @param replication replication statistics
  * @param caughtUp completes once the tree holds everything that was known to be committed when the
  *     member started, or when it was added if it joins; before that, the tree lacks acknowledged
- *     writes
+ *     writes. A joining member must also have its vote, unless it is a standby
  * @param founded completes once the member has caught up and, in a new cluster, a quorum of the
  *     founders has started; before that the v3 API cannot be served
  */
@@ -55,6 +57,7 @@ public record Publications(
     Published<Agreement> agreement,
     Published<Optional<Stall>> stall,
     Set<Wait> waits,
+    Published<Boolean> awaitsPromotion,
     ReplicationStats replication,
     CompletableFuture<Void> caughtUp,
     CompletableFuture<Void> founded) {
@@ -75,6 +78,7 @@ public record Publications(
         new Published<>(Agreement.UNCHECKED),
         new Published<>(Optional.empty()),
         ConcurrentHashMap.newKeySet(),
+        new Published<>(false),
         new ReplicationStats(),
         new CompletableFuture<>(),
         new CompletableFuture<>());

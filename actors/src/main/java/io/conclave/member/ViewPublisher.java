@@ -53,7 +53,9 @@ final class ViewPublisher {
     // Until the log reaches the entry that added this member, its commit index is no measure of
     // having caught up.
     this.joins =
-        core.lastPosition().index() == 0 || core.membership().member(core.self()).isEmpty();
+        core.lastPosition().index() == 0
+            || core.membership().member(core.self()).isEmpty()
+            || core.membership().awaitsPromotion(core.self());
   }
 
   void stepped(Input input, RaftCore core) {
@@ -135,7 +137,15 @@ final class ViewPublisher {
     RaftCore core = loop.core();
     long appliedIndex = loop.applied().position().index();
     boolean isChecked = setup.published().caughtUp().isDone() || !loop.awaitsFirstCheck();
-    boolean ready = loop.isReady() && isChecked;
+    // In etcd, an added member that responds has a vote, so scripts then stop the next member.
+    boolean awaitsPromotion =
+        joins
+            && !setup.published().caughtUp().isDone()
+            && loop.applied().tree().membership().awaitsPromotion(core.self());
+    if (awaitsPromotion != setup.published().awaitsPromotion().get()) {
+      setup.published().awaitsPromotion().set(awaitsPromotion);
+    }
+    boolean ready = loop.isReady() && isChecked && !awaitsPromotion;
     if (joins ? ready : appliedIndex >= recoveredCommit && isChecked) {
       setup.published().caughtUp().complete(null);
       if (!loop.isFounding()) {

@@ -29,9 +29,10 @@ final class ClusterMembershipTest {
       assertTrue(first.tree().membership().isLearner(second.id));
       first.put("/meanwhile", "2");
       second.start();
+      var atStart = second.published().caughtUp().thenApply(done -> second.tree().membership());
+      assertTrue(LoopbackMember.get(atStart).isVoter(second.id), "it serves only with a vote");
       cluster.awaitReady();
       cluster.awaitEverywhere("/before", "1");
-      await("promotion", () -> second.tree().membership().isVoter(second.id));
       second.put("/through-the-new-one", "3");
       cluster.awaitEverywhere("/through-the-new-one", "3");
       second.kill();

@@ -1,5 +1,6 @@
 package io.conclave.api;
 
+import io.conclave.diagnosis.Diagnosis;
 import io.conclave.member.MemberReply;
 import io.conclave.member.Publications;
 import io.conclave.member.agreement.Agreement;
@@ -197,6 +198,9 @@ public final class Probes implements RequestHandler {
   private String localProblem() {
     if (gateways.agreement().differs()) {
       return Agreement.REFUSAL;
+    }
+    if (published.awaitsPromotion().get()) {
+      return Diagnosis.AWAITS_PROMOTION;
     }
     if (published.caughtUp().isDone() && awaitsAuth.getAsBoolean()) {
       return AWAITS_AUTH;

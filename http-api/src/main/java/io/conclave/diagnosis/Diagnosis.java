@@ -32,6 +32,10 @@ public record Diagnosis(State state, String headline, List<String> findings, Lis
   /** The path at which a member serves its diagnosis, also with v2 off. */
   public static final String PATH = "/v2/stats/cluster";
 
+  /** The reason why a member that was added as a voter serves no client yet. */
+  public static final String AWAITS_PROMOTION =
+      "starting: the member gets its vote when it keeps up with the leader";
+
   private static final String HEALTHY_VERDICT = "Healthy";
   private static final Duration CLOCK_OFF_MAX = Duration.ofSeconds(3);
   private static final Duration CERTIFICATE_LEFT_MIN = Duration.ofDays(30);
@@ -283,6 +287,12 @@ public record Diagnosis(State state, String headline, List<String> findings, Lis
       findings.add(
           ("%s has other data than another member, and no majority agrees (alarm CORRUPT): follow"
                   + " \"No majority agrees\" in docs/recovery.md.")
+              .formatted(name));
+    }
+    if (status.get(Figure.AWAITS_PROMOTION).orElse(0) > 0) {
+      findings.add(
+          ("%s has no vote and serves no clients until it keeps up with the leader: stop no"
+                  + " other member meanwhile. If this lasts, check its disk and network.")
               .formatted(name));
     }
     long damaged = status.get(Figure.DAMAGED_VALUES).orElse(0);

@@ -224,6 +224,13 @@ final class DiagnosisTest {
   }
 
   @Test
+  void aMemberThatAwaitsItsPromotionIsAFinding() {
+    var status = new MemberStatus(Role.FOLLOWER, "", Map.of(Figure.AWAITS_PROMOTION, 1L), Map.of());
+    List<String> findings = Diagnosis.of(with(well(2), running(3, status, 0))).findings();
+    assertTrue(findings.getFirst().contains("stop no other member"), findings.toString());
+  }
+
+  @Test
   void membersWithDifferentDataAreAtRisk() {
     for (Figure figure : List.of(Figure.DIFFERS, Figure.NO_MAJORITY)) {
       MemberReport other =

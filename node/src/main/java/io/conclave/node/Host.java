@@ -29,7 +29,8 @@ interface Host extends ExitHandler {
 
   /**
    * Called on a thread that may block, when the journal has been read and clients can connect,
-   * whether or not there is a quorum.
+   * whether or not there is a quorum. A member that is being added must also have caught up, which
+   * includes its promotion.
    */
   default void listening() {}
 

@@ -83,6 +83,10 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
   private final Relocation relocation;
   private final RouteSearch routeSearch;
   private final MessageStreams messages;
+
+  /** Whether the member joined a running cluster. One that moves from etcd may precede a quorum. */
+  private final boolean wasAdded;
+
   private volatile List<ClusterMember> savedMembers = List.of();
 
   /** Chains the tasks that use the peer URL file, so that they run one at a time. */
@@ -148,6 +152,9 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
     super(context);
     this.timers = timers;
     this.member = member;
+    this.wasAdded =
+        member.directory().identity().orElseThrow().joined()
+            && !DataDirectory.layoutOf(member.settings()).isTakenOver();
     member.host().starting(context.getSystem());
     this.routeSearch =
         new RouteSearch(member.settings(), member.directory().identity().orElseThrow());
@@ -331,7 +338,7 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
     MemberView view = published.view().get();
     // A ready member is not checked again, so it must be reported in this check at the latest.
     boolean recovered = view.ready() || !published.now().get().equals(ClusterNow.UNKNOWN);
-    if (recovered && !listeningReported) {
+    if (recovered && !listeningReported && (!wasAdded || published.caughtUp().isDone())) {
       listeningReported = true;
       onBlocking(member.host()::listening);
     }

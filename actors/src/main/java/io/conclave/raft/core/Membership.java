@@ -121,6 +121,11 @@ public record Membership(NavigableMap<MemberId, Member> members, NavigableSet<Me
     return member != null && member.standby();
   }
 
+  /** Whether the member is a learner that the leader promotes as soon as it has caught up. */
+  public boolean awaitsPromotion(MemberId id) {
+    return isLearner(id) && !isStandby(id);
+  }
+
   public boolean isRemoved(MemberId id) {
     return removed.contains(id);
   }

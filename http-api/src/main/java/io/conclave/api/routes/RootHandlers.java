@@ -64,7 +64,8 @@ public final class RootHandlers {
 
   /** Returns the handler for the client URLs. */
   public RequestHandler clients() {
-    return afterRecovery(forClients(new RouteHandler(routes.client(), system)));
+    RequestHandler handler = forClients(new RouteHandler(routes.client(), system));
+    return new AwaitedPromotion(gateways.published(), handler, afterRecovery(handler));
   }
 
   /** Returns the handler for HTTP at the peer URLs. */

@@ -3,6 +3,7 @@ package io.conclave.api.routes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.diagnosis.Diagnosis;
 import io.conclave.member.MemberView;
 import io.conclave.member.agreement.Agreement;
 import io.conclave.raft.core.MemberId;
@@ -132,6 +133,22 @@ final class ProbesTest {
           "200 {\"health\":\"true\",\"reason\":\"\"}", get(port, "/health?serializable=true"));
       assertEquals(
           "200 {\"health\": \"true\"}", get(alone.clientPort(), "/health?serializable=true"));
+    }
+  }
+
+  @Test
+  void aMemberThatAwaitsItsPromotionIsAliveAndGivesTheReason() throws IOException {
+    try (TestServer added = TestServer.start()) {
+      added.gateways().published().awaitsPromotion().set(true);
+      int port = added.clientPort();
+      for (String target : List.of("/readyz", "/version")) {
+        assertEquals("503 " + Diagnosis.AWAITS_PROMOTION + "\n", get(port, target), target);
+      }
+      assertTrue(get(port, "/health").startsWith("503"));
+      assertTrue(get(added.metricsPort(), "/health").contains(Diagnosis.AWAITS_PROMOTION));
+      assertEquals("200 ok\n", get(port, "/livez"));
+      assertTrue(get(port, "/health?serializable=true").startsWith("200"));
+      assertTrue(get(port, "/v2/stats/cluster").contains("stop no other member"));
     }
   }
 

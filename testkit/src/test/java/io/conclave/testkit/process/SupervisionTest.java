@@ -19,6 +19,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests how the process appears to supervisors and scripts that were written for etcd. */
 @Tag("slow")
 final class SupervisionTest {
+  private static final Map<String, String> SYSTEMD = Map.of("NOTIFY_SOCKET", "/nosuch/socket");
+
   /** Says "Terminated" of a command that has died of SIGTERM, and nothing of an exit code. */
   private static final List<String> SHELL = List.of("sh", "-c", "\"$@\"; true", "sh");
 
@@ -47,17 +49,40 @@ final class SupervisionTest {
     }
   }
 
+  /** A tool that replaces the members stops the next one after this notification. */
+  @Test
+  @Tag("nightly")
+  void anAddedMemberTellsSystemdWhenItVotes() throws Exception {
+    try (var first =
+            MemberProcess.prepare(
+                LaunchCommand.member(), "a", Files.createDirectory(home.resolve("a")));
+        var added =
+            MemberProcess.prepare(
+                LaunchCommand.member(), SYSTEMD, "b", Files.createDirectory(home.resolve("b")))) {
+      first.start(List.of());
+      first.awaitReady();
+      Members.of(first).add(added);
+      String both = "a=" + first.peerUrl() + ",b=" + added.peerUrl();
+      added.start(List.of("--initial-cluster", both, "--initial-cluster-state=existing"));
+      awaitNotification(added);
+      assertEquals("ok\n", ProcessCluster.ask(added, "/readyz/non_learner"));
+    }
+  }
+
+  private static void awaitNotification(MemberProcess member) throws Exception {
+    while (!member.log().contains("can't send the readiness notification to systemd")) {
+      member.requireAlive();
+      Thread.sleep(100);
+    }
+  }
+
   /** Otherwise a tool that starts the machines one after the other would wait for ever. */
   @Test
   void theFirstOfSeveralFoundersTellsSystemdWithoutTheOthers() throws Exception {
-    Map<String, String> systemd = Map.of("NOTIFY_SOCKET", "/nosuch/socket");
-    try (var member = MemberProcess.prepare(LaunchCommand.member(), systemd, "m", home)) {
+    try (var member = MemberProcess.prepare(LaunchCommand.member(), SYSTEMD, "m", home)) {
       String others = ",b=http://127.0.0.1:1,c=http://127.0.0.1:2";
       member.start(List.of("--initial-cluster", "m=" + member.peerUrl() + others));
-      while (!member.log().contains("can't send the readiness notification to systemd")) {
-        member.requireAlive();
-        Thread.sleep(100);
-      }
+      awaitNotification(member);
       assertFalse(member.log().contains("ready to serve"), member::logTail);
     }
   }

@@ -166,6 +166,7 @@ public final class Doctor {
                 wait ->
                     failed.add(new FailedEndpoint(url, url + " " + wait.advice() + ".", false)));
         if (!version.headers().containsKey(Wait.HEADER)
+            && !version.body().utf8().contains(Diagnosis.AWAITS_PROMOTION)
             && !version.body().utf8().contains("\"etcdserver\"")) {
           String problem =
               TlsAdvice.of(url, version)
