@@ -246,6 +246,7 @@ public final class RaftSupervisor extends AbstractMatchingBehavior<RaftSuperviso
 
   private void onSelfRefused(PeerTransport.SelfRefused refusal) {
     if (refusal.why() == IdentityRefusal.REMOVED) {
+      log(LOG.atWarn()).log(refusal.text());
       leave();
     } else {
       exitOnce(ExitCode.IDENTITY_REFUSED, refusal.text());

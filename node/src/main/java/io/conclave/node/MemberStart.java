@@ -57,7 +57,7 @@ final class MemberStart {
     boolean restoresAlone = settings.forceNewCluster() && settings.restoreFrom().isPresent();
     if (settings.autoJoin().isPresent()
         && content == DataDirectory.Content.NOTHING
-        && (!restoresAlone || JoinDirectory.findsLeader(settings))) {
+        && (!restoresAlone || JoinDirectory.findsCluster(settings))) {
       return autoJoin(values, settings, log, clocks, host);
     }
     boolean anew = content == DataDirectory.Content.MEMBER && values.startsAnew();

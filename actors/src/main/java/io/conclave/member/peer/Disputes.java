@@ -148,6 +148,16 @@ final class Disputes {
   }
 
   /**
+   * Stops a member that its flags have restored alone, and that has accepted no write. A quorum
+   * with its cluster id, and so with its token, still runs and has an entry for its address.
+   */
+  void overruledInOwnCluster(MemberId peer) {
+    if (isOnlyVoter() && own.get().data().isOnlyRestoredByFlags()) {
+      loseTo(List.of(peer), Stop::secondCluster);
+    }
+  }
+
+  /**
    * Of two sides that have removed each other, the one continues that has an entry for this
    * address.
    */

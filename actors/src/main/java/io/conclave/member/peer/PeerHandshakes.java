@@ -240,8 +240,12 @@ public final class PeerHandshakes {
     boolean isTrusted = isPinned(peer, sender.boot());
     switch (note) {
       case HandshakeNote.Starts(Lineage lineage) -> identity.descends(sender, lineage);
-      case HandshakeNote.Overruled(MemberId objector) when objector.equals(self) ->
-          disputes.overruledBy(peer, sender.boot());
+      case HandshakeNote.Overruled(MemberId objector) when objector.equals(self) -> {
+        disputes.overruledBy(peer, sender.boot());
+        if (sender.clusterId() == directory.origin().clusterId()) {
+          disputes.overruledInOwnCluster(peer);
+        }
+      }
       case HandshakeNote.RemovalOverruled(MemberId objector) when objector.equals(self) ->
           disputes.removalOverruledBy(peer, sender.boot());
       case HandshakeNote.RemovedToo(MemberId objector) when objector.equals(self) ->

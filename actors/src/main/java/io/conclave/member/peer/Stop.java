@@ -15,8 +15,17 @@ record Stop(IdentityRefusal why, String message) {
 
   /** Explains a lost dispute. {@code newest} names the objector with the newest data. */
   static Stop refused(Dispute lost, Holdings own, String newest) {
+    boolean repeatsRestore =
+        lost.why() == IdentityRefusal.REMOVED
+            && own.isOnlyRestoredByFlags()
+            && !lost.contact().sharedLog();
     String advice;
-    if (lost.why().objection() != Objection.OLDER_STATE
+    if (lost.why() == IdentityRefusal.REMOVED && !repeatsRestore) {
+      advice =
+          "Its files are intact. If it has served clients apart from that member, they hold writes"
+              + " that the cluster lacks: save them with 'conclavectl backup --data-dir DIR"
+              + " --backup-dir COPY' before you delete the directory.";
+    } else if (lost.why().objection() != Objection.OLDER_STATE
         && (!own.newest().exists() || own.isOnlyRestoredByFlags())) {
       advice =
           (own.newest().exists()
@@ -46,10 +55,6 @@ record Stop(IdentityRefusal why, String message) {
               + " continue with the data of a running quorum, move this directory aside, remove"
               + " this member and add it again.";
     }
-    boolean repeatsRestore =
-        lost.why() == IdentityRefusal.REMOVED
-            && own.isOnlyRestoredByFlags()
-            && !lost.contact().sharedLog();
     return new Stop(
         repeatsRestore ? IdentityRefusal.OTHER_DATA_DIR : lost.why(),
         "Member %s refuses this member: %s. %s".formatted(lost.objector(), lost.text(), advice));

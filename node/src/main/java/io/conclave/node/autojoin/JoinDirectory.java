@@ -65,7 +65,7 @@ public final class JoinDirectory {
 
   /** Refuses to force an empty directory, unless the flag has only stayed and the cluster runs. */
   public static void refuseForcing(NodeSettings settings) throws StartRefused {
-    if (settings.forceNewCluster() && !findsLeader(settings)) {
+    if (settings.forceNewCluster() && runningPeers(settings).noneMatch(JoinReport.Running::leads)) {
       throw StartRefused.because(
           "--force-new-cluster needs data, but %s is empty: give the flag to the member that has"
               + " data",
@@ -73,11 +73,16 @@ public final class JoinDirectory {
     }
   }
 
-  /** Whether one of the other members leads a cluster. */
-  public static boolean findsLeader(NodeSettings settings) {
+  /** Whether one of the other members runs with data. */
+  public static boolean findsCluster(NodeSettings settings) {
+    return runningPeers(settings).findAny().isPresent();
+  }
+
+  private static Stream<JoinReport.Running> runningPeers(NodeSettings settings) {
     return new JoinProtocol(settings)
         .survey().values().stream()
-            .anyMatch(report -> report instanceof JoinReport.Running peer && peer.leads());
+            .filter(JoinReport.Running.class::isInstance)
+            .map(JoinReport.Running.class::cast);
   }
 
   private static Set<MemberId> objectors(DataDirectory directory) throws StartRefused {

@@ -5,6 +5,7 @@ import io.conclave.node.directory.DataDirectory;
 import io.conclave.node.directory.Identity;
 import io.conclave.node.directory.OneTimeFlags;
 import io.conclave.node.directory.PeerUrls;
+import io.conclave.node.directory.PinFile;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.node.log.StartupLog;
@@ -155,8 +156,16 @@ public final class RestartChecks {
    * Refuses {@code --force-new-cluster} while another member runs. That member would learn that it
    * was removed and stop, possibly with data that only it has.
    */
-  private void refuseIfOthersRun(PeerUrls known) throws StartRefused {
+  private void refuseIfOthersRun(PeerUrls known) throws IOException, StartRefused {
     if (fetchFromOthers(known).isPresent()) {
+      if (settings.autoJoin().isPresent() && !new PinFile(directory).load().refusals().isEmpty()) {
+        // A supervisor would repeat this start until the right member happens to be down.
+        new OneTimeFlags(directory.member()).recordForce(true);
+        throw StartRefused.because(
+            "--force-new-cluster is on a member that a peer has refused, and another member still"
+                + " runs: force the member with the newest data. To force this one anyway, stop the"
+                + " others, and start it once without and then with the flag");
+      }
       throw StartRefused.because(
           "--force-new-cluster removes all other members, but one of them still runs: start without"
               + " the flag, or stop them first if the quorum is permanently lost");

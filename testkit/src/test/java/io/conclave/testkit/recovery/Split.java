@@ -39,6 +39,8 @@ record Split(
     RESTORE_FLAG_STAYS,
     RESTORE_FLAG_STAYS_AFTER_REPLACEMENTS,
     RESTORE_FLAG_STAYS_WITH_NEWER_FILE,
+    /** The first member lacks its volume, and its flags restore a newer file for it alone. */
+    BOTH_FLAGS_STAY,
     RESTORED_WITH_NEW_TOKEN,
     RESTORED_BY_COMMAND;
 
@@ -80,6 +82,8 @@ record Split(
         }
       }
     }
+    // With other ids and writes of its own, that member is another cluster (ADR 18, limits).
+    all.removeIf(plan -> plan.story == Story.BOTH_FLAGS_STAY && plan.writers.has(0));
     return all;
   }
 }

@@ -32,7 +32,7 @@ final class SplitHistory {
             plan.toString().hashCode());
   }
 
-  /** Returns the machines. The first has {@link Oracle#LAST_WRITE}, and some have yet to start. */
+  /** Returns the machines. One has {@link Oracle#LAST_WRITE}, and some have yet to start. */
   static Machines play(Split plan) {
     var history = new SplitHistory(plan);
     history.play();
@@ -91,6 +91,8 @@ final class SplitHistory {
         restoreMajority(Source.BACKUP);
       }
       case RESTORE_FLAG_STAYS_WITH_NEWER_FILE -> restoreMajority(Source.NEWER_BACKUP);
+      case BOTH_FLAGS_STAY ->
+          exchange(0, Volume.founder(0, 1, Source.NEWER_BACKUP, machines.random));
       case RESTORED_WITH_NEW_TOKEN -> restoreMajority(Source.NEW_TOKEN);
       case RESTORED_BY_COMMAND -> restoreMajority(Source.COMMAND);
     }

@@ -105,7 +105,8 @@ final class SplitTrial {
     boolean majorityRestarted = plan.restarted().has(1);
     return switch (plan.story()) {
       case LOST_MAJORITY, FORCED_AGAIN -> Outcome.FIRST;
-      case RESTORED_WITH_NEW_TOKEN, RESTORED_BY_COMMAND, FORCED_VOLUME_RETURNS -> Outcome.MAJORITY;
+      case RESTORED_WITH_NEW_TOKEN, RESTORED_BY_COMMAND, FORCED_VOLUME_RETURNS, BOTH_FLAGS_STAY ->
+          Outcome.MAJORITY;
       case FORCE_FLAG_STAYS -> Outcome.ALL;
       case REPLACED_VOLUMES_RETURN, VOLUME_SNAPSHOTS -> Outcome.FIRST_WAITS;
       case FORCED_IN_PARTITION -> {
