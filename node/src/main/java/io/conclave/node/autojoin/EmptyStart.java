@@ -69,7 +69,8 @@ public final class EmptyStart implements AutoCloseable {
   /**
    * Waits without a time limit.
    *
-   * @param listening called when probes can connect
+   * @param listening called once if there is no leader, because the other members may be started
+   *     only after this one. A member that joins a working cluster reports its start when it votes
    * @return the identity under which the member joins, or empty if it is to found the cluster
    */
   public Optional<Bootstrap> await(Runnable listening) throws StartRefused {
@@ -85,7 +86,7 @@ public final class EmptyStart implements AutoCloseable {
                 : probes.handle(request, target));
     server.listen(settings.allClientUrls(), settings.clientTls(), probes);
     server.listen(settings.listenMetricsUrls(), settings.clientTls(), probes);
-    listening.run();
+    boolean reported = false;
     long listeningNanos = System.nanoTime();
     long loggedNanos = System.nanoTime();
     while (true) {
@@ -114,6 +115,10 @@ public final class EmptyStart implements AutoCloseable {
             loggedNanos = began;
           }
           hold = next;
+          if (!reported && next.state() != Wait.JOIN_NOT_ADMITTED) {
+            reported = true;
+            listening.run();
+          }
         }
       }
       pause(PAUSE);
