@@ -248,29 +248,21 @@ public final class Main {
 
     @Override
     public void exit(ExitCode code, String reason) {
-      Level level = code == ExitCode.REMOVED ? Level.INFO : Level.ERROR;
-      LOG.atLevel(level).addKeyValue("exitCode", code.number()).log(reason);
-      if (code == ExitCode.REMOVED) {
-        LOG.info("the data-dir used by this member must be removed.");
-      } else {
-        StartupLog.copyToStderr(reason);
-      }
-      if (code == ExitCode.JOURNAL_FAILED) {
-        LogLevels.end();
-        Runtime.getRuntime().halt(code.number());
-      }
       // An operator who removes a serving member and adds its URL expects this process to be gone.
       boolean hasServed = member.isDone() && member.join().hasBecomeReady();
       if (settings.autoJoin().isPresent()
           && (code == ExitCode.IDENTITY_REFUSED || (code == ExitCode.REMOVED && !hasServed))) {
-        Thread.ofPlatform().name("join-again").daemon(false).start(() -> joinAgainOrEnd(code));
+        Thread.ofPlatform()
+            .name("join-again")
+            .daemon(false)
+            .start(() -> joinAgainOrEnd(code, reason));
       } else {
-        end(code.number());
+        reportAndEnd(code, reason);
       }
     }
 
     /** systemd does not restart a refused member, so the process itself begins the next start. */
-    private void joinAgainOrEnd(ExitCode code) {
+    private void joinAgainOrEnd(ExitCode code, String reason) {
       try {
         member.join().closeWithinGrace();
         member.join().ended().toCompletableFuture().orTimeout(1, TimeUnit.MINUTES).join();
@@ -281,6 +273,24 @@ public final class Main {
       } catch (StartRefused | ClusterIsFull | RuntimeException failed) {
         refuse("cannot join the cluster again: " + failed.getMessage());
         return;
+      }
+      reportAndEnd(code, reason);
+    }
+
+    private void reportAndEnd(ExitCode code, String reason) {
+      Level level = code == ExitCode.REMOVED ? Level.INFO : Level.ERROR;
+      LOG.atLevel(level).addKeyValue("exitCode", code.number()).log(reason);
+      if (code == ExitCode.REMOVED) {
+        LOG.info(
+            settings.autoJoin().isPresent()
+                ? "this member joins again at its next start if the cluster declares it"
+                : "the data-dir used by this member must be removed.");
+      } else {
+        StartupLog.copyToStderr(reason);
+      }
+      if (code == ExitCode.JOURNAL_FAILED) {
+        LogLevels.end();
+        Runtime.getRuntime().halt(code.number());
       }
       end(code.number());
     }

@@ -51,9 +51,9 @@ record Stop(IdentityRefusal why, String message) {
               + " with --force-new-cluster, because it has the newest copy that this member has"
               + " seen."
               + OTHERS_FOLLOW
-              + " That flag on this member keeps the data of this directory in service instead. To"
-              + " continue with the data of a running quorum, move this directory aside, remove"
-              + " this member and add it again.";
+              + " Forcing this member instead gives up the writes that it lacks. To continue with"
+              + " the data of a running quorum, move this directory aside, remove this member and"
+              + " add it again.";
     }
     return new Stop(
         repeatsRestore ? IdentityRefusal.OTHER_DATA_DIR : lost.why(),
