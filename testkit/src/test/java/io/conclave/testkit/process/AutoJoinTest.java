@@ -66,6 +66,7 @@ class AutoJoinTest {
       IdentityTest.copy(second.dataDirectory(), old);
       cluster.start(second, flags);
       awaitVoter(cluster, second);
+      Keys.of(second).set("newer", "1");
       second.kill();
       DurableFiles.deleteTree(second.dataDirectory());
       Files.move(old, second.dataDirectory());
