@@ -24,13 +24,12 @@ import org.bouncycastle.openpgp.bc.BcPGPObjectFactory;
 import org.bouncycastle.openpgp.operator.bc.BcPBESecretKeyDecryptorBuilder;
 import org.bouncycastle.openpgp.operator.bc.BcPGPDigestCalculatorProvider;
 import org.bouncycastle.openpgp.operator.bc.BcPublicKeyDataDecryptorFactory;
-import org.jspecify.annotations.Nullable;
 
 /** Reads OpenPGP messages and checks their integrity. Expired and revoked keys still decrypt. */
 final class Decryptor {
   private final Map<Long, PGPKeyPair> keys = new HashMap<>();
 
-  /** The keys that the passphrase did not unlock. They matter only if a file needs them. */
+  /** The keys that a passphrase did not unlock. They matter only if a file needs them. */
   private final Set<Long> locked = new HashSet<>();
 
   /** A step of the parser, which throws many kinds of exceptions for a malformed message. */
@@ -38,8 +37,12 @@ final class Decryptor {
     T run() throws IOException, PGPException;
   }
 
-  Decryptor(List<Path> keyFiles, @Nullable Path passphraseFile) throws IOException {
-    char[] passphrase = passphraseFile == null ? new char[0] : KeyFiles.passphrase(passphraseFile);
+  Decryptor(List<Path> keyFiles, List<Path> passphraseFiles) throws IOException {
+    List<char[]> passphrases = new ArrayList<>();
+    for (Path file : passphraseFiles) {
+      passphrases.add(KeyFiles.passphrase(file));
+    }
+    passphrases.add(new char[0]);
     for (Path file : keyFiles) {
       var secrets =
           KeyFiles.keys(file).stream()
@@ -53,19 +56,22 @@ final class Decryptor {
                 + " --export-secret-keys");
       }
       secrets.forEach(
-          secret -> secret.getPGPSecretKeyRing().forEach(key -> unlock(key, passphrase)));
+          secret -> secret.getPGPSecretKeyRing().forEach(key -> unlock(key, passphrases)));
     }
   }
 
-  private void unlock(PGPSecretKey key, char[] passphrase) {
+  private void unlock(PGPSecretKey key, List<char[]> passphrases) {
     if (key.isPrivateKeyEmpty() || !key.getPublicKey().isEncryptionKey()) {
       return;
     }
     var protection = new BcPBESecretKeyDecryptorBuilder(new BcPGPDigestCalculatorProvider());
-    try {
-      keys.put(key.getKeyID(), key.extractKeyPair(protection.build(passphrase)));
-    } catch (PGPException wrongPassphrase) {
-      locked.add(key.getKeyID());
+    for (char[] passphrase : passphrases) {
+      try {
+        keys.put(key.getKeyID(), key.extractKeyPair(protection.build(passphrase)));
+        return;
+      } catch (PGPException wrongPassphrase) {
+        locked.add(key.getKeyID());
+      }
     }
   }
 
@@ -108,7 +114,7 @@ final class Decryptor {
         ids.stream().anyMatch(locked::contains)
             ? "its passphrase is missing or wrong: check --passphrase-file"
             : "--decrypt-with names the wrong key";
-    throw new IOException(
+    throw new MissingKey(
         "cannot decrypt %s: it needs the secret key %s, but %s".formatted(source, needed, problem));
   }
 

@@ -115,8 +115,12 @@ final class EncryptingStore implements ObjectStore {
       files.list(name + SUFFIX, encrypted::add);
       throw encrypted.isEmpty()
           ? missing
-          : new IOException(
-              location() + " is encrypted: name the file of a secret key with --decrypt-with");
+          : new MissingKey(
+              location()
+                  + "/"
+                  + name
+                  + SUFFIX
+                  + " is encrypted: name the file of a secret key with --decrypt-with");
     }
   }
 

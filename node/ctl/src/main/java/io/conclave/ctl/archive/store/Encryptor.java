@@ -4,8 +4,13 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
+import java.util.TreeSet;
 import org.bouncycastle.bcpg.SymmetricKeyAlgorithmTags;
 import org.bouncycastle.openpgp.PGPEncryptedDataGenerator;
 import org.bouncycastle.openpgp.PGPException;
@@ -44,6 +49,35 @@ final class Encryptor {
         usable.forEach(key -> recipients.add(key.getPGPPublicKey()));
       }
     }
+  }
+
+  /** Describes the keys in these files, also if they have expired. */
+  static Recipients describe(List<Path> keyFiles) throws IOException {
+    var fingerprints = new TreeSet<String>();
+    Instant earliest = Instant.MAX;
+    for (Path file : keyFiles) {
+      for (OpenPGPCertificate certificate : KeyFiles.keys(file)) {
+        var usable = certificate.getEncryptionKeys();
+        if (usable.isEmpty()) {
+          usable = certificate.getEncryptionKeys(certificate.getLastModificationDate());
+        }
+        var keys = usable.stream().map(key -> key.getPGPPublicKey()).toList();
+        keys.forEach(
+            key ->
+                fingerprints.add(HexFormat.of().withUpperCase().formatHex(key.getFingerprint())));
+        Instant ofLastKey =
+            keys.stream().map(Encryptor::expiry).max(Instant::compareTo).orElse(Instant.MAX);
+        Instant ofPrimaryKey = expiry(certificate.getPrimaryKey().getPGPPublicKey());
+        earliest = Collections.min(List.of(earliest, ofLastKey, ofPrimaryKey));
+      }
+    }
+    return new Recipients(
+        List.copyOf(fingerprints), Optional.of(earliest).filter(Instant.MAX::isAfter));
+  }
+
+  private static Instant expiry(PGPPublicKey key) {
+    long seconds = key.getValidSeconds();
+    return seconds == 0 ? Instant.MAX : key.getCreationTime().toInstant().plusSeconds(seconds);
   }
 
   Content encrypt(String name, Path file) {

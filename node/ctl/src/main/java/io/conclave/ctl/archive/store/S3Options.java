@@ -1,9 +1,13 @@
 package io.conclave.ctl.archive.store;
 
+import java.util.regex.Pattern;
 import picocli.CommandLine.Option;
 
 /** The flags for S3. This class does not load the AWS SDK. An empty value means "not given". */
 final class S3Options {
+  /** The groups are the bucket and the prefix. */
+  static final Pattern LOCATION = Pattern.compile("s3://([\\w.-]+)(?:/+(.*?))?/*");
+
   @Option(
       names = {"--s3-endpoint", "--endpoint-url"},
       paramLabel = "URL",

@@ -12,7 +12,6 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.services.s3.S3Client;
@@ -26,7 +25,6 @@ import software.amazon.awssdk.services.s3.model.S3Object;
 
 /** Stores files directly below a prefix of an S3 bucket. */
 final class S3Store extends StreamingStore {
-  private static final Pattern LOCATION = Pattern.compile("s3://([\\w.-]+)(?:/+(.*?))?/*");
   private static final int DELETIONS_PER_REQUEST = 1000;
 
   private final S3Client client;
@@ -43,7 +41,7 @@ final class S3Store extends StreamingStore {
 
   static StreamingStore open(String location, S3Options flags, Map<String, String> variables)
       throws IOException {
-    Matcher parts = LOCATION.matcher(location);
+    Matcher parts = S3Options.LOCATION.matcher(location);
     if (!parts.matches()) {
       throw new IOException(
           "the location must be a directory or s3://BUCKET/PREFIX; --s3-endpoint names the server");
