@@ -127,9 +127,10 @@ final class EncryptingStore implements ObjectStore {
   @Override
   public void delete(Collection<String> names) throws IOException {
     // A bucket with versions would keep a marker for each deleted name that never existed.
-    for (String suffix : suffixesInUse()) {
-      files.delete(names.stream().map(name -> name + suffix).toList());
-    }
+    files.delete(
+        suffixesInUse().stream()
+            .flatMap(suffix -> names.stream().map(name -> name + suffix))
+            .toList());
   }
 
   @Override

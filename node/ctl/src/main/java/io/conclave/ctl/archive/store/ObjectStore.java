@@ -29,13 +29,16 @@ public interface ObjectStore extends Closeable {
    * Writes a stored file to {@code destination}, and leaves nothing there after a failure.
    *
    * @throws java.nio.file.NoSuchFileException if the store has no such file
+   * @throws MissingKey if none of the given keys opens this file
+   * @throws AlteredFile if this file fails the integrity check of its encryption
    */
   void get(String name, Path destination) throws IOException;
 
   /**
    * Deletes those of the files that exist, in any order.
    *
-   * @throws java.nio.file.AccessDeniedException if the credentials may not delete
+   * @throws java.nio.file.AccessDeniedException if the store refuses any of them, for whatever
+   *     reason
    */
   void delete(Collection<String> names) throws IOException;
 }

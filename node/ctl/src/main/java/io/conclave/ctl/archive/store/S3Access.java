@@ -8,11 +8,12 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.CertificateFactory;
-import java.time.Duration;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSocketFactory;
 import javax.net.ssl.TrustManagerFactory;
 import software.amazon.awssdk.auth.credentials.AnonymousCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
@@ -26,7 +27,7 @@ import software.amazon.awssdk.awscore.defaultsmode.DefaultsMode;
 import software.amazon.awssdk.core.SdkSystemSetting;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
-import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
+import software.amazon.awssdk.http.SystemPropertyTlsKeyManagersProvider;
 import software.amazon.awssdk.profiles.ProfileFile;
 import software.amazon.awssdk.profiles.ProfileFileSupplier;
 import software.amazon.awssdk.regions.Region;
@@ -42,11 +43,6 @@ import software.amazon.awssdk.services.sts.auth.StsWebIdentityTokenFileCredentia
  */
 final class S3Access {
   private static final int ATTEMPTS = 5;
-  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
-  private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
-
-  /** Ends an upload that the server has stopped reading, since sockets have no write timeout. */
-  private static final Duration ATTEMPT_TIMEOUT = Duration.ofMinutes(3);
 
   private final S3Options flags;
   private final Map<String, String> variables;
@@ -124,15 +120,9 @@ final class S3Access {
       }
       builder.endpointOverride(URI.create(endpoint));
     }
-    var http =
-        UrlConnectionHttpClient.builder()
-            .connectionTimeout(CONNECT_TIMEOUT)
-            .socketTimeout(READ_TIMEOUT);
     String caBundle =
         first(flags.caBundle, variable("AWS_CA_BUNDLE"), property(profile, "ca_bundle"));
-    if (!caBundle.isEmpty()) {
-      http.tlsTrustManagersProvider(trust(Path.of(caBundle))::getTrustManagers);
-    }
+    SSLSocketFactory tls = caBundle.isEmpty() ? null : trust(Path.of(caBundle));
     String region =
         first(
             flags.region,
@@ -143,17 +133,16 @@ final class S3Access {
     return builder
         .region(Region.of(region))
         .defaultsMode(DefaultsMode.STANDARD)
-        .httpClientBuilder(http)
+        .httpClient(new S3Transport(variables, tls, S3Transport.PATIENCE))
         .overrideConfiguration(
             client ->
                 client
                     .defaultProfileFile(profiles.get())
                     .defaultProfileName(profile)
-                    .apiCallAttemptTimeout(ATTEMPT_TIMEOUT)
                     .retryStrategy(retries -> retries.maxAttempts(ATTEMPTS)));
   }
 
-  private static TrustManagerFactory trust(Path bundle) throws IOException {
+  private static SSLSocketFactory trust(Path bundle) throws IOException {
     try (InputStream in = Files.newInputStream(bundle)) {
       KeyStore authorities = KeyStore.getInstance(KeyStore.getDefaultType());
       authorities.load(null, null);
@@ -162,7 +151,12 @@ final class S3Access {
       }
       var trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
       trust.init(authorities);
-      return trust;
+      var tls = SSLContext.getInstance("TLS");
+      tls.init(
+          SystemPropertyTlsKeyManagersProvider.create().keyManagers(),
+          trust.getTrustManagers(),
+          null);
+      return tls.getSocketFactory();
     } catch (GeneralSecurityException | IOException failure) {
       throw new IOException("cannot read PEM certificates from the CA bundle " + bundle, failure);
     }

@@ -6,9 +6,15 @@ import java.io.OutputStream;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.security.DigestOutputStream;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
@@ -19,7 +25,6 @@ import software.amazon.awssdk.services.s3.model.DeleteObjectsRequest;
 import software.amazon.awssdk.services.s3.model.GetObjectRequest;
 import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
 import software.amazon.awssdk.services.s3.model.ObjectIdentifier;
-import software.amazon.awssdk.services.s3.model.S3Error;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 import software.amazon.awssdk.services.s3.model.S3Object;
 
@@ -29,17 +34,20 @@ final class S3Store extends StreamingStore {
 
   private final S3Client client;
   private final String bucket;
+  private final Consumer<String> log;
 
   /** The beginning of all keys, which is empty or ends with a slash. */
   private final String root;
 
-  private S3Store(S3Client client, String bucket, String root) {
+  private S3Store(S3Client client, String bucket, String root, Consumer<String> log) {
     this.client = client;
     this.bucket = bucket;
     this.root = root;
+    this.log = log;
   }
 
-  static StreamingStore open(String location, S3Options flags, Map<String, String> variables)
+  static StreamingStore open(
+      String location, S3Options flags, Map<String, String> variables, Consumer<String> log)
       throws IOException {
     Matcher parts = S3Options.LOCATION.matcher(location);
     if (!parts.matches()) {
@@ -51,7 +59,8 @@ final class S3Store extends StreamingStore {
       return new S3Store(
           new S3Access(flags, variables).client(),
           parts.group(1),
-          prefix.isEmpty() ? "" : prefix + "/");
+          prefix.isEmpty() ? "" : prefix + "/",
+          log);
     } catch (SdkException | IllegalArgumentException | IllegalStateException invalid) {
       throw new IOException("the settings for S3 are invalid: " + invalid.getMessage(), invalid);
     }
@@ -86,12 +95,45 @@ final class S3Store extends StreamingStore {
 
   @Override
   void write(String name, Content content) throws IOException {
-    try (var upload = new S3Upload(client, bucket, root + name)) {
-      content.writeTo(upload);
-      upload.complete();
+    var progress = new Progress("uploading " + url(name), log, System::nanoTime);
+    try (var upload = new S3Upload(client, bucket, root + name, progress)) {
+      var sent = hashing(upload);
+      content.writeTo(sent);
+      try {
+        upload.complete();
+      } catch (S3Exception failure) {
+        // The SDK repeats a request whose response was lost, which a write-once bucket refuses.
+        if (!isRefusal(failure) || !holds(name, sent.getMessageDigest().digest())) {
+          throw failure;
+        }
+      }
     } catch (RuntimeException failure) {
       throw explain("write", name, failure);
     }
+  }
+
+  private static DigestOutputStream hashing(OutputStream out) {
+    try {
+      return new DigestOutputStream(out, MessageDigest.getInstance("SHA-256"));
+    } catch (NoSuchAlgorithmException absent) {
+      throw new IllegalStateException(absent);
+    }
+  }
+
+  private boolean holds(String name, byte[] expected) {
+    try (var stored = hashing(OutputStream.nullOutputStream())) {
+      download(name, stored);
+      return MessageDigest.isEqual(stored.getMessageDigest().digest(), expected);
+    } catch (IOException unreadable) {
+      return false;
+    }
+  }
+
+  /** Tells a decision of the server from an outage. Each kind of server has codes of its own. */
+  private static boolean isRefusal(S3Exception failure) {
+    int status = failure.statusCode();
+    return status == 501
+        || (status / 100 == 4 && status != 408 && !failure.isThrottlingException());
   }
 
   @Override
@@ -103,6 +145,7 @@ final class S3Store extends StreamingStore {
   /** Resumes after a broken connection, for as long as each response brings more bytes. */
   private void download(String name, OutputStream out) throws IOException {
     var request = GetObjectRequest.builder().bucket(bucket).key(root + name);
+    var progress = new Progress("downloading " + url(name), log, System::nanoTime);
     long position = 0;
     while (true) {
       try (var body = call("read", name, () -> client.getObject(request.build()))) {
@@ -110,11 +153,13 @@ final class S3Store extends StreamingStore {
         if (position > 0 && body.response().contentRange() == null) {
           break;
         }
+        long start = position;
+        var observed = new ObservedStream(body, count -> progress.reached(start + count));
         if (length == null) {
-          body.transferTo(out);
+          observed.transferTo(out);
           return;
         }
-        long received = receive(body, out);
+        long received = receive(observed, out);
         if (received == length) {
           return;
         }
@@ -154,6 +199,7 @@ final class S3Store extends StreamingStore {
   public void delete(Collection<String> names) throws IOException {
     var keys =
         names.stream().map(name -> ObjectIdentifier.builder().key(root + name).build()).toList();
+    List<String> refused = new ArrayList<>();
     for (int from = 0; from < keys.size(); from += DELETIONS_PER_REQUEST) {
       var batch = keys.subList(from, Math.min(keys.size(), from + DELETIONS_PER_REQUEST));
       var request =
@@ -161,13 +207,28 @@ final class S3Store extends StreamingStore {
               .bucket(bucket)
               .delete(delete -> delete.objects(batch).quiet(true))
               .build();
-      for (S3Error error : call("delete in", "", () -> client.deleteObjects(request)).errors()) {
-        if (!"NoSuchKey".equals(error.code())) {
-          throw refusal(
-              error.code(),
-              "cannot delete s3://%s/%s: %s".formatted(bucket, error.key(), error.message()));
-        }
+      call("delete in", "", () -> firstRefusal(request)).ifPresent(refused::add);
+    }
+    if (!refused.isEmpty()) {
+      throw new AccessDeniedException(refused.getFirst());
+    }
+  }
+
+  /** Sends a deletion, which the server may refuse as a whole or for single keys. */
+  private Optional<String> firstRefusal(DeleteObjectsRequest request) {
+    try {
+      return client.deleteObjects(request).errors().stream()
+          .filter(error -> !"NoSuchKey".equals(error.code()))
+          .findFirst()
+          .map(
+              error ->
+                  "cannot delete s3://%s/%s: %s (%s)"
+                      .formatted(bucket, error.key(), error.message(), error.code()));
+    } catch (S3Exception failure) {
+      if (!isRefusal(failure)) {
+        throw failure;
       }
+      return Optional.of(String.valueOf(explain("delete in", "", failure).getMessage()));
     }
   }
 

@@ -29,43 +29,20 @@ final class S3Upload extends OutputStream {
   private final S3Client client;
   private final String bucket;
   private final String key;
-  private final Buffer buffer = new Buffer();
+  private final Progress progress;
   private final List<CompletedPart> parts = new ArrayList<>();
   private @Nullable String uploadId;
 
   /** Keeps the bytes in pieces, because an array that doubles needs three times their size. */
-  private static final class Buffer {
-    private final List<byte[]> pieces = new ArrayList<>();
-    private int count;
+  private final List<byte[]> pieces = new ArrayList<>();
 
-    void write(byte[] bytes, int offset, int length) {
-      pieces.add(Arrays.copyOfRange(bytes, offset, offset + length));
-      count += length;
-    }
+  private int buffered;
 
-    int size() {
-      return count;
-    }
-
-    void reset() {
-      pieces.clear();
-      count = 0;
-    }
-
-    InputStream read() {
-      return new SequenceInputStream(
-          Collections.enumeration(pieces.stream().map(ByteArrayInputStream::new).toList()));
-    }
-
-    RequestBody body() {
-      return RequestBody.fromContentProvider(this::read, count, "application/octet-stream");
-    }
-  }
-
-  S3Upload(S3Client client, String bucket, String key) {
+  S3Upload(S3Client client, String bucket, String key, Progress progress) {
     this.client = client;
     this.bucket = bucket;
     this.key = key;
+    this.progress = progress;
   }
 
   @Override
@@ -77,13 +54,27 @@ final class S3Upload extends OutputStream {
   public void write(byte[] bytes, int offset, int length) throws IOException {
     int written = 0;
     while (written < length) {
-      if (buffer.size() == PART_BYTES) {
+      if (buffered == PART_BYTES) {
         sendPart();
       }
-      int count = Math.min(length - written, PART_BYTES - buffer.size());
-      buffer.write(bytes, offset + written, count);
+      int count = Math.min(length - written, PART_BYTES - buffered);
+      pieces.add(Arrays.copyOfRange(bytes, offset + written, offset + written + count));
+      buffered += count;
       written += count;
     }
+  }
+
+  private InputStream read() {
+    return new SequenceInputStream(
+        Collections.enumeration(pieces.stream().map(ByteArrayInputStream::new).toList()));
+  }
+
+  private RequestBody body() {
+    long start = (long) parts.size() * PART_BYTES;
+    return RequestBody.fromContentProvider(
+        () -> new ObservedStream(read(), sent -> progress.reached(start + sent)),
+        buffered,
+        "application/octet-stream");
   }
 
   private void sendPart() throws IOException {
@@ -92,20 +83,21 @@ final class S3Upload extends OutputStream {
       uploadId = client.createMultipartUpload(create -> create.bucket(bucket).key(key)).uploadId();
     }
     int number = parts.size() + 1;
-    String md5 = Md5Utils.md5AsBase64(buffer.read());
+    String md5 = Md5Utils.md5AsBase64(read());
     var sent =
         client.uploadPart(
             part ->
                 part.bucket(bucket).key(key).uploadId(uploadId).partNumber(number).contentMD5(md5),
-            buffer.body());
+            body());
     parts.add(CompletedPart.builder().partNumber(number).eTag(sent.eTag()).build());
-    buffer.reset();
+    pieces.clear();
+    buffered = 0;
   }
 
   void complete() throws IOException {
     if (uploadId == null) {
-      String md5 = Md5Utils.md5AsBase64(buffer.read());
-      client.putObject(put -> put.bucket(bucket).key(key).contentMD5(md5), buffer.body());
+      String md5 = Md5Utils.md5AsBase64(read());
+      client.putObject(put -> put.bucket(bucket).key(key).contentMD5(md5), body());
       return;
     }
     sendPart();

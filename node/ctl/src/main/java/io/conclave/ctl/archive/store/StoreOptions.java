@@ -116,7 +116,7 @@ public sealed class StoreOptions {
     Decryptor decryptor = secretKeys.isEmpty() ? null : new Decryptor(secretKeys, passphraseFiles);
     StreamingStore files =
         isUrl(location)
-            ? S3Store.open(location, s3, variables)
+            ? S3Store.open(location, s3, variables, progress)
             : new DirectoryStore(Path.of(location));
     return new EncryptingStore(files, encryptor, decryptor);
   }

@@ -9,10 +9,12 @@ import io.conclave.programs.Program;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -32,12 +34,13 @@ final class EncryptingStoreTest {
         """
         echo s2k-count 65536 >gpg-agent.conf
         echo 'zwölf Äpfel' >passphrase
-        $gpg --passphrase '' --quick-gen-key rsa rsa2048 encr
+        $gpg --passphrase '' --quick-gen-key rsa rsa2048 encr never
         $gpg --passphrase-file passphrase --quick-gen-key curve future-default
         $gpg --passphrase '' --quick-gen-key signer ed25519
-        $gpg --passphrase '' --faked-system-time 20200101T000000 --quick-gen-key expired future-default default 1d
+        $gpg --passphrase '' --faked-system-time '1577836800!' --quick-gen-key expired future-default default 1d
         for name in rsa curve signer expired; do $gpg --armor --export $name >$name.pub; done
         cat rsa.pub curve.pub >both.pub
+        echo another >other-passphrase
         $gpg --export curve >binary.pub
         $gpg --export-secret-keys rsa >rsa.key
         $gpg --armor --passphrase-file passphrase --export-secret-subkeys curve >curve.key
@@ -140,5 +143,32 @@ final class EncryptingStoreTest {
     assertEquals(List.of(segment, "a"), Stores.names(open(), ""));
     open().delete(List.of(segment, "a"));
     assertEquals(List.of(), Stores.names(open(), ""));
+  }
+
+  @Test
+  void eachPassphraseIsTriedAndAMissingKeyCostsOneFile() throws Exception {
+    Path content = Stores.randomFile(scratch, 10);
+    open("--encrypt-to=rsa.pub").put("old", content);
+    open("--encrypt-to=curve.pub").put("new", content);
+    ObjectStore store =
+        open(
+            "--decrypt-with=curve.key",
+            "--passphrase-file=other-passphrase",
+            "--passphrase-file=passphrase");
+    assertThrows(MissingKey.class, () -> store.get("old", scratch.resolve("out")));
+    Stores.assertHolds(store, "new", content);
+  }
+
+  @Test
+  void recipientsAreDescribedAlsoAfterTheirExpiry() throws Exception {
+    assertEquals(describe("both.pub"), describe("binary.pub", "rsa.pub", "curve.pub"));
+    assertEquals(Optional.empty(), describe("rsa.pub").expiry());
+    Recipients all = describe("both.pub", "expired.pub");
+    assertEquals(3, all.fingerprints().size());
+    assertEquals(Optional.of(Instant.parse("2020-01-02T00:00:00Z")), all.expiry());
+  }
+
+  private static Recipients describe(String... files) throws IOException {
+    return Encryptor.describe(Stream.of(files).map(keys::resolve).toList());
   }
 }

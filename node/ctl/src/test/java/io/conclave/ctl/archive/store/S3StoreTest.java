@@ -158,16 +158,39 @@ final class S3StoreTest {
 
   @Test
   void aDeletionCanBeDeniedAsAWholeOrForOneKey() throws Exception {
-    String denied = "<Error><Key>p/a</Key><Code>AccessDenied</Code></Error>";
+    String denied = "<Error><Key>p/a</Key><Code>ObjectLocked</Code></Error>";
     try (ObjectStore store = open()) {
       store.put("a", Stores.randomFile(home, 1));
       for (var refusal :
           List.of(
               response(403, denied),
+              response(409, denied),
+              response(405, "no XML"),
               response(200, "<DeleteResult>" + denied + "</DeleteResult>"))) {
         responses.add(refusal);
         assertThrows(AccessDeniedException.class, () -> store.delete(List.of("a")));
       }
     }
+  }
+
+  @Test
+  void aRefusedRepetitionSucceedsOnlyIfTheSameBytesHaveArrived() throws Exception {
+    Path file = Files.writeString(home.resolve("a"), "payload");
+    HttpHandler locked = response(409, "<Error><Code>Locked</Code></Error>");
+    try (ObjectStore store = open()) {
+      assertEquals(List.of(), Stores.names(store, ""));
+      responses.addAll(List.of(response(504, "timeout"), locked, response(200, "payload")));
+      store.put("a", file);
+      responses.addAll(List.of(locked, response(200, "another")));
+      Stores.assertFails("Locked", () -> store.put("a", file));
+    }
+  }
+
+  @Test
+  void aProxyGetsItsCredentials() throws Exception {
+    int port = server.getAddress().getPort();
+    variables.put("HTTP_PROXY", "me:pw@127.0.0.1:" + port);
+    variables.put("AWS_ENDPOINT_URL", "http://s3.localhost:" + port);
+    assertRequestHas("Basic bWU6cHc=", "--s3-access-key=key", "--s3-secret-key=secret");
   }
 }
