@@ -86,3 +86,26 @@ groups:
           severity: critical
         annotations:
           summary: "the archive at {{ $labels.instance }} is {{ $value | humanizeDuration }} ahead of its copy: 'archive status' shows the error"
+      - alert: ConclaveArchiveCopyFailed
+        expr: conclave_archive_copy_failed > 0
+        for: 10m
+        labels:
+          severity: critical
+        annotations:
+          summary: "the copy of the archive at {{ $labels.instance }} lacks files, has vanished or cannot be written: 'archive status' shows the cause"
+      - alert: ConclaveArchiveCopyPastShrank
+        expr: >-
+          conclave_archive_copy_oldest_timestamp_seconds > min_over_time(conclave_archive_copy_oldest_timestamp_seconds[1d])
+          and time() - conclave_archive_copy_oldest_timestamp_seconds + 600
+          < (max_over_time(conclave_archive_copy_keep_seconds[7d] offset 1d) or max_over_time(conclave_archive_copy_keep_seconds[1d]))
+        for: 10m
+        labels:
+          severity: critical
+        annotations:
+          summary: "the copy of the archive at {{ $labels.instance }} no longer reaches as far back as it should: check the bucket's lifecycle rules"
+      - alert: ConclaveArchiveKeyExpires
+        expr: conclave_archive_copy_key_expiry_timestamp_seconds - time() < 30 * 86400
+        labels:
+          severity: warning
+        annotations:
+          summary: "a key of the archive at {{ $labels.instance }} expires within 30 days: renew it, and replace the file of --encrypt-to"

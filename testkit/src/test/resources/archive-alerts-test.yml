@@ -128,3 +128,35 @@ tests:
       - expr: count by (instance) (ALERTS{alertname="ConclaveArchiveFilesMissing", alertstate="firing"})
         eval_time: 3h
         exp_samples: []
+  - name: the copy has failed, has lost its past, or has a key that expires
+    interval: 1h
+    input_series:
+      - series: 'conclave_archive_copy_failed{instance="good"}'
+        values: 0x3
+      - series: 'conclave_archive_copy_failed{instance="bad"}'
+        values: 0 1x2
+      - series: 'conclave_archive_copy_oldest_timestamp_seconds{instance="good"}'
+        values: -700000 -604800x2
+      - series: 'conclave_archive_copy_oldest_timestamp_seconds{instance="bad"}'
+        values: -604800 -86400x2
+      - series: 'conclave_archive_copy_keep_seconds{instance="good"}'
+        values: 604800x3
+      - series: 'conclave_archive_copy_keep_seconds{instance="bad"}'
+        values: 604800x3
+      - series: 'conclave_archive_copy_key_expiry_timestamp_seconds{instance="good"}'
+        values: 2700000x3
+      - series: 'conclave_archive_copy_key_expiry_timestamp_seconds{instance="bad"}'
+        values: 2500000x3
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="ConclaveArchiveCopyFailed", alertstate="firing"})
+        eval_time: 3h
+        exp_samples:
+          - {labels: '{instance="bad"}', value: 1}
+      - expr: count by (instance) (ALERTS{alertname="ConclaveArchiveCopyPastShrank", alertstate="firing"})
+        eval_time: 3h
+        exp_samples:
+          - {labels: '{instance="bad"}', value: 1}
+      - expr: count by (instance) (ALERTS{alertname="ConclaveArchiveKeyExpires", alertstate="firing"})
+        eval_time: 3h
+        exp_samples:
+          - {labels: '{instance="bad"}', value: 1}

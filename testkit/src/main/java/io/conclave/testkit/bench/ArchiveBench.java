@@ -1,6 +1,6 @@
 package io.conclave.testkit.bench;
 
-import io.conclave.ctl.archive.Archive;
+import io.conclave.ctl.archive.read.Archive;
 import io.conclave.net.grpc.KvService;
 import io.conclave.net.grpc.RangeRequest;
 import io.conclave.persistence.disk.DurableFiles;

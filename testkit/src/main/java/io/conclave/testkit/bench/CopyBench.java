@@ -1,7 +1,7 @@
 package io.conclave.testkit.bench;
 
 import io.conclave.base.Bytes;
-import io.conclave.ctl.archive.CopyState;
+import io.conclave.ctl.archive.copy.CopyState;
 import io.conclave.loopback.FreePort;
 import io.conclave.testkit.process.LaunchCommand;
 import io.conclave.testkit.process.MemberProcess;

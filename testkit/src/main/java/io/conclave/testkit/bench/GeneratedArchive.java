@@ -1,10 +1,10 @@
 package io.conclave.testkit.bench;
 
 import io.conclave.base.Bytes;
-import io.conclave.ctl.archive.ArchiveWriter;
-import io.conclave.ctl.archive.Entry;
-import io.conclave.ctl.archive.Origin;
 import io.conclave.ctl.archive.feed.EtcdEvents;
+import io.conclave.ctl.archive.format.Entry;
+import io.conclave.ctl.archive.format.Origin;
+import io.conclave.ctl.archive.write.ArchiveWriter;
 import io.conclave.etcd.format.BoltWriter;
 import io.conclave.etcd.v3.EtcdExport;
 import io.conclave.etcd.v3.SnapshotHash;

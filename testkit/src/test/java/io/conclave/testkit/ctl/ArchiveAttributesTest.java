@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.conclave.ctl.archive.Archive;
-import io.conclave.ctl.archive.Entry;
-import io.conclave.ctl.archive.Query;
-import io.conclave.ctl.archive.Timeline;
+import io.conclave.ctl.archive.format.Entry;
+import io.conclave.ctl.archive.format.Query;
+import io.conclave.ctl.archive.read.Archive;
+import io.conclave.ctl.archive.read.Timeline;
 import io.conclave.etcd.v3.ImportOptions;
 import io.conclave.etcd.v3.SnapshotRecords;
 import io.conclave.etcd.v3.V3Import;

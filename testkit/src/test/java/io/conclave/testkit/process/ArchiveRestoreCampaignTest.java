@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.base.Bytes;
-import io.conclave.ctl.archive.Archive;
-import io.conclave.ctl.archive.Timeline;
+import io.conclave.ctl.archive.read.Archive;
+import io.conclave.ctl.archive.read.Timeline;
 import io.conclave.etcd.v3.ImportOptions;
 import io.conclave.etcd.v3.V3Import;
 import io.conclave.keyspace.command.KeyOperation;

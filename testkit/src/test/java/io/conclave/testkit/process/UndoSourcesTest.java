@@ -3,7 +3,7 @@ package io.conclave.testkit.process;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.conclave.ctl.archive.Archive;
+import io.conclave.ctl.archive.read.Archive;
 import io.conclave.junit.ConclaveCluster;
 import io.conclave.programs.Program;
 import io.conclave.testkit.ctl.Etcdctl;

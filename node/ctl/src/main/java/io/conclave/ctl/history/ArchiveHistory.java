@@ -1,10 +1,10 @@
 package io.conclave.ctl.history;
 
-import io.conclave.ctl.archive.Archive;
-import io.conclave.ctl.archive.DamagedArchive;
-import io.conclave.ctl.archive.Query;
-import io.conclave.ctl.archive.TimeLookup;
-import io.conclave.ctl.archive.Timeline;
+import io.conclave.ctl.archive.format.DamagedArchive;
+import io.conclave.ctl.archive.format.Query;
+import io.conclave.ctl.archive.read.Archive;
+import io.conclave.ctl.archive.read.TimeLookup;
+import io.conclave.ctl.archive.read.Timeline;
 import io.conclave.ctl.time.LocalZone;
 import io.conclave.ctl.time.Neighbours;
 import io.conclave.keyspace.key.KeyRange;

@@ -1,11 +1,11 @@
 package io.conclave.ctl.history;
 
 import io.conclave.base.Bytes;
-import io.conclave.ctl.archive.Archive;
-import io.conclave.ctl.archive.Origin;
-import io.conclave.ctl.archive.Query;
-import io.conclave.ctl.archive.Timeline;
 import io.conclave.ctl.archive.feed.Continuity;
+import io.conclave.ctl.archive.format.Origin;
+import io.conclave.ctl.archive.format.Query;
+import io.conclave.ctl.archive.read.Archive;
+import io.conclave.ctl.archive.read.Timeline;
 import io.conclave.ctl.grpc.CallFailure;
 import io.conclave.ctl.grpc.Client;
 import io.conclave.ctl.time.LocalZone;

@@ -1,8 +1,8 @@
 package io.conclave.ctl.history;
 
 import io.conclave.base.Bytes;
-import io.conclave.ctl.archive.Archive;
 import io.conclave.ctl.archive.feed.Source;
+import io.conclave.ctl.archive.read.Archive;
 import io.conclave.ctl.grpc.CallFailure;
 import io.conclave.ctl.grpc.Client;
 import io.conclave.keyspace.key.KeyRange;

@@ -6,8 +6,24 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.base.Bytes;
+import io.conclave.ctl.archive.format.DamagedArchive;
+import io.conclave.ctl.archive.format.Entry;
+import io.conclave.ctl.archive.format.FileName;
+import io.conclave.ctl.archive.format.Footer;
+import io.conclave.ctl.archive.format.Origin;
+import io.conclave.ctl.archive.format.Query;
+import io.conclave.ctl.archive.prune.ManualPruning;
+import io.conclave.ctl.archive.prune.Pruner;
+import io.conclave.ctl.archive.prune.StoredArchive;
+import io.conclave.ctl.archive.read.Archive;
+import io.conclave.ctl.archive.read.Base;
+import io.conclave.ctl.archive.read.FetchedFiles;
+import io.conclave.ctl.archive.read.Listing;
+import io.conclave.ctl.archive.read.Timeline;
+import io.conclave.ctl.archive.replay.ArchiveCheck;
 import io.conclave.ctl.archive.store.DirectoryStore;
 import io.conclave.ctl.archive.store.ObjectStore;
+import io.conclave.ctl.archive.write.ArchiveWriter;
 import io.conclave.etcd.Samples;
 import io.conclave.net.grpc.Change;
 import io.conclave.net.grpc.KeyValue;
@@ -193,7 +209,7 @@ final class ArchiveTest {
             .putInt(frame + 16, Footer.checksum(bytes.slice(frame - length, length + 16)))
             .array());
     writer.close();
-    assertFails("use a newer conclavectl", this::newest);
+    assertFails("use a newer conclavectl", () -> read(newest(), Query.all(0, 99)));
     assertFails("use a newer conclavectl", () -> ArchiveWriter.open(directory));
   }
 
@@ -228,11 +244,13 @@ final class ArchiveTest {
           calls.incrementAndGet();
           return method.invoke(store, arguments);
         };
-    try (Archive archive =
-        Archive.open(
+    try (var files =
+        new FetchedFiles(
             (ObjectStore)
                 Proxy.newProxyInstance(
                     getClass().getClassLoader(), new Class<?>[] {ObjectStore.class}, counting))) {
+      Archive archive = Archive.open(files);
+      assertEquals(1, calls.get(), "opening only lists");
       assertFails("230 if the first clock was ahead, or 99", () -> archive.at(second(230)));
       assertEquals(99, archive.at(second(99)).revision());
       assertTrue(calls.get() < 40, calls::toString);
@@ -261,10 +279,9 @@ final class ArchiveTest {
 
   private List<String> prune(Instant cutoff) throws IOException {
     List<String> warnings = new ArrayList<>();
-    try (var pruning = new ManualPruning(new DirectoryStore(directory))) {
-      pruning.plan(cutoff, warnings::add);
-      pruning.apply(pruning.recordedKeep());
-    }
+    var archive = new StoredArchive(new DirectoryStore(directory), directory);
+    new ManualPruning(archive, cutoff, Pruner.of(directory, warnings::add))
+        .apply(Duration.ofDays(7));
     return warnings;
   }
 

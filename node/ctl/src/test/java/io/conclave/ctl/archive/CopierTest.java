@@ -5,15 +5,25 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.ctl.archive.copy.Copier;
+import io.conclave.ctl.archive.format.Entry;
+import io.conclave.ctl.archive.format.FileName;
+import io.conclave.ctl.archive.format.Origin;
+import io.conclave.ctl.archive.format.Query;
+import io.conclave.ctl.archive.read.Archive;
+import io.conclave.ctl.archive.read.Base;
+import io.conclave.ctl.archive.read.Listing;
+import io.conclave.ctl.archive.read.Timeline;
+import io.conclave.ctl.archive.replay.ArchiveCheck;
 import io.conclave.ctl.archive.store.DirectoryStore;
 import io.conclave.ctl.archive.store.ObjectStore;
+import io.conclave.ctl.archive.write.ArchiveWriter;
 import io.conclave.etcd.Samples;
 import io.conclave.net.grpc.Change;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -42,7 +52,8 @@ final class CopierTest {
   @TempDir private static Path samples;
   @TempDir private Path home;
   private final List<String> log = new ArrayList<>();
-  private Copier.Settings settings = new Copier.Settings(WEEK, Optional.empty());
+  private Duration keep = WEEK;
+  private Optional<Duration> copyKeep = Optional.empty();
   private Executor background = Runnable::run;
   private Instant date = Instant.parse("2026-01-01T00:00:00Z");
   private long nanos;
@@ -59,6 +70,8 @@ final class CopierTest {
     final List<String> changes = new ArrayList<>();
     Random random = new Random(0);
     int killsOneIn;
+    boolean wasKilled;
+    boolean isWhole = true;
     boolean mayDelete = true;
 
     Target(Path directory) {
@@ -81,11 +94,9 @@ final class CopierTest {
 
     @Override
     public void put(String name, Path content) throws IOException {
-      boolean isNew = Files.notExists(directory.resolve(name));
-      Files.copy(content, directory.resolve(name), StandardCopyOption.REPLACE_EXISTING);
-      if (isNew) {
-        changed(name);
-      }
+      assertFalse(Files.exists(directory.resolve(name)), name);
+      Files.copy(content, directory.resolve(name));
+      changed(name);
     }
 
     @Override
@@ -107,10 +118,11 @@ final class CopierTest {
 
     private void changed(String change) throws IOException {
       changes.add(change);
-      if (!Listing.of(directory).isEmpty()) {
+      if (isWhole && !Listing.of(directory).isEmpty()) {
         assertEquals(List.of(), ArchiveCheck.problems(directory, line -> {}), changes::toString);
       }
       if (killsOneIn > 0 && random.nextInt(killsOneIn) == 0) {
+        wasKilled = true;
         throw new IOException(KILLED);
       }
     }
@@ -172,7 +184,7 @@ final class CopierTest {
     Path oldest = copy().newest().bases().getFirst().file();
     writer.close();
     date = date.plus(Duration.ofDays(days));
-    settings = new Copier.Settings(Duration.ofMinutes(3), Optional.empty());
+    keep = Duration.ofMinutes(3);
     startOnEmptyDisk();
     copyAfter(Duration.ZERO);
     copyAfter(WEEK.minus(DAY));
@@ -180,7 +192,7 @@ final class CopierTest {
     restart();
     copyAfter(DAY);
     assertFalse(Files.exists(oldest));
-    assertTrue(Files.exists(target.directory.resolve(Inventory.keepName(WEEK))));
+    assertTrue(Files.exists(target.directory.resolve("keep-604800s")));
   }
 
   @Test
@@ -205,10 +217,11 @@ final class CopierTest {
     target.changes.clear();
     for (int round = 0; round < 7; round++) {
       commit(2);
-      copyAfter(CopyThread.INTERVAL);
+      copyAfter(Copier.INTERVAL);
     }
     assertEquals(8, target.changes.size(), "one of the uploads is a mark");
     merge();
+    copyAfter(Copier.INTERVAL);
     copyAfter(DAY);
     assertEquals(List.of(), Listing.of(target.directory).getFirst().all(FileName.Kind.CHANGES));
     assertCurrent();
@@ -216,6 +229,7 @@ final class CopierTest {
 
   @Test
   void changesPassASlowBaseAndADamagedOneIsNotSent() throws IOException {
+    copyAfter(Duration.ZERO);
     List<Runnable> waiting = new ArrayList<>();
     background = waiting::add;
     restart();
@@ -227,43 +241,41 @@ final class CopierTest {
     assertCurrent();
     Files.write(writer.newestBase().orElseThrow().file(), new byte[100]);
     waiting.getFirst().run();
-    assertTrue(copier.round());
+    assertThrows(IOException.class, copier::round);
     assertEquals(1, copy().newest().bases().size());
-    assertTrue(log.getLast().contains("unusable"));
+    assertTrue(copier.state().error().contains("unusable"));
   }
 
   @Test
-  void aBaseIsSentWhenItCanBeReadAgain() throws IOException {
+  void aDamagedFirstBaseLetsOthersPassAndIsSentAfterItsRepair() throws IOException {
     Path first = writer.newestBase().orElseThrow().file();
     commit(1);
     addBase();
-    Path second = writer.newestBase().orElseThrow().file();
     byte[] intact = Files.readAllBytes(first);
     Files.write(first, new byte[0]);
     assertThrows(IOException.class, copier::round);
-    Files.write(first, intact);
+    assertEquals(64, copy().newest().first());
 
-    Files.write(second, new byte[0]);
-    for (int round = 0; round < 4; round++) {
-      copyAfter(CopyThread.INTERVAL);
-    }
-    Files.write(second, intact);
-    copyAfter(CopyThread.INTERVAL);
-    assertEquals(1, copy().newest().bases().size(), "the attempts have become rare");
-    copyAfter(Duration.ofMinutes(10));
-    assertEquals(2, copy().newest().bases().size());
+    Files.write(first, intact);
+    assertThrows(IOException.class, copier::round, "the next attempt waits");
+    target.isWhole = false;
+    copyAfter(Copier.INTERVAL);
+    assertEquals(63, copy().newest().first());
+    assertCurrent();
   }
 
   @Test
-  void aDamagedFirstBaseDelaysTheCopyByTwoRounds() throws IOException {
-    Path first = writer.newestBase().orElseThrow().file();
-    commit(1);
-    addBase();
-    Files.write(first, new byte[0]);
-    assertThrows(IOException.class, copier::round);
-    assertThrows(IOException.class, copier::round);
-    assertTrue(copier.round());
-    assertEquals(64, copy().newest().first());
+  void whatAShorterRetentionHasPrunedIsNotSentAgain() throws IOException {
+    copyKeep = Optional.of(DAY);
+    restart();
+    for (int day = 0; day < 5; day++) {
+      commit(1);
+      addBase();
+      copyAfter(DAY);
+      restart();
+    }
+    assertEquals(67, copy().newest().first());
+    assertEquals(target.changes.stream().distinct().toList(), target.changes);
   }
 
   private void assertCurrent() throws IOException {
@@ -272,7 +284,7 @@ final class CopierTest {
     newest.read(Query.all(0, Long.MAX_VALUE), entry -> revisions.add(entry.change().revision()));
     assertEquals(
         LongStream.rangeClosed(newest.first() + 1, writer.last()).boxed().toList(), revisions);
-    assertEquals(writer.last(), copier.copied().orElseThrow().revision());
+    assertEquals(writer.last(), copier.state().revision());
   }
 
   private Archive copy() throws IOException {
@@ -285,6 +297,9 @@ final class CopierTest {
     for (int kills = 0; kills < 100; kills++) {
       try {
         assertTrue(copier.round());
+        if (target.wasKilled) {
+          throw new IOException(Target.KILLED); // A round outlives a failed deletion.
+        }
         return;
       } catch (IOException killed) {
         assertEquals(Target.KILLED, killed.getMessage());
@@ -295,7 +310,10 @@ final class CopierTest {
   }
 
   private void restart() {
-    copier = new Copier(directory, target, settings, background, () -> nanos, log::add);
+    target.wasKilled = false;
+    var settings =
+        new Copier.Settings("s3://target", keep, copyKeep, Optional::empty, () -> target);
+    copier = new Copier(directory, settings, background, () -> nanos, log::add);
   }
 
   private void startOnEmptyDisk() throws IOException {

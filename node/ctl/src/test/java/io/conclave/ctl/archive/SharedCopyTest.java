@@ -8,7 +8,24 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.ctl.Conclavectl;
+import io.conclave.ctl.archive.copy.Copier;
+import io.conclave.ctl.archive.copy.CopyState;
+import io.conclave.ctl.archive.format.BaseInfo;
+import io.conclave.ctl.archive.format.DamagedArchive;
+import io.conclave.ctl.archive.format.Entry;
+import io.conclave.ctl.archive.format.FileName;
+import io.conclave.ctl.archive.format.Origin;
+import io.conclave.ctl.archive.format.Query;
+import io.conclave.ctl.archive.format.SegmentWriter;
+import io.conclave.ctl.archive.format.TimelineId;
+import io.conclave.ctl.archive.read.Archive;
+import io.conclave.ctl.archive.read.Base;
+import io.conclave.ctl.archive.read.Coverage;
+import io.conclave.ctl.archive.read.FetchedFiles;
+import io.conclave.ctl.archive.read.Timeline;
+import io.conclave.ctl.archive.replay.ArchiveCheck;
 import io.conclave.ctl.archive.store.StoreOptions;
+import io.conclave.ctl.archive.write.ArchiveWriter;
 import io.conclave.ctl.process.Console;
 import io.conclave.etcd.Samples;
 import io.conclave.net.grpc.Change;
@@ -110,18 +127,47 @@ final class SharedCopyTest {
     Path target = Files.move(copy, home.resolve("target"));
     Files.createDirectory(copy);
     base(WITHOUT_ID, 7, 200);
-    var settings = new Copier.Settings(Duration.ofDays(7), Optional.empty());
-    try (var store = new StoreOptions().open(target.toString())) {
-      var copier = new Copier(copy, store, settings, Runnable::run, () -> 0, line -> {});
-      assertContains(assertThrows(IOException.class, copier::round).toString(), "could mix");
-      assertEquals(1, count(target, ".db"));
+    assertContains(assertThrows(IOException.class, () -> copyTo(target)).toString(), "could mix");
+    assertEquals(1, count(target, ".db"));
 
-      // After a long outage, the archiver's own target shares no snapshot either.
-      new CopyState(store.location(), 63, Instant.ofEpochSecond(100), "").write(copy);
-      assertTrue(copier.round());
-      assertEquals(2, count(target, ".db"));
-      Files.delete(copy.resolve(CopyState.FILE));
-      assertTrue(copier.round());
+    // After a long outage, the archiver's own target shares no snapshot either.
+    new CopyState(target.toString(), 63, Instant.ofEpochSecond(100), "").write(copy);
+    copyTo(target);
+    assertEquals(2, count(target, ".db"));
+    Files.delete(copy.resolve(CopyState.FILE));
+    copyTo(target);
+  }
+
+  @Test
+  void theOperatorChoosesBetweenTwoClustersThatHaveAMoment() throws IOException {
+    base(lost, 7, 100);
+    segment(lost, 64, 70, "/lost-key", 300);
+    base(fresh, 8, 200);
+    segment(fresh, 64, 65, "/fresh-key", 310);
+    for (String moment : List.of("now", "65", Instant.ofEpochSecond(250).toString())) {
+      assertContains(restore(1, "--to=" + moment), "--timeline " + lost, "--timeline " + fresh);
+    }
+    restore(0, "--to=70");
+    restore(0, "--to=" + Instant.ofEpochSecond(150));
+    restore(0, "--timeline=" + fresh);
+  }
+
+  @Test
+  void nothingIsWrittenInPlaceOfAVanishedMount() throws IOException {
+    base(lost, 7, 100);
+    Path target = home.resolve("target");
+    try (Copier running = copier(target)) {
+      running.round();
+      Path unmounted = Files.move(target, home.resolve("unmounted"));
+      Files.createDirectory(target);
+      segment(lost, 64, 65, "/key", 110);
+      assertContains(assertThrows(IOException.class, running::round).toString(), "vanished");
+      assertContains(assertThrows(IOException.class, () -> copyTo(target)).toString(), "vanished");
+      assertEquals(0, count(target, ""));
+      Files.delete(target);
+      Files.move(unmounted, target);
+      running.round();
+      run(0, "archive", "status", copy.toString());
     }
   }
 
@@ -189,7 +235,7 @@ final class SharedCopyTest {
       Path directory = files.directory();
       Timeline timeline = Archive.open(files).newest();
       timeline.read(Query.all(64, 64), entry -> true);
-      assertEquals(2, count(directory, ".changes"));
+      assertEquals(1, count(directory, ".changes"));
       assertEquals(0, count(directory, ".db"));
       for (Base base : timeline.bases()) {
         assertTrue(Files.exists(base.fetch()));
@@ -236,6 +282,7 @@ final class SharedCopyTest {
     }
     assertContains(run(0, "archive", "prune", "--yes", copy.toString()), "The files are deleted");
     assertEquals(2, count(copy, ".gpg"));
+    assertContains(run(0, "archive", "status", copy.toString()), lost + ", cluster unknown");
     assertTrue(Files.exists(Path.of(newest + ".gpg")));
     assertFalse(StoreOptions.isPlainDirectory(copy.toString()));
   }
@@ -262,10 +309,20 @@ final class SharedCopyTest {
   }
 
   private void copyTo(Path target) throws IOException {
-    var settings = new Copier.Settings(Pruner.DEFAULT_KEEP, Optional.empty());
-    try (var store = new StoreOptions().open(target.toString())) {
-      assertTrue(new Copier(copy, store, settings, Runnable::run, () -> 0, line -> {}).round());
+    try (Copier copier = copier(target)) {
+      assertTrue(copier.round());
     }
+  }
+
+  private Copier copier(Path target) {
+    var settings =
+        new Copier.Settings(
+            target.toString(),
+            Duration.ofDays(7),
+            Optional.empty(),
+            Optional::empty,
+            () -> new StoreOptions().open(target.toString()));
+    return new Copier(copy, settings, Runnable::run, () -> 0, line -> {});
   }
 
   private FetchedFiles fetched(long keptBytesMax) throws IOException {

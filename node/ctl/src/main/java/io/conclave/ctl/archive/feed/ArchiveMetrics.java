@@ -2,11 +2,11 @@ package io.conclave.ctl.archive.feed;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
-import io.conclave.ctl.archive.Archive;
-import io.conclave.ctl.archive.ArchiveWriter;
-import io.conclave.ctl.archive.CopyState;
-import io.conclave.ctl.archive.Coverage;
-import io.conclave.ctl.archive.Verifications;
+import io.conclave.ctl.archive.copy.CopyState;
+import io.conclave.ctl.archive.read.Archive;
+import io.conclave.ctl.archive.read.Coverage;
+import io.conclave.ctl.archive.replay.Verifications;
+import io.conclave.ctl.archive.write.ArchiveWriter;
 import io.prometheus.metrics.core.metrics.GaugeWithCallback;
 import io.prometheus.metrics.expositionformats.PrometheusTextFormatWriter;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.function.DoubleSupplier;
+import java.util.function.Function;
 
 /**
  * Serves {@code /metrics}. Ages are computed at each request, so they rise if the archiver hangs.
@@ -64,12 +65,28 @@ public final class ArchiveMetrics implements AutoCloseable {
     gauge("keep_seconds", "The value of --keep.", () -> (double) keep.toSeconds());
     gauge(
         "missing_ranges",
-        "The number of runs of revisions whose files are lost.",
+        "The number of snapshots and runs of revisions whose files are lost.",
         () -> coverage.map(past -> past.missing().size()).orElse(0));
     gauge(
         "copy_lag_seconds",
         "The time by which the copy is behind the archive, or NaN without a copy.",
-        this::copyLag);
+        () -> ofCopy(copy -> coverage.map(past -> copy.lagBehind(past).toMillis() / 1000.0)));
+    gauge(
+        "copy_failed",
+        "1 if the copy lacks files, has vanished or cannot be written, or NaN without a copy.",
+        () -> ofCopy(copy -> Optional.of(copy.error().isEmpty() ? 0 : 1)));
+    gauge(
+        "copy_oldest_timestamp_seconds",
+        "The oldest restorable moment of the copy, or NaN.",
+        () -> ofCopy(copy -> copy.oldest().map(Instant::getEpochSecond)));
+    gauge(
+        "copy_keep_seconds",
+        "The retention of the copy, or NaN without a copy.",
+        () -> ofCopy(copy -> Optional.of(copy.keep().toSeconds())));
+    gauge(
+        "copy_key_expiry_timestamp_seconds",
+        "The time at which the first key of --encrypt-to expires, or NaN.",
+        () -> ofCopy(copy -> copy.keys().expiry().map(Instant::getEpochSecond)));
     gauge(
         "disk_free_bytes",
         "The free space on the archive's disk.",
@@ -83,11 +100,9 @@ public final class ArchiveMetrics implements AutoCloseable {
     server.start();
   }
 
-  private double copyLag() {
+  private double ofCopy(Function<CopyState, Optional<Number>> value) {
     try {
-      return CopyState.read(directory)
-          .flatMap(copy -> coverage.map(past -> past.lagOf(copy).toMillis() / 1000.0))
-          .orElse(Double.NaN);
+      return CopyState.read(directory).flatMap(value).orElse(Double.NaN).doubleValue();
     } catch (IOException unreadable) {
       return Double.POSITIVE_INFINITY;
     }

@@ -1,11 +1,13 @@
 package io.conclave.ctl.archive.feed;
 
-import io.conclave.ctl.archive.ArchiveWriter;
-import io.conclave.ctl.archive.Base;
-import io.conclave.ctl.archive.DamagedArchive;
-import io.conclave.ctl.archive.Origin;
-import io.conclave.ctl.archive.Pruner;
-import io.conclave.ctl.archive.Timeline;
+import io.conclave.ctl.archive.copy.CopyThread;
+import io.conclave.ctl.archive.format.DamagedArchive;
+import io.conclave.ctl.archive.format.Origin;
+import io.conclave.ctl.archive.format.TimelineId;
+import io.conclave.ctl.archive.prune.Pruner;
+import io.conclave.ctl.archive.read.Base;
+import io.conclave.ctl.archive.read.Timeline;
+import io.conclave.ctl.archive.write.ArchiveWriter;
 import io.conclave.ctl.grpc.CallFailure;
 import io.conclave.ctl.grpc.Client;
 import io.conclave.ctl.process.Console;
@@ -16,6 +18,7 @@ import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -45,6 +48,7 @@ public final class Archiver {
 
   private final ArchiveWriter writer;
   private final Pruner pruner;
+  private final Optional<CopyThread> copy;
   private final Settings settings;
   private final Renewal renewal;
   private final Consumer<String> log;
@@ -65,17 +69,19 @@ public final class Archiver {
   public Archiver(
       ArchiveWriter writer,
       Pruner pruner,
+      Optional<CopyThread> copy,
       Settings settings,
       Client client,
       Renewal renewal,
       Consumer<String> log) {
     this.writer = writer;
     this.pruner = pruner;
+    this.copy = copy;
     this.settings = settings;
     this.client = client;
     this.renewal = renewal;
     this.log = log;
-    this.snapshots = new Snapshots(writer, settings.snapshotInterval, log);
+    this.snapshots = new Snapshots(writer, settings.snapshotInterval, copy, log);
   }
 
   /** Makes {@link #run} commit what it has received, and return. Any thread may call it. */
@@ -195,7 +201,11 @@ public final class Archiver {
   /** A time of zero is for a full disk, which cannot wait for any copy. */
   private void prune(Duration copyTime) throws IOException {
     writer.deleteReplaced(Instant.now().minus(copyTime));
-    pruner.prune(writer.timelineId(), copyTime.isPositive());
+    TimelineId current = writer.timelineId();
+    pruner.prune(
+        current,
+        moment ->
+            copyTime.isZero() || copy.isEmpty() || copy.get().state().hasPassed(moment, current));
   }
 
   private void endTimeline(TimelineEnded end) {

@@ -1,10 +1,10 @@
 package io.conclave.ctl.archive.feed;
 
-import io.conclave.ctl.archive.ArchiveWriter;
-import io.conclave.ctl.archive.AttributeCoverage;
-import io.conclave.ctl.archive.Base;
-import io.conclave.ctl.archive.Timeline;
-import io.conclave.ctl.archive.Verifications;
+import io.conclave.ctl.archive.read.AttributeCoverage;
+import io.conclave.ctl.archive.read.Base;
+import io.conclave.ctl.archive.read.Timeline;
+import io.conclave.ctl.archive.replay.Verifications;
+import io.conclave.ctl.archive.write.ArchiveWriter;
 import io.conclave.etcd.v3.SnapshotRecords;
 import java.io.File;
 import java.io.IOException;

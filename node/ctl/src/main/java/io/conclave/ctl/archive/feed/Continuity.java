@@ -1,10 +1,10 @@
 package io.conclave.ctl.archive.feed;
 
 import io.conclave.base.Bytes;
-import io.conclave.ctl.archive.DamagedArchive;
-import io.conclave.ctl.archive.Origin;
-import io.conclave.ctl.archive.Query;
-import io.conclave.ctl.archive.Timeline;
+import io.conclave.ctl.archive.format.DamagedArchive;
+import io.conclave.ctl.archive.format.Origin;
+import io.conclave.ctl.archive.format.Query;
+import io.conclave.ctl.archive.read.Timeline;
 import io.conclave.ctl.grpc.CallFailure;
 import io.conclave.ctl.grpc.Client;
 import io.conclave.keyspace.state.KeySpace;

@@ -1,11 +1,11 @@
 package io.conclave.ctl.archive.feed;
 
 import io.conclave.base.Bytes;
-import io.conclave.ctl.archive.ArchiveWriter;
-import io.conclave.ctl.archive.Base;
-import io.conclave.ctl.archive.Entry;
-import io.conclave.ctl.archive.Query;
-import io.conclave.ctl.archive.Timeline;
+import io.conclave.ctl.archive.format.Entry;
+import io.conclave.ctl.archive.format.Query;
+import io.conclave.ctl.archive.read.Base;
+import io.conclave.ctl.archive.read.Timeline;
+import io.conclave.ctl.archive.write.ArchiveWriter;
 import io.conclave.net.grpc.Change;
 import io.conclave.net.grpc.MalformedMessage;
 import io.conclave.net.grpc.Protobuf;
@@ -63,7 +63,7 @@ final class PreviousStates {
   }
 
   private void search(Set<Bytes> wanted, ArchiveWriter writer) throws IOException {
-    Timeline.Visitor collector =
+    Entry.Visitor collector =
         entry -> {
           if (wanted.remove(entry.change().key())) {
             remember(entry.change());

@@ -1,8 +1,8 @@
 package io.conclave.ctl.archive.feed;
 
-import io.conclave.ctl.archive.ArchiveWriter;
-import io.conclave.ctl.archive.Entry;
-import io.conclave.ctl.archive.Origin;
+import io.conclave.ctl.archive.format.Entry;
+import io.conclave.ctl.archive.format.Origin;
+import io.conclave.ctl.archive.write.ArchiveWriter;
 import io.conclave.ctl.grpc.CallFailure;
 import io.conclave.ctl.grpc.Client;
 import io.conclave.net.grpc.Change;

@@ -1,9 +1,10 @@
 package io.conclave.ctl.archive.feed;
 
 import io.conclave.base.MalformedData;
-import io.conclave.ctl.archive.ArchiveWriter;
-import io.conclave.ctl.archive.Base;
-import io.conclave.ctl.archive.Origin;
+import io.conclave.ctl.archive.copy.CopyThread;
+import io.conclave.ctl.archive.format.Origin;
+import io.conclave.ctl.archive.read.Base;
+import io.conclave.ctl.archive.write.ArchiveWriter;
 import io.conclave.ctl.grpc.CallFailure;
 import io.conclave.ctl.grpc.Client;
 import io.conclave.ctl.grpc.SnapshotDownload;
@@ -42,6 +43,7 @@ final class Snapshots implements AutoCloseable {
 
   private final ArchiveWriter writer;
   private final Duration interval;
+  private final Optional<CopyThread> copy;
   private final Consumer<String> log;
   private final Timer retry = new Timer();
   private final Timer usersCheck = new Timer();
@@ -57,9 +59,11 @@ final class Snapshots implements AutoCloseable {
   /** The last revision that has arrived without its changes of attributes. */
   private long incompleteUntil;
 
-  Snapshots(ArchiveWriter writer, Duration interval, Consumer<String> log) {
+  Snapshots(
+      ArchiveWriter writer, Duration interval, Optional<CopyThread> copy, Consumer<String> log) {
     this.writer = writer;
     this.interval = interval;
+    this.copy = copy;
     this.log = log;
     this.inspection = new BaseInspection(writer);
   }
@@ -128,6 +132,12 @@ final class Snapshots implements AutoCloseable {
     Duration age = Duration.between(newest.time(), Instant.now());
     if (age.compareTo(interval) >= 0) {
       earlyPause = CHECK_INTERVAL;
+      return true;
+    }
+    Instant keysSince = copy.map(running -> running.state().keys().since()).orElse(Instant.EPOCH);
+    if (newest.time().toEpochMilli() <= keysSince.toEpochMilli()
+        && Instant.now().isAfter(keysSince)) {
+      log.accept("taking a snapshot early, because the copy has new recipients");
       return true;
     }
     if (!check.restartIfDue(CHECK_INTERVAL)) {

@@ -1,6 +1,6 @@
 package io.conclave.ctl.archive.feed;
 
-import io.conclave.ctl.archive.Origin;
+import io.conclave.ctl.archive.format.Origin;
 
 /** The cluster cannot supply the revision that follows the archive's newest one. */
 final class TimelineEnded extends Exception {

@@ -1,7 +1,7 @@
 package io.conclave.ctl.archive.feed;
 
 import io.conclave.base.Bytes;
-import io.conclave.ctl.archive.Origin;
+import io.conclave.ctl.archive.format.Origin;
 import io.conclave.ctl.grpc.CallFailure;
 import io.conclave.ctl.grpc.CallStream;
 import io.conclave.ctl.grpc.Client;

@@ -1,10 +1,10 @@
 package io.conclave.ctl.archive.replay;
 
 import io.conclave.base.Bytes;
-import io.conclave.ctl.archive.Base;
-import io.conclave.ctl.archive.Entry;
-import io.conclave.ctl.archive.Query;
-import io.conclave.ctl.archive.Timeline;
+import io.conclave.ctl.archive.format.Entry;
+import io.conclave.ctl.archive.format.Query;
+import io.conclave.ctl.archive.read.Base;
+import io.conclave.ctl.archive.read.Timeline;
 import io.conclave.etcd.v3.SnapshotReplay;
 import io.conclave.keyspace.AttributeCodec;
 import io.conclave.net.grpc.Change;
@@ -112,7 +112,7 @@ record Replay(
     }
   }
 
-  private void read(String activity, long last, boolean values, Timeline.Visitor visitor)
+  private void read(String activity, long last, boolean values, Entry.Visitor visitor)
       throws IOException {
     if (last <= base.revision()) {
       return;

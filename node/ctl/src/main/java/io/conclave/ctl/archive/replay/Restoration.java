@@ -6,15 +6,18 @@ import io.conclave.auth.AuthState;
 import io.conclave.base.Bytes;
 import io.conclave.base.MalformedData;
 import io.conclave.base.UnreadableValue;
-import io.conclave.ctl.archive.Archive;
-import io.conclave.ctl.archive.AttributeCoverage;
-import io.conclave.ctl.archive.Base;
-import io.conclave.ctl.archive.Entry;
-import io.conclave.ctl.archive.Timeline;
+import io.conclave.ctl.archive.format.DamagedArchive;
+import io.conclave.ctl.archive.format.Entry;
+import io.conclave.ctl.archive.read.Archive;
+import io.conclave.ctl.archive.read.AttributeCoverage;
+import io.conclave.ctl.archive.read.Base;
+import io.conclave.ctl.archive.read.Timeline;
+import io.conclave.ctl.archive.store.MissingKey;
 import io.conclave.ctl.history.Moment;
 import io.conclave.ctl.history.TerminalText;
 import io.conclave.ctl.time.LocalZone;
 import io.conclave.etcd.v3.EtcdExport;
+import io.conclave.etcd.v3.SnapshotRecords;
 import io.conclave.etcd.v3.SnapshotReplay;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.tree.StoredNode;
@@ -70,11 +73,7 @@ public final class Restoration {
       Archive.Position position, Instant time, Duration unknownTtl, Consumer<String> progress)
       throws IOException {
     Timeline timeline = position.timeline();
-    Base base =
-        timeline.bases().reversed().stream()
-            .filter(each -> each.revision() <= position.revision() && !each.time().isAfter(time))
-            .findFirst()
-            .orElse(timeline.bases().getFirst());
+    Base base = readableBase(position, time);
     long target = position.revision();
     long complete =
         timeline.origin().isConclave()
@@ -84,6 +83,27 @@ public final class Restoration {
     this.time = time;
     this.unknownTtl = unknownTtl;
     position.caveat().ifPresent(caveat -> notes.add(caveat + "."));
+  }
+
+  /** Returns the newest readable snapshot from which the changes lead to the position. */
+  private Base readableBase(Archive.Position position, Instant latest) throws IOException {
+    List<Base> bases = position.timeline().basesFor(position.revision(), latest);
+    for (Base base : bases.subList(1, bases.size()).reversed()) {
+      try {
+        SnapshotRecords.verify(base.fetch());
+        return base;
+      } catch (IOException failed) {
+        if (failed instanceof DamagedArchive
+            && failed.getCause() != null
+            && !(failed.getCause() instanceof MissingKey)) {
+          throw failed; // An outage must not change the result.
+        }
+        notes.add(
+            "Warning: an older snapshot is used, because "
+                + base.source().withLocation(failed.getMessage() + "."));
+      }
+    }
+    return bases.getFirst();
   }
 
   /**

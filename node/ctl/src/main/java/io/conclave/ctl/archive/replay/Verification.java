@@ -1,12 +1,11 @@
 package io.conclave.ctl.archive.replay;
 
 import io.conclave.base.MalformedData;
-import io.conclave.ctl.archive.Archive;
-import io.conclave.ctl.archive.ArchiveCheck;
-import io.conclave.ctl.archive.ArchiveFiles;
-import io.conclave.ctl.archive.Base;
-import io.conclave.ctl.archive.Origin;
-import io.conclave.ctl.archive.Timeline;
+import io.conclave.ctl.archive.format.Origin;
+import io.conclave.ctl.archive.read.Archive;
+import io.conclave.ctl.archive.read.ArchiveFiles;
+import io.conclave.ctl.archive.read.Base;
+import io.conclave.ctl.archive.read.Timeline;
 import io.conclave.ctl.history.Moment;
 import io.conclave.ctl.history.TerminalText;
 import io.conclave.ctl.time.LocalZone;

@@ -8,13 +8,18 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Collection;
+import java.util.Objects;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** Stores files in a directory, which is empty until the first upload creates it. */
 public final class DirectoryStore extends StreamingStore {
   private static final String INCOMPLETE = ".upload";
 
   private final Path directory;
+
+  /** The device and inode at which a listing last found an archive. An unmount changes them. */
+  private volatile @Nullable Object identity;
 
   public DirectoryStore(Path directory) {
     this.directory = directory;
@@ -30,16 +35,24 @@ public final class DirectoryStore extends StreamingStore {
     if (Files.notExists(directory)) {
       return;
     }
+    Object listed = identity();
     try (var files = Files.newDirectoryStream(directory)) {
       for (Path file : files) {
         String name = file.getFileName().toString();
         if (name.startsWith(prefix) && !name.endsWith(INCOMPLETE)) {
           visit(name, visitor);
+          if (ArchiveNames.matches(name) || EncryptingStore.isEncryptedArchiveFile(name)) {
+            identity = listed;
+          }
         }
       }
     } catch (DirectoryIteratorException failure) {
       throw failure.getCause();
     }
+  }
+
+  private @Nullable Object identity() throws IOException {
+    return Files.readAttributes(directory, BasicFileAttributes.class).fileKey();
   }
 
   private void visit(String name, Consumer<Item> visitor) throws IOException {
@@ -55,6 +68,9 @@ public final class DirectoryStore extends StreamingStore {
 
   @Override
   void write(String name, Content content) throws IOException {
+    if (identity != null && (Files.notExists(directory) || !Objects.equals(identity, identity()))) {
+      throw new IOException(directory + " has vanished: mount it again");
+    }
     DurableFiles.createDirectories(directory);
     // The name is fixed, so that the next attempt replaces what a killed process left.
     Path incomplete = directory.resolve(name + INCOMPLETE);

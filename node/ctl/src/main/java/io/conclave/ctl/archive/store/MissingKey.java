@@ -6,7 +6,7 @@ import java.io.IOException;
 public final class MissingKey extends IOException {
   private static final long serialVersionUID = 1;
 
-  MissingKey(String message) {
+  public MissingKey(String message) {
     super(message);
   }
 }

@@ -1,9 +1,9 @@
 package io.conclave.ctl.v3.own;
 
 import io.conclave.base.Bytes;
-import io.conclave.ctl.archive.ArchiveFiles;
-import io.conclave.ctl.archive.FetchedFiles;
-import io.conclave.ctl.archive.LocalFiles;
+import io.conclave.ctl.archive.read.ArchiveFiles;
+import io.conclave.ctl.archive.read.FetchedFiles;
+import io.conclave.ctl.archive.read.LocalFiles;
 import io.conclave.ctl.archive.store.StoreOptions;
 import io.conclave.ctl.history.TerminalText;
 import java.io.IOException;

@@ -1,7 +1,9 @@
 package io.conclave.ctl.v3.own;
 
-import io.conclave.ctl.archive.ManualPruning;
-import io.conclave.ctl.archive.Pruner;
+import io.conclave.ctl.archive.prune.ManualPruning;
+import io.conclave.ctl.archive.prune.Pruner;
+import io.conclave.ctl.archive.prune.StoredArchive;
+import io.conclave.ctl.archive.read.ScratchDirectory;
 import io.conclave.ctl.archive.store.ObjectStore;
 import io.conclave.ctl.archive.store.StoreOptions;
 import io.conclave.ctl.process.Failure;
@@ -48,16 +50,19 @@ final class ArchivePrune extends AdminCommand {
       throw printer().unsupported();
     }
     try (ObjectStore store = stores.open(location);
-        var pruning = new ManualPruning(store)) {
-      Duration kept =
-          keep == null
-              ? ArchiveRun.lastKeep(Path.of(location)).orElse(pruning.recordedKeep())
-              : ArchiveRun.period("--keep", keep);
+        var scratch = new ScratchDirectory(Path.of(System.getProperty("java.io.tmpdir")))) {
+      var archive = new StoredArchive(store, scratch.path());
+      if (archive.inventory.timelines().isEmpty()) {
+        throw new IOException("it has no archive; give the directory or target of 'archive run'");
+      }
+      Pruner local = Pruner.of(Path.of(location), console().err()::println);
+      Duration kept = keep == null ? local.lastWanted(archive) : ArchiveRun.period("--keep", keep);
       Instant now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
       printLines(
           "It is now %s. A retention of %s keeps every moment since %s."
               .formatted(now, Pruner.inWords(kept), now.minus(kept)));
-      List<String> plan = pruning.plan(now.minus(kept), console().err()::println);
+      var pruning = new ManualPruning(archive, now.minus(kept), local);
+      List<String> plan = pruning.describe();
       plan.forEach(line -> printLines("To delete: " + line));
       console().out().flush();
       if (yes) {

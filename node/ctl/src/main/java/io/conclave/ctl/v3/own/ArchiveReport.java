@@ -2,9 +2,9 @@ package io.conclave.ctl.v3.own;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
-import io.conclave.ctl.archive.CopyState;
-import io.conclave.ctl.archive.Coverage;
-import io.conclave.ctl.archive.Verifications;
+import io.conclave.ctl.archive.copy.CopyState;
+import io.conclave.ctl.archive.read.Coverage;
+import io.conclave.ctl.archive.replay.Verifications;
 import io.conclave.ctl.history.Moment;
 import java.io.IOException;
 import java.io.StringWriter;
@@ -24,12 +24,19 @@ record ArchiveReport(
     Instant now,
     Optional<Duration> maxAge) {
 
+  private static final Duration EXPIRY_NOTICE = Duration.ofDays(30);
+
   /** Returns the reasons for which {@code archive status} fails. */
   List<String> problems() {
     List<String> problems = new ArrayList<>(coverage.missing());
     verifications
         .failed()
         .ifPresent(failed -> problems.add("the last verification failed: " + failed.problem()));
+    copy.filter(state -> !state.error().isEmpty() || !state.hasWorked())
+        .ifPresent(state -> problems.add("the copy in " + describe(state)));
+    if (expiry().filter(now::isAfter).isPresent()) {
+      problems.add("a key of --encrypt-to has expired: renew or replace it");
+    }
     if (maxAge.isEmpty()) {
       return problems;
     }
@@ -44,6 +51,10 @@ record ArchiveReport(
     return problems;
   }
 
+  private Optional<Instant> expiry() {
+    return copy.flatMap(state -> state.keys().expiry());
+  }
+
   private Duration age() {
     return Duration.between(coverage.end(), now);
   }
@@ -52,14 +63,14 @@ record ArchiveReport(
     List<String> lines = new ArrayList<>();
     for (Coverage.Period period : coverage.periods()) {
       lines.add(
-          "Restorable:   %s to %s, revisions %d to %d of timeline %s, cluster %x"
+          "Restorable:   %s to %s, revisions %d to %d of timeline %s, cluster %s"
               .formatted(
                   Moment.format(period.from(), zone),
                   Moment.format(period.until(), zone),
                   period.first(),
                   period.last(),
                   period.timeline().id(),
-                  period.timeline().origin().clusterId()));
+                  period.timeline().cluster()));
     }
     for (Coverage.Gap gap : coverage.gaps()) {
       lines.add(
@@ -70,6 +81,13 @@ record ArchiveReport(
     lines.add("Age:          " + text(age()));
     lines.add(
         "Copy:         " + copy.map(this::describe).orElse("none is made from this location"));
+    copy.flatMap(CopyState::oldest)
+        .ifPresent(
+            time -> lines.add("              Its oldest moment is " + Moment.format(time, zone)));
+    expiry()
+        .filter(now.plus(EXPIRY_NOTICE)::isAfter)
+        .map(time -> Moment.format(time, zone))
+        .ifPresent(time -> lines.add("Warning:      a key of --encrypt-to expires at " + time));
     lines.add(
         "Verification: "
             + verifications
@@ -87,13 +105,14 @@ record ArchiveReport(
 
   private String describe(CopyState state) {
     String progress =
-        state.revision() == 0
-            ? " has nothing of this archive yet"
-            : " has revision %d, and is %s behind"
-                .formatted(state.revision(), text(coverage.lagOf(state)));
+        state.hasWorked()
+            ? "revision %d, and is %s behind"
+                .formatted(state.revision(), text(state.lagBehind(coverage)))
+            : "nothing of this archive yet";
     return state.target()
-        + progress
-        + (state.error().isEmpty() ? "" : "; the last attempt failed: " + state.error());
+        + (state.error().isEmpty()
+            ? " has " + progress
+            : " is incomplete: " + state.error() + "; it had received " + progress);
   }
 
   private static String text(Duration duration) {
@@ -113,17 +132,15 @@ record ArchiveReport(
         json.writeObjectFieldStart("copy");
         json.writeStringField("target", copy.get().target());
         json.writeNumberField("revision", copy.get().revision());
-        json.writeNumberField("lag_seconds", coverage.lagOf(copy.get()).toSeconds());
+        json.writeNumberField("lag_seconds", copy.get().lagBehind(coverage).toSeconds());
         json.writeStringField("error", copy.get().error());
+        writeTime(json, "oldest", copy.get().oldest());
+        writeTime(json, "key_expires_at", expiry());
         json.writeEndObject();
       }
       json.writeObjectFieldStart("verification");
-      if (verifications.passed().isPresent()) {
-        json.writeStringField("passed_at", verifications.passed().get().toString());
-      }
-      if (verifications.failed().isPresent()) {
-        json.writeStringField("failed_at", verifications.failed().get().time().toString());
-      }
+      writeTime(json, "passed_at", verifications.passed());
+      writeTime(json, "failed_at", verifications.failed().map(Verifications.Failed::time));
       json.writeEndObject();
       json.writeArrayFieldStart("problems");
       for (String problem : problems()) {
@@ -140,7 +157,7 @@ record ArchiveReport(
     for (Coverage.Period period : coverage.periods()) {
       json.writeStartObject();
       json.writeStringField("timeline", period.timeline().id().toString());
-      json.writeStringField("cluster_id", Long.toHexString(period.timeline().origin().clusterId()));
+      json.writeStringField("cluster_id", period.timeline().cluster());
       json.writeNumberField("first_revision", period.first());
       json.writeNumberField("last_revision", period.last());
       json.writeStringField("from", period.from().toString());
@@ -157,5 +174,12 @@ record ArchiveReport(
       json.writeEndObject();
     }
     json.writeEndArray();
+  }
+
+  private static void writeTime(JsonGenerator json, String name, Optional<Instant> time)
+      throws IOException {
+    if (time.isPresent()) {
+      json.writeStringField(name, time.get().toString());
+    }
   }
 }

@@ -2,11 +2,11 @@ package io.conclave.ctl.v3.own;
 
 import static io.conclave.ctl.history.TerminalText.count;
 
-import io.conclave.ctl.archive.Archive;
-import io.conclave.ctl.archive.ArchiveFiles;
-import io.conclave.ctl.archive.Origin;
-import io.conclave.ctl.archive.TimeLookup;
-import io.conclave.ctl.archive.Timeline;
+import io.conclave.ctl.archive.format.Origin;
+import io.conclave.ctl.archive.read.Archive;
+import io.conclave.ctl.archive.read.ArchiveFiles;
+import io.conclave.ctl.archive.read.TimeLookup;
+import io.conclave.ctl.archive.read.Timeline;
 import io.conclave.ctl.archive.replay.Restoration;
 import io.conclave.ctl.history.Moment;
 import io.conclave.ctl.process.Failure;
@@ -84,6 +84,7 @@ final class ArchiveRestore extends AdminCommand {
       printLines("Nothing is restored, because " + reason.get() + ".");
       return;
     }
+    source.store.reportProgressTo(console().err()::println);
     try (ArchiveFiles files = source.open(arguments.getFirst())) {
       restore(files, moment, ttl);
     } catch (IOException failed) {
@@ -151,8 +152,7 @@ final class ArchiveRestore extends AdminCommand {
         case Moment.Time(Instant instant) -> archive.at(instant);
       };
     }
-    Timeline newest = archive.newest();
-    newest.requireEnd();
+    Timeline newest = archive.atEnd();
     String end =
         "The archive ends at %s".formatted(Moment.format(newest.end(), LocalZone.forOutput()));
     if (newest.origin().cause() == Origin.Cause.NEW_SOURCE && archive.timelines().size() > 1) {

@@ -1,15 +1,16 @@
 package io.conclave.ctl.v3.own;
 
 import io.conclave.base.Bytes;
-import io.conclave.ctl.archive.ArchiveWriter;
-import io.conclave.ctl.archive.Copier;
-import io.conclave.ctl.archive.CopyState;
-import io.conclave.ctl.archive.CopyThread;
-import io.conclave.ctl.archive.Pruner;
+import io.conclave.ctl.archive.copy.Copier;
+import io.conclave.ctl.archive.copy.CopyState;
+import io.conclave.ctl.archive.copy.CopyThread;
 import io.conclave.ctl.archive.feed.ArchiveMetrics;
 import io.conclave.ctl.archive.feed.Archiver;
-import io.conclave.ctl.archive.store.ObjectStore;
+import io.conclave.ctl.archive.prune.Pruner;
+import io.conclave.ctl.archive.prune.StoredArchive;
+import io.conclave.ctl.archive.store.DirectoryStore;
 import io.conclave.ctl.archive.store.StoreOptions;
+import io.conclave.ctl.archive.write.ArchiveWriter;
 import io.conclave.ctl.grpc.Client;
 import io.conclave.ctl.history.Moment;
 import io.conclave.ctl.history.TerminalText;
@@ -18,7 +19,6 @@ import io.conclave.ctl.v3.command.AdminCommand;
 import io.conclave.ctl.v3.command.Exit;
 import io.conclave.ctl.v3.command.Printer;
 import io.conclave.ctl.v3.etcd.SnapshotGroup;
-import io.conclave.persistence.disk.DurableFiles;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -94,28 +94,38 @@ final class ArchiveRun extends AdminCommand {
       throw Exit.BAD_FEATURE.because("archive run prints only a log: omit --write-out and --hex");
     }
     Path directory = Path.of(arguments.getFirst());
-    Duration previous = lastKeep(directory).orElse(Pruner.DEFAULT_KEEP);
-    Duration kept = keep == null ? previous : period("--keep", keep);
+    Optional<Duration> givenKeep = optionalPeriod("--keep", keep);
     Optional<Duration> givenInterval = optionalPeriod("--snapshot-interval", snapshotInterval);
-    var copying = new Copier.Settings(kept, optionalPeriod("--copy-keep", copyKeep));
+    Optional<Duration> givenCopyKeep = optionalPeriod("--copy-keep", copyKeep);
     Client client = client();
-    try (ObjectStore store = openTarget(directory);
-        var writer = ArchiveWriter.open(directory)) {
-      Pruner pruner = Pruner.of(directory, kept, previous, this::log);
-      rememberKeep(directory);
+    checkTarget(directory);
+    stores.reportProgressTo(this::log);
+    try (var writer = ArchiveWriter.open(directory)) {
+      var files = new StoredArchive(new DirectoryStore(directory), directory);
+      Pruner pruner = Pruner.of(directory, this::log);
+      Duration kept = givenKeep.orElse(pruner.lastWanted(files));
+      pruner.ask(files, kept);
       Duration interval =
           givenInterval.orElse(Collections.min(List.of(pruner.keep(), Duration.ofDays(1))));
       Optional<ArchiveMetrics> metrics = metrics(directory, writer, interval, kept);
       try {
+        Optional<CopyThread> copy =
+            Optional.ofNullable(target)
+                .map(
+                    to ->
+                        new Copier.Settings(
+                            to, kept, givenCopyKeep, stores::recipients, () -> stores.open(to)))
+                .map(settings -> new CopyThread(directory, settings, this::log));
         runUntilSignal(
             new Archiver(
                 writer,
                 pruner,
+                copy,
                 new Archiver.Settings(kept, interval, allowsV2Keys),
                 client,
                 old -> old.withTls(root().flags().tls()),
                 this::log),
-            store == null ? null : new CopyThread(directory, store, copying, this::log));
+            copy.orElse(null));
       } finally {
         metrics.ifPresent(ArchiveMetrics::close);
       }
@@ -129,7 +139,8 @@ final class ArchiveRun extends AdminCommand {
     console().err().println(time + " " + TerminalText.of(Bytes.utf8(line)));
   }
 
-  private @Nullable ObjectStore openTarget(Path directory) throws Failure {
+  /** Refuses wrong flags. The problems of a target that has worked are left to the copy. */
+  private void checkTarget(Path directory) throws Failure {
     if (target == null) {
       if (copyKeep != null || stores.encrypts()) {
         throw Exit.BAD_ARGUMENTS.because("--copy-keep and --encrypt-to need --copy-to");
@@ -138,13 +149,18 @@ final class ArchiveRun extends AdminCommand {
       if (Files.exists(state)) {
         log("the copy of the last run falls behind: add --copy-to, or delete " + state);
       }
-      return null;
+      return;
     }
     try {
-      if (!target.contains("://") && realPath(Path.of(target)).startsWith(realPath(directory))) {
+      StoreOptions.checkTarget(target);
+      if (CopyState.of(directory, target).hasWorked()) {
+        return;
+      }
+      if (!StoreOptions.isUrl(target)
+          && realPath(Path.of(target)).startsWith(realPath(directory))) {
         throw Exit.BAD_ARGUMENTS.because("--copy-to must lie outside the archive's directory");
       }
-      return stores.open(target);
+      stores.open(target).close();
     } catch (IOException failed) {
       throw Exit.BAD_ARGUMENTS.because("cannot use --copy-to: " + SnapshotGroup.reason(failed));
     }
@@ -166,32 +182,6 @@ final class ArchiveRun extends AdminCommand {
             () ->
                 Exit.BAD_ARGUMENTS.because(
                     flag + " must be a time from 1s to 36500d, such as 12h or 7d"));
-  }
-
-  /** The directory remembers the period, so that a run without the flag does not shorten it. */
-  static Optional<Duration> lastKeep(Path directory) throws Failure {
-    Path file = directory.resolve(Pruner.KEEP_FILE);
-    try {
-      return optionalPeriod(
-          file.toString(), Files.exists(file) ? Files.readString(file).strip() : null);
-    } catch (IOException failed) {
-      throw Exit.IO.because("cannot read " + file + ": " + SnapshotGroup.reason(failed));
-    }
-  }
-
-  private void rememberKeep(Path directory) {
-    try {
-      if (keep != null) {
-        DurableFiles.write(directory.resolve(Pruner.KEEP_FILE), Bytes.utf8(keep + "\n"));
-      }
-    } catch (IOException failed) {
-      // A shorter period must work on a full disk.
-      console()
-          .err()
-          .println(
-              "cannot save --keep, so give it again in the next run: "
-                  + SnapshotGroup.reason(failed));
-    }
   }
 
   private Optional<ArchiveMetrics> metrics(

@@ -1,9 +1,12 @@
 package io.conclave.ctl.v3.own;
 
-import io.conclave.ctl.archive.Archive;
-import io.conclave.ctl.archive.CopyState;
-import io.conclave.ctl.archive.Coverage;
-import io.conclave.ctl.archive.Verifications;
+import io.conclave.ctl.archive.copy.CopyState;
+import io.conclave.ctl.archive.prune.StoredArchive;
+import io.conclave.ctl.archive.read.Archive;
+import io.conclave.ctl.archive.read.Coverage;
+import io.conclave.ctl.archive.read.FetchedFiles;
+import io.conclave.ctl.archive.replay.Verifications;
+import io.conclave.ctl.archive.store.ObjectStore;
 import io.conclave.ctl.archive.store.StoreOptions;
 import io.conclave.ctl.history.TerminalText;
 import io.conclave.ctl.process.Failure;
@@ -71,14 +74,30 @@ final class ArchiveStatus extends AdminCommand {
       Path directory = Path.of(location);
       return new ArchiveReport(
           Coverage.of(Archive.open(directory)),
-          CopyState.read(directory),
+          copyOf(directory),
           Verifications.read(directory),
           Instant.now(),
           limit);
     }
-    try (Archive copy = Archive.open(stores.open(location))) {
+    try (var copy = new FetchedFiles(stores.open(location))) {
       var none = new Verifications(Optional.empty(), Optional.empty());
-      return new ArchiveReport(Coverage.of(copy), Optional.empty(), none, Instant.now(), limit);
+      return new ArchiveReport(
+          Coverage.of(Archive.open(copy)), Optional.empty(), none, Instant.now(), limit);
+    }
+  }
+
+  /**
+   * Lists a directory again. A bucket is left to the archiver, which has its address and rights.
+   */
+  private Optional<CopyState> copyOf(Path directory) throws IOException {
+    Optional<CopyState> saved = CopyState.read(directory);
+    if (saved.isEmpty()
+        || !saved.get().error().isEmpty()
+        || !Path.of(saved.get().target()).isAbsolute()) {
+      return saved;
+    }
+    try (ObjectStore store = stores.open(saved.get().target())) {
+      return Optional.of(saved.get().checked(new StoredArchive(store, directory).inventory));
     }
   }
 }

@@ -1,9 +1,9 @@
 package io.conclave.ctl.v3.own;
 
-import io.conclave.ctl.archive.ArchiveFiles;
-import io.conclave.ctl.archive.LocalFiles;
-import io.conclave.ctl.archive.Verifications;
+import io.conclave.ctl.archive.read.ArchiveFiles;
+import io.conclave.ctl.archive.read.LocalFiles;
 import io.conclave.ctl.archive.replay.Verification;
+import io.conclave.ctl.archive.replay.Verifications;
 import io.conclave.ctl.history.TerminalText;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.v3.command.AdminCommand;
@@ -35,6 +35,7 @@ final class ArchiveVerify extends AdminCommand {
       throw printer().unsupported();
     }
     List<String> problems;
+    source.store.reportProgressTo(console().err()::println);
     try (ArchiveFiles files = source.open(location)) {
       problems =
           Verification.problems(files, source.timeline, this::report, console().err()::println);

@@ -1,8 +1,8 @@
 package io.conclave.ctl.v3.own;
 
 import io.conclave.base.Bytes;
-import io.conclave.ctl.archive.Archive;
-import io.conclave.ctl.archive.ArchiveFiles;
+import io.conclave.ctl.archive.read.Archive;
+import io.conclave.ctl.archive.read.ArchiveFiles;
 import io.conclave.ctl.history.ChangeFilter;
 import io.conclave.ctl.history.Moment;
 import io.conclave.ctl.history.Scope;

@@ -3,10 +3,10 @@ package io.conclave.ctl.archive.feed;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.conclave.base.Bytes;
-import io.conclave.ctl.archive.ArchiveWriter;
-import io.conclave.ctl.archive.Entry;
-import io.conclave.ctl.archive.Origin;
-import io.conclave.ctl.archive.Query;
+import io.conclave.ctl.archive.format.Entry;
+import io.conclave.ctl.archive.format.Origin;
+import io.conclave.ctl.archive.format.Query;
+import io.conclave.ctl.archive.write.ArchiveWriter;
 import io.conclave.etcd.Samples;
 import io.conclave.etcd.v3.SnapshotRecords;
 import io.conclave.net.grpc.Change;

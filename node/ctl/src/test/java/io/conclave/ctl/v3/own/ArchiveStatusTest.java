@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.base.Bytes;
 import io.conclave.ctl.Conclavectl;
-import io.conclave.ctl.archive.ArchiveWriter;
-import io.conclave.ctl.archive.CopyState;
-import io.conclave.ctl.archive.Origin;
+import io.conclave.ctl.archive.copy.CopyState;
+import io.conclave.ctl.archive.format.Origin;
+import io.conclave.ctl.archive.write.ArchiveWriter;
 import io.conclave.ctl.process.Console;
 import io.conclave.etcd.v3.EtcdExport;
 import io.conclave.keyspace.command.Command;
@@ -30,6 +30,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -99,8 +100,20 @@ class ArchiveStatusTest {
     writer.commit(6, start.plusSeconds(7200));
     expect("status --max-age 1h", 0);
     new CopyState("/vault", 5, start, "no space").write(archive);
-    expect("status", 0, "2h behind", "no space");
+    expect("status", 1, "2h behind", "no space");
     expect("status --max-age 1h -w json", 1, "'lag_seconds':7200", "the copy is older");
+  }
+
+  @Test
+  void theCopysOldestMomentItsKeyAndItsMountAreShown() throws IOException {
+    for (int days : new int[] {29, -1}) {
+      var keys = new CopyState.Keys("a", start, Optional.of(start.plus(Duration.ofDays(days))));
+      new CopyState("s3://b", 5, start, "", Optional.of(start), Duration.ZERO, keys).write(archive);
+      expect("status", days > 0 ? 0 : 1, "oldest moment is", "expires at");
+    }
+    expect("status -w json", 1, "'oldest':'" + start, "key_expires_at");
+    new CopyState(home.resolve("unmounted").toString(), 5, start, "").write(archive);
+    expect("status", 1, "vanished");
   }
 
   @Test
