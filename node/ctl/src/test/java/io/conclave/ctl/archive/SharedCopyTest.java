@@ -138,11 +138,12 @@ final class SharedCopyTest {
     copyTo(target);
   }
 
-  @Test
-  void theOperatorChoosesBetweenTwoClustersThatHaveAMoment() throws IOException {
+  @ParameterizedTest
+  @CsvSource({"7", "8"})
+  void theOperatorChoosesBetweenTwoClustersThatHaveAMoment(long id) throws IOException {
     base(lost, 7, 100);
     segment(lost, 64, 70, "/lost-key", 300);
-    base(fresh, 8, 200);
+    base(fresh, id, 200);
     segment(fresh, 64, 65, "/fresh-key", 310);
     for (String moment : List.of("now", "65", Instant.ofEpochSecond(250).toString())) {
       assertContains(restore(1, "--to=" + moment), "--timeline " + lost, "--timeline " + fresh);
@@ -150,6 +151,20 @@ final class SharedCopyTest {
     restore(0, "--to=70");
     restore(0, "--to=" + Instant.ofEpochSecond(150));
     restore(0, "--timeline=" + fresh);
+  }
+
+  @Test
+  void twoArchiversOfOneClusterNeedNoChoiceUntilTheNewerLosesItsSnapshot() throws IOException {
+    base(lost, 7, 100);
+    segment(lost, 64, 65, "/key", 300);
+    base(fresh, 7, 200);
+    segment(fresh, 64, 66, "/key", 310);
+    base(fresh, 7, 400);
+    restore(0, "--to=now");
+    for (Base base : Archive.open(copy).newest().bases()) {
+      Files.delete(base.file());
+    }
+    assertContains(restore(1, "--to=now"), fresh + " is missing");
   }
 
   @Test

@@ -241,7 +241,9 @@ public final class Copier implements Closeable {
       Listing files, List<FileName> wanted, StoredArchive target, boolean isCurrent)
       throws IOException {
     Holdings held = target.inventory.of(files.timeline());
-    if (held.bases.stream().noneMatch(base -> held.has(base.as(FileName.Kind.INFO)))) { return; }
+    if (held.bases.stream().noneMatch(base -> held.has(base.as(FileName.Kind.INFO)))) {
+      return;
+    }
     List<FileName> segments =
         wanted.stream()
             .filter(

@@ -148,4 +148,8 @@ public record CopyState(
     fields.store(text, null);
     DurableFiles.write(directory.resolve(FILE), Bytes.utf8(text.toString()));
   }
+
+  public CopyState failing(String reason) {
+    return new CopyState(target, revision, time, reason, oldest, keep, keys);
+  }
 }

@@ -39,6 +39,7 @@ final class Uploads {
   private static final long REPLACEMENT_BYTES_MAX = 16 << 20;
 
   private static final int DOUBLINGS_MAX = 6;
+  private static final int ATTEMPTS_IN_ORDER = 3;
 
   /** A file that has failed, and lets the others pass until its next attempt. */
   private record Setback(int count, long dueNanos, String reason) {}
@@ -116,7 +117,7 @@ final class Uploads {
         lacking.stream()
             .filter(name -> name.kind() == FileName.Kind.DB && isDue(name))
             .min(
-                Comparator.comparing(this::failures)
+                Comparator.comparingInt(this::failures)
                     .thenComparing(base -> !target.inventory.of(base.timeline()).bases.isEmpty()));
     if (transfer == null && next.isPresent()) {
       FileName base = next.get();
@@ -147,7 +148,7 @@ final class Uploads {
     long bytes = 0;
     for (FileName name : segments) {
       if (!run.isEmpty() && (bytes >= BUNDLE_BYTES || !mayJoin(run.getLast(), name))) {
-        send(run, target);
+        sendOrPass(run, target);
         run.clear();
         bytes = 0;
       }
@@ -156,7 +157,7 @@ final class Uploads {
         bytes += Files.size(path(name));
       }
     }
-    send(run, target);
+    sendOrPass(run, target);
   }
 
   private static boolean mayJoin(FileName before, FileName next) {
@@ -173,8 +174,23 @@ final class Uploads {
           && !target.inventory.of(name.timeline()).isReplaced(name.as(FileName.Kind.CHANGES), base)
           && Files.size(path(name)) <= REPLACEMENT_BYTES_MAX
           && isIntact(name)) {
-        put(name, path(name), target);
+        if (!doubtful.contains(name)) {
+          sendOrPass(List.of(name), target);
+        }
         return;
+      }
+    }
+  }
+
+  /** A failure ends the round, which leaves no hole. Only a lasting one lets later files pass. */
+  private void sendOrPass(List<FileName> run, StoredArchive target) throws IOException {
+    try {
+      send(run, target);
+    } catch (IOException failed) {
+      int count = failures(run.getFirst()) + 1;
+      setbacks.put(run.getFirst(), new Setback(count, nanos.getAsLong(), Copier.reason(failed)));
+      if (count < ATTEMPTS_IN_ORDER) {
+        throw failed;
       }
     }
   }

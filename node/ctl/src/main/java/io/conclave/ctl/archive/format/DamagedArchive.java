@@ -1,5 +1,6 @@
 package io.conclave.ctl.archive.format;
 
+import io.conclave.ctl.archive.store.MissingKey;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.OptionalLong;
@@ -39,5 +40,10 @@ public final class DamagedArchive extends IOException {
 
   public static DamagedArchive altered(Path file, @Nullable String finding) {
     return new DamagedArchive(file + " is altered or damaged: " + finding);
+  }
+
+  /** Whether the store has failed, so that another attempt may get the file. */
+  public boolean isOutage() {
+    return getCause() != null && !(getCause() instanceof MissingKey);
   }
 }

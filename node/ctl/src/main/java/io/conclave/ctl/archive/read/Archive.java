@@ -1,6 +1,8 @@
 package io.conclave.ctl.archive.read;
 
+import io.conclave.ctl.archive.format.DamagedArchive;
 import io.conclave.ctl.archive.format.FileName;
+import io.conclave.ctl.archive.format.Query;
 import io.conclave.ctl.archive.format.TimelineId;
 import io.conclave.ctl.time.LocalZone;
 import java.io.IOException;
@@ -26,6 +28,7 @@ public final class Archive {
   public record Position(Timeline timeline, long revision, Optional<String> caveat) {}
 
   private static final int OTHERS_SHOWN = 10;
+  private static final int REVISIONS_COMPARED = 16;
 
   private final boolean isChosen;
   private final List<Listing> all;
@@ -143,6 +146,16 @@ public final class Archive {
     requireOneCluster(
         newest(), timelines.stream().filter(each -> overlap(each, newest())).toList());
     newest().requireEnd();
+    for (Listing files : all) {
+      if (!isChosen
+          && files.all(FileName.Kind.DB).isEmpty()
+          && files.all(FileName.Kind.PART).isEmpty()
+          && files.names().stream().anyMatch(name -> name.time().isAfter(newest().end()))) {
+        throw new DamagedArchive(
+            "the snapshot of the newest timeline %s is missing; %s"
+                .formatted(files.timeline(), offer(newest(), LocalZone::format)));
+      }
+    }
     return newest();
   }
 
@@ -150,13 +163,29 @@ public final class Archive {
     return one.start().isBefore(credibleEnd(other)) && other.start().isBefore(credibleEnd(one));
   }
 
-  /** Without a description, two timelines count as two clusters if they ran at the same time. */
+  /** Equal settings give equal ids, so timelines that ran side by side must also agree. */
+  private boolean areTwoClusters(Timeline chosen, Timeline other) {
+    if (chosen.isDescribed() && other.isDescribed() && !chosen.cluster().equals(other.cluster())) {
+      return true;
+    }
+    if (chosen.ancestors().contains(other.id()) || !overlap(chosen, other)) {
+      return false;
+    }
+    long first = Math.max(chosen.first(), other.first());
+    long last = Math.min(chosen.last(), other.last());
+    Query shared = Query.all(Math.max(first, last - REVISIONS_COMPARED) + 1, last);
+    try {
+      return first > last
+          || !chosen.cluster().equals(other.cluster())
+          || MixedFiles.checksum(chosen::read, shared) != MixedFiles.checksum(other::read, shared);
+    } catch (IOException unreadable) {
+      return true;
+    }
+  }
+
   private void requireOneCluster(Timeline chosen, List<Timeline> having) throws IOException {
     for (Timeline other : having) {
-      if (!other.equals(chosen)
-          && (other.isDescribed() && chosen.isDescribed()
-              ? !other.cluster().equals(chosen.cluster())
-              : overlap(other, chosen))) {
+      if (!other.equals(chosen) && areTwoClusters(chosen, other)) {
         throw new IOException(
             "two clusters have this moment, so choose one: for cluster %s, %s; for cluster %s, %s"
                 .formatted(

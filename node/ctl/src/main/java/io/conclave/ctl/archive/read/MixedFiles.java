@@ -2,6 +2,7 @@ package io.conclave.ctl.archive.read;
 
 import io.conclave.ctl.archive.format.BaseInfo;
 import io.conclave.ctl.archive.format.DamagedArchive;
+import io.conclave.ctl.archive.format.Entry;
 import io.conclave.ctl.archive.format.FileName;
 import io.conclave.ctl.archive.format.Footer;
 import io.conclave.ctl.archive.format.Origin;
@@ -87,16 +88,25 @@ public final class MixedFiles {
   }
 
   private static long checksum(Listing files, FileName name, Query query) throws IOException {
-    long[] sum = {0};
     try (Segment segment = Segment.open(files.fetch(name))) {
-      segment.read(
-          query,
-          entry -> {
-            sum[0] += Footer.checksum(entry.change().key().asBuffer());
-            sum[0] += Footer.checksum(Protobuf.encode(entry.change().kvOrEmpty()).asBuffer());
-            return true;
-          });
+      return checksum(segment::read, query);
     }
+  }
+
+  /** A segment or a timeline. */
+  interface Changes {
+    boolean read(Query query, Entry.Visitor visitor) throws IOException;
+  }
+
+  static long checksum(Changes changes, Query query) throws IOException {
+    long[] sum = {0};
+    changes.read(
+        query,
+        entry -> {
+          sum[0] += Footer.checksum(entry.change().key().asBuffer());
+          sum[0] += Footer.checksum(Protobuf.encode(entry.change().kvOrEmpty()).asBuffer());
+          return true;
+        });
     return sum[0];
   }
 

@@ -56,13 +56,20 @@ public final class Timeline {
 
   /** Reads the newest intact description. Each base has one with the same origin. */
   public Optional<BaseInfo> readInfo() throws IOException {
+    DamagedArchive outage = null;
     for (FileName name : listing.all(FileName.Kind.INFO).reversed()) {
       try {
         info = BaseInfo.read(listing.fetch(name));
         return Optional.of(info);
       } catch (DamagedArchive | NoSuchFileException unusable) {
         // An older one may be intact, or encrypted to another key.
+        if (unusable instanceof DamagedArchive damaged && damaged.isOutage()) {
+          outage = damaged;
+        }
       }
+    }
+    if (outage != null) {
+      throw outage;
     }
     return Optional.empty();
   }

@@ -12,7 +12,6 @@ import io.conclave.ctl.archive.read.Archive;
 import io.conclave.ctl.archive.read.AttributeCoverage;
 import io.conclave.ctl.archive.read.Base;
 import io.conclave.ctl.archive.read.Timeline;
-import io.conclave.ctl.archive.store.MissingKey;
 import io.conclave.ctl.history.Moment;
 import io.conclave.ctl.history.TerminalText;
 import io.conclave.ctl.time.LocalZone;
@@ -73,6 +72,7 @@ public final class Restoration {
       Archive.Position position, Instant time, Duration unknownTtl, Consumer<String> progress)
       throws IOException {
     Timeline timeline = position.timeline();
+    timeline.readInfo(); // An outage must not leave the origin unknown.
     Base base = readableBase(position, time);
     long target = position.revision();
     long complete =
@@ -93,9 +93,7 @@ public final class Restoration {
         SnapshotRecords.verify(base.fetch());
         return base;
       } catch (IOException failed) {
-        if (failed instanceof DamagedArchive
-            && failed.getCause() != null
-            && !(failed.getCause() instanceof MissingKey)) {
+        if (failed instanceof DamagedArchive damaged && damaged.isOutage()) {
           throw failed; // An outage must not change the result.
         }
         notes.add(

@@ -1,6 +1,5 @@
 package io.conclave.ctl.archive.store;
 
-
 import io.netty.util.NetUtil;
 import java.io.IOException;
 import java.math.BigInteger;

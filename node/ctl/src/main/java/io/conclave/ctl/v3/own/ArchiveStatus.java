@@ -1,10 +1,13 @@
 package io.conclave.ctl.v3.own;
 
 import io.conclave.ctl.archive.copy.CopyState;
+import io.conclave.ctl.archive.format.Inventory;
+import io.conclave.ctl.archive.format.TimelineId;
 import io.conclave.ctl.archive.prune.StoredArchive;
 import io.conclave.ctl.archive.read.Archive;
 import io.conclave.ctl.archive.read.Coverage;
 import io.conclave.ctl.archive.read.FetchedFiles;
+import io.conclave.ctl.archive.read.Listing;
 import io.conclave.ctl.archive.replay.Verifications;
 import io.conclave.ctl.archive.store.ObjectStore;
 import io.conclave.ctl.archive.store.StoreOptions;
@@ -14,6 +17,7 @@ import io.conclave.ctl.time.LocalZone;
 import io.conclave.ctl.v3.command.AdminCommand;
 import io.conclave.ctl.v3.command.Exit;
 import io.conclave.ctl.v3.command.Printer;
+import io.conclave.ctl.v3.etcd.SnapshotGroup;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -97,7 +101,13 @@ final class ArchiveStatus extends AdminCommand {
       return saved;
     }
     try (ObjectStore store = stores.open(saved.get().target())) {
-      return Optional.of(saved.get().checked(new StoredArchive(store, directory).inventory));
+      Inventory held = new StoredArchive(store, directory).inventory;
+      CopyState state = saved.get().checked(held);
+      TimelineId current = Listing.of(directory).getLast().timeline();
+      boolean lacksCurrent = state.error().isEmpty() && held.of(current).bases.isEmpty();
+      return Optional.of(lacksCurrent ? state.failing("it lacks timeline " + current) : state);
+    } catch (IOException failed) {
+      return saved.map(state -> state.failing("cannot list it: " + SnapshotGroup.reason(failed)));
     }
   }
 }
