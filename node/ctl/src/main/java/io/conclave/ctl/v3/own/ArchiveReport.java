@@ -4,7 +4,7 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.conclave.ctl.archive.copy.CopyState;
 import io.conclave.ctl.archive.read.Coverage;
-import io.conclave.ctl.archive.replay.Verifications;
+import io.conclave.ctl.archive.write.Verifications;
 import io.conclave.ctl.history.Moment;
 import java.io.IOException;
 import java.io.StringWriter;

@@ -3,7 +3,7 @@ package io.conclave.ctl.v3.own;
 import io.conclave.ctl.archive.read.ArchiveFiles;
 import io.conclave.ctl.archive.read.LocalFiles;
 import io.conclave.ctl.archive.replay.Verification;
-import io.conclave.ctl.archive.replay.Verifications;
+import io.conclave.ctl.archive.write.Verifications;
 import io.conclave.ctl.history.TerminalText;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.v3.command.AdminCommand;

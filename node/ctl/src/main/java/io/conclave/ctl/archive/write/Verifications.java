@@ -1,4 +1,4 @@
-package io.conclave.ctl.archive.replay;
+package io.conclave.ctl.archive.write;
 
 import io.conclave.base.Bytes;
 import io.conclave.persistence.disk.DurableFiles;
