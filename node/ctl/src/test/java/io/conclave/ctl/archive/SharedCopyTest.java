@@ -168,6 +168,34 @@ final class SharedCopyTest {
   }
 
   @Test
+  void oldFilesUnderAMountPointAreNoCopyEvenAfterAMistypedTarget() throws IOException {
+    base(lost, 7, 100);
+    Path hidden = home.resolve("hidden");
+    Path target = home.resolve("target");
+    copyTo(hidden);
+    segment(lost, 64, 70, "/key", 110);
+    base(fresh, 7, 200);
+    copyTo(target);
+    CopyState copied = CopyState.read(copy).orElseThrow();
+    new CopyState(
+            copied.target(),
+            70,
+            copied.time(),
+            "",
+            copied.oldest(),
+            copied.keep(),
+            copied.keys(),
+            copied.inode())
+        .write(copy);
+    copyTo(home.resolve("mistyped"));
+
+    Files.move(target, home.resolve("unmounted"));
+    Files.move(hidden, target);
+    assertContains(assertThrows(IOException.class, () -> copyTo(target)).toString(), "vanished");
+    assertEquals(1, count(target, ".db"));
+  }
+
+  @Test
   void nothingIsWrittenInPlaceOfAVanishedMount() throws IOException {
     base(lost, 7, 100);
     Path target = home.resolve("target");

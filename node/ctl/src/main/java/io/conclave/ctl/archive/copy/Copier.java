@@ -14,6 +14,7 @@ import io.conclave.ctl.archive.store.StoreOptions;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -66,6 +67,7 @@ public final class Copier implements Closeable {
   private final Uploads uploads;
   private volatile CopyState state;
   private CopyState.Keys keys;
+  private String inode;
   private @Nullable ObjectStore store;
   private @Nullable StoredArchive listed;
   private Optional<FileName> copied = Optional.empty();
@@ -92,6 +94,12 @@ public final class Copier implements Closeable {
     this.keys = state.keys();
     this.markDue = nanos.getAsLong();
     this.pruningDue = markDue;
+    this.inode = state.inode();
+    try {
+      CopyState.keepFormer(directory, settings.target);
+    } catch (IOException failed) {
+      log.accept("cannot keep the state of the former copy: " + reason(failed));
+    }
     save(state.error());
   }
 
@@ -202,10 +210,12 @@ public final class Copier implements Closeable {
     listed = null;
     var target = new StoredArchive(opened, directory);
     boolean isBucket = StoreOptions.isUrl(settings.target);
-    if (!isBucket
-        && state.hasWorked()
-        && !target.recordsKeep()
-        && target.inventory.baseTimes().findAny().isEmpty()) {
+    String found = isBucket ? "" : inodeOf(Path.of(settings.target));
+    // A mount may hide the files of a run that began without it.
+    boolean isOtherDirectory =
+        !inode.isEmpty() && !inode.equals(found) && !state.isReachedBy(target.inventory);
+    boolean isEmpty = !target.recordsKeep() && target.inventory.baseTimes().findAny().isEmpty();
+    if (!isBucket && state.hasWorked() && (isEmpty || isOtherDirectory)) {
       state = state.checked(target.inventory);
       throw new IOException(
           "its files have vanished: mount it again; to fill it anew, stop the archiver and delete "
@@ -221,7 +231,13 @@ public final class Copier implements Closeable {
     listingDue =
         after((isBucket ? PAGE_INTERVAL : DIRECTORY_PAGE_INTERVAL).multipliedBy(target.pages()));
     listed = target;
+    inode = found;
     return target;
+  }
+
+  /** Leaves out the device, whose number may change with each mount. */
+  private static String inodeOf(Path target) throws IOException {
+    return Files.isDirectory(target) ? String.valueOf(Files.getAttribute(target, "unix:ino")) : "";
   }
 
   /** A timeline without an id is recognized by a shared base, or by an earlier copy to there. */
@@ -308,7 +324,8 @@ public final class Copier implements Closeable {
             error,
             state.oldest(),
             pruner.keep(),
-            keys);
+            keys,
+            inode);
     state = listed == null ? next : next.checked(listed.inventory);
     try {
       if (!Thread.currentThread().isInterrupted()) {

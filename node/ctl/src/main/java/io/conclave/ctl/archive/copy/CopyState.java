@@ -29,6 +29,7 @@ import java.util.Properties;
  * @param error why the last attempt failed or what the target lacks, or an empty text
  * @param oldest the oldest moment in the target
  * @param keep the target's retention, or zero if it is unknown
+ * @param inode that of the target's directory when it was last listed, or an empty text
  */
 public record CopyState(
     String target,
@@ -37,7 +38,8 @@ public record CopyState(
     String error,
     Optional<Instant> oldest,
     Duration keep,
-    Keys keys) {
+    Keys keys,
+    String inode) {
   /**
    * The recipients of the copy.
    *
@@ -48,15 +50,21 @@ public record CopyState(
   }
 
   public CopyState(String target, long revision, Instant time, String error) {
-    this(target, revision, time, error, Optional.empty(), Duration.ZERO, Keys.NONE);
+    this(target, revision, time, error, Optional.empty(), Duration.ZERO, Keys.NONE, "");
   }
 
   /** The name of the file in the archive's directory. */
   public static final String FILE = "copy";
 
+  /** Keeps the state of the last other target, so that a mistyped flag does not erase it. */
+  private static final String FORMER_FILE = "copy-former";
+
   /** Returns empty if the archive has no copy. */
   public static Optional<CopyState> read(Path directory) throws IOException {
-    Path file = directory.resolve(FILE);
+    return readFile(directory.resolve(FILE));
+  }
+
+  private static Optional<CopyState> readFile(Path file) throws IOException {
     try {
       var fields = new Properties();
       fields.load(new StringReader(Files.readString(file)));
@@ -71,7 +79,8 @@ public record CopyState(
               new Keys(
                   fields.getProperty("keys", ""),
                   time(fields, "keys-since").orElse(Instant.EPOCH),
-                  time(fields, "keys-expiry"))));
+                  time(fields, "keys-expiry")),
+              fields.getProperty("inode", "")));
     } catch (NoSuchFileException absent) {
       return Optional.empty();
     } catch (IllegalArgumentException | DateTimeException malformed) {
@@ -87,12 +96,32 @@ public record CopyState(
   public static CopyState of(Path directory, String target) {
     var none = new CopyState(target, 0, Instant.EPOCH, "");
     try {
-      return read(directory)
-          .filter(last -> normal(last.target).equals(normal(target)))
-          .orElse(none);
+      Optional<CopyState> last = read(directory);
+      if (last.isPresent() && !last.get().isOf(target)) {
+        last = readFile(directory.resolve(FORMER_FILE));
+      }
+      return last.filter(state -> state.isOf(target)).orElse(none);
     } catch (IOException damaged) {
       return none;
     }
+  }
+
+  /** Keeps the saved state if it is that of another target, which has worked. */
+  static void keepFormer(Path directory, String target) throws IOException {
+    if (read(directory).filter(last -> last.hasWorked() && !last.isOf(target)).isPresent()) {
+      DurableFiles.write(
+          directory.resolve(FORMER_FILE), Bytes.utf8(Files.readString(directory.resolve(FILE))));
+    }
+  }
+
+  private boolean isOf(String other) {
+    return normal(target).equals(normal(other));
+  }
+
+  /** Whether a listing of the target has the newest copied revision. */
+  boolean isReachedBy(Inventory held) {
+    return held.timelines().stream()
+        .anyMatch(each -> !each.bases.isEmpty() && each.last() >= revision);
   }
 
   /** Returns one spelling for a target, without touching it. */
@@ -124,12 +153,12 @@ public record CopyState(
   public CopyState checked(Inventory held) {
     List<String> problems = new ArrayList<>(List.of(error));
     problems.addAll(held.losses(target));
-    if (held.timelines().stream()
-        .noneMatch(each -> !each.bases.isEmpty() && each.last() >= revision)) {
+    if (!isReachedBy(held)) {
       problems.add(hasWorked() ? "its files have vanished: check its mount" : "it has no snapshot");
     }
     String first = problems.stream().filter(text -> !text.isEmpty()).findFirst().orElse("");
-    return new CopyState(target, revision, time, first, held.baseTimes().findFirst(), keep, keys);
+    return new CopyState(
+        target, revision, time, first, held.baseTimes().findFirst(), keep, keys, inode);
   }
 
   /** Replaces the saved state. */
@@ -144,12 +173,13 @@ public record CopyState(
     fields.setProperty("keys", keys.fingerprints);
     fields.setProperty("keys-since", keys.since.toString());
     keys.expiry.ifPresent(moment -> fields.setProperty("keys-expiry", moment.toString()));
+    fields.setProperty("inode", inode);
     var text = new StringWriter();
     fields.store(text, null);
     DurableFiles.write(directory.resolve(FILE), Bytes.utf8(text.toString()));
   }
 
   public CopyState failing(String reason) {
-    return new CopyState(target, revision, time, reason, oldest, keep, keys);
+    return new CopyState(target, revision, time, reason, oldest, keep, keys, inode);
   }
 }

@@ -108,7 +108,8 @@ class ArchiveStatusTest {
   void theCopysOldestMomentItsKeyAndItsMountAreShown() throws IOException {
     for (int days : new int[] {29, -1}) {
       var keys = new CopyState.Keys("a", start, Optional.of(start.plus(Duration.ofDays(days))));
-      new CopyState("s3://b", 5, start, "", Optional.of(start), Duration.ZERO, keys).write(archive);
+      new CopyState("s3://b", 5, start, "", Optional.of(start), Duration.ZERO, keys, "")
+          .write(archive);
       expect("status", days > 0 ? 0 : 1, "oldest moment is", "expires at");
     }
     expect("status -w json", 1, "'oldest':'" + start, "key_expires_at");
