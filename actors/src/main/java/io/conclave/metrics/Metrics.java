@@ -125,6 +125,12 @@ public final class Metrics extends Declarations implements Extension {
       total("etcd_watch_slow_consumers_total", "Watches whose reader fell behind.");
   public final Value watchesRefused =
       total("etcd_watch_refused_total", "Watches refused at the limit.");
+  public final Value clientLimit =
+      gauge("conclave_client_limit", "Size of each limit that clients share.", "limit");
+  public final Value clientLimitUsed =
+      gauge("conclave_client_limit_used", "Use of each shared limit by all clients.", "limit");
+  public final Value clientRefusals =
+      total("conclave_client_refusals_total", "Refusals of clients at each shared limit.", "limit");
 
   // Proposals, from this member's clients.
   public final Histogram proposals =

@@ -48,6 +48,7 @@ import io.conclave.api.v3.response.ResponseValues;
 import io.conclave.cluster.StatusBoard;
 import io.conclave.metrics.Metrics;
 import io.conclave.metrics.RecentRates;
+import io.conclave.net.clients.ClientTable;
 import io.conclave.net.grpc.CallCounters;
 import io.conclave.net.grpc.GrpcServer;
 import io.conclave.net.grpc.LongResponses;
@@ -75,6 +76,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
 public final class Apis {
   private static final Duration SWEEP = Duration.ofSeconds(1);
 
+  final ClientTable clients = new ClientTable(System::nanoTime);
   final ResponseBudget responseBudget;
   final ReadCounters counters;
   final AccessControl access;
