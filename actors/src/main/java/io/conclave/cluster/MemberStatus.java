@@ -1,6 +1,7 @@
 package io.conclave.cluster;
 
 import io.conclave.raft.core.MemberId;
+import io.conclave.raft.core.Stall;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
@@ -61,6 +62,9 @@ public record MemberStatus(
     KEY_BYTES_MAX("keyBytesMax"),
     /** The live data, which the quota limits. */
     DATA_BYTES("dataBytes"),
+    LEASES("leases"),
+    /** The part of the live data, and of the heap of the keys, that the leases take. */
+    LEASE_BYTES("leaseBytes"),
     /** Negative if there is no quota. */
     QUOTA_BYTES("quotaBytes"),
     /** 1 during the alarm NOSPACE. */
@@ -87,6 +91,12 @@ public record MemberStatus(
     PROPOSAL_MICROS("proposalMicros"),
     SYNCS("syncs"),
     SYNC_MICROS("syncMicros"),
+    /** The duration of a sync if the disk was slow in the last minute, and otherwise 0. */
+    SLOW_SYNC_MICROS("slowSyncMicros"),
+    /** 1 while a write to the journal does not finish; otherwise absent. */
+    JOURNAL_STALLS("journalStalls"),
+    /** 1 while the log is full because no snapshot gets saved; otherwise absent. */
+    SNAPSHOT_STALLS("snapshotStalls"),
     /** The time until the first of the member's certificates expires; absent without TLS. */
     CERTIFICATE_SECONDS("certificateSeconds"),
     /** 1 if authentication is on, and otherwise 0. */
@@ -105,6 +115,14 @@ public record MemberStatus(
     /** Returns the name in messages and JSON, which must never change. */
     public String key() {
       return key;
+    }
+
+    /** Returns the figure that reports this stall. */
+    public static Figure ofStall(Stall stall) {
+      return switch (stall) {
+        case JOURNAL -> JOURNAL_STALLS;
+        case SNAPSHOT -> SNAPSHOT_STALLS;
+      };
     }
 
     /** Returns the figure with this key; empty for a figure of a later version. */

@@ -3,6 +3,7 @@ package io.conclave.cluster;
 import io.conclave.cluster.MemberStatus.Figure;
 import io.conclave.cluster.MemberStatus.Role;
 import io.conclave.keyspace.VersionPolicy;
+import io.conclave.keyspace.key.HeapBytes;
 import io.conclave.member.MemberView;
 import io.conclave.member.Publications;
 import io.conclave.member.recovery.Wait;
@@ -26,6 +27,7 @@ public final class StatusSampler implements Supplier<MemberStatus> {
   private final Metrics metrics;
   private final String version;
   private final VersionPolicy versions;
+  private final RecentSyncs syncs = new RecentSyncs();
   private final long startNanos = System.nanoTime();
 
   public StatusSampler(Publications raft, Metrics metrics, String version, VersionPolicy versions) {
@@ -35,13 +37,24 @@ public final class StatusSampler implements Supplier<MemberStatus> {
     this.version = version;
   }
 
+  /** Records what a status says about the last minute. Call this at least once a second. */
+  public void sample() {
+    for (HistogramDataPointSnapshot point : metrics.journalAppends.collect().getDataPoints()) {
+      syncs.sample(uptimeMillis(), point.getCount(), (long) (point.getSum() * 1e6));
+    }
+  }
+
+  private long uptimeMillis() {
+    return (System.nanoTime() - startNanos) / 1_000_000;
+  }
+
   @Override
   public MemberStatus get() {
     MemberView view = raft.view().get();
     Map<Figure, Long> figures = new EnumMap<>(Figure.class);
     BiConsumer<Figure, OptionalLong> ifKnown =
         (figure, value) -> value.ifPresent(known -> figures.put(figure, known));
-    figures.put(Figure.UPTIME_MILLIS, (System.nanoTime() - startNanos) / 1_000_000);
+    figures.put(Figure.UPTIME_MILLIS, uptimeMillis());
     figures.put(Figure.TERM, view.term());
     figures.put(Figure.COMMIT_INDEX, view.commitIndex());
     figures.put(Figure.APPLIED_INDEX, view.appliedIndex());
@@ -51,6 +64,8 @@ public final class StatusSampler implements Supplier<MemberStatus> {
     ifKnown.accept(Figure.KEY_BYTES, metrics.treeBytes.current().min());
     ifKnown.accept(Figure.KEY_BYTES_MAX, metrics.treeLimitBytes.current().min());
     ifKnown.accept(Figure.DATA_BYTES, metrics.dataBytes.current().min());
+    figures.put(Figure.LEASES, (long) raft.tree().get().leaseCount());
+    figures.put(Figure.LEASE_BYTES, raft.tree().get().leaseCount() * (long) HeapBytes.LEASE_BYTES);
     ifKnown.accept(Figure.QUOTA_BYTES, metrics.quotaBytes.current().min());
     ifKnown.accept(Figure.NO_SPACE, metrics.noSpace.current().min());
     ifKnown.accept(Figure.DAMAGED_VALUES, metrics.damagedValues.current().min());
@@ -76,12 +91,15 @@ public final class StatusSampler implements Supplier<MemberStatus> {
     figures.put(Figure.WRITES, metrics.storeWrites.current().sum());
     figures.put(
         Figure.REQUESTS,
-        (long)
-            metrics.httpReceived.collect().getDataPoints().stream()
-                .mapToDouble(CounterDataPointSnapshot::getValue)
-                .sum());
+        metrics.grpc.requestMessages()
+            + (long)
+                metrics.httpReceived.collect().getDataPoints().stream()
+                    .mapToDouble(CounterDataPointSnapshot::getValue)
+                    .sum());
     addDurations(metrics.proposals, Figure.PROPOSALS, Figure.PROPOSAL_MICROS, figures);
     addDurations(metrics.journalAppends, Figure.SYNCS, Figure.SYNC_MICROS, figures);
+    figures.put(Figure.SLOW_SYNC_MICROS, syncs.slowMicros());
+    raft.stall().get().ifPresent(stall -> figures.put(Figure.ofStall(stall), 1L));
     Role role = view.isLeader() ? Role.LEADER : view.hasLeader() ? Role.FOLLOWER : Role.NO_LEADER;
     return new MemberStatus(role, version, figures, peerLag(raft.progress().get()));
   }

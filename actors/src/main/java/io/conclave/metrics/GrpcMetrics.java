@@ -91,6 +91,11 @@ public final class GrpcMetrics extends Declarations {
         with(LABELS, "grpc_code"));
   }
 
+  /** Returns the number of requests of all methods. Each message in a stream counts. */
+  public long requestMessages() {
+    return methods.stream().mapToLong(method -> method.received.sum()).sum();
+  }
+
   private static Histogram unexported(String name) {
     return histogram(name, name).classicExponentialUpperBounds(0.000_05, 2, 19).build();
   }

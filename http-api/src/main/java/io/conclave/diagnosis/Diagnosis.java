@@ -22,13 +22,15 @@ import java.util.stream.Stream;
  * An assessment of a cluster's health for operators: a one-sentence summary, and advice for each
  * problem. {@code conclavectl doctor}, {@code top} and {@code /ui} display it.
  *
- * @param state the state of the cluster as a whole
- * @param headline a sentence on how many members are reachable, and how many more may fail
+ * @param verdict the judgement of the cluster as a whole, which is never healthy if there are
+ *     findings
+ * @param summary a sentence on how many members are reachable, and how many more may fail
  * @param findings the problems with their remedies, the most urgent first
  * @param notes remarks that do not make the cluster unhealthy: learners, members that could not be
  *     checked fully, and settings that protect less than they seem to
  */
-public record Diagnosis(State state, String headline, List<String> findings, List<String> notes) {
+public record Diagnosis(
+    Verdict verdict, String summary, List<String> findings, List<String> notes) {
   /** The path at which a member serves its diagnosis, also with v2 off. */
   public static final String PATH = "/v2/stats/cluster";
 
@@ -36,25 +38,35 @@ public record Diagnosis(State state, String headline, List<String> findings, Lis
   public static final String AWAITS_PROMOTION =
       "starting: the member gets its vote when it keeps up with the leader";
 
-  private static final String HEALTHY_VERDICT = "Healthy";
+  /** The words with which members of all releases refuse a connection beyond their limit. */
+  public static final String NO_CONNECTIONS = "too many connections";
+
+  /** The remedy for {@link #NO_CONNECTIONS}. */
+  public static final String FREE_CONNECTIONS =
+      "look in the member's log for the client that holds them, or raise its limit on open files.";
+
   private static final Duration CLOCK_OFF_MAX = Duration.ofSeconds(3);
   private static final Duration CERTIFICATE_LEFT_MIN = Duration.ofDays(30);
-  private static final long SYNC_MICROS_MAX = 50_000;
 
-  /** Minimum number of syncs for judging a disk. The first after a start are slow on any disk. */
-  private static final long SYNCS_MIN = 200;
-
-  private static final double FULL = 0.8;
   static final long LAG_MAX = 1000;
 
   /** The overall health of a cluster. */
   public enum State {
     /** The cluster tolerates the failure of another member, or consists of a single running one. */
     HEALTHY,
+    /** The quorum is not at risk, but there are findings. */
+    NEEDS_ATTENTION,
     /** The cluster works, but one more failure loses the quorum, or its members differ. */
     AT_RISK,
     /** The cluster has no quorum or no leader, so writes fail. */
     DOWN
+  }
+
+  public Diagnosis {
+    findings = List.copyOf(findings);
+    if (verdict.state == State.HEALTHY && !findings.isEmpty()) {
+      verdict = Verdict.NEEDS_ATTENTION;
+    }
   }
 
   /** Diagnoses a cluster from a report for each of its members. */
@@ -99,27 +111,27 @@ public record Diagnosis(State state, String headline, List<String> findings, Lis
             .toList();
     String count = "%d of %d members reachable".formatted(running, voters.size());
     if (mayFail < 0) {
-      String text = "No quorum: %s, %d needed. Writes fail.".formatted(count, running - mayFail);
-      return new Diagnosis(State.DOWN, text, findings, notes);
+      String text = "%s, %d needed. Writes fail.".formatted(count, running - mayFail);
+      return new Diagnosis(Verdict.NO_QUORUM, text, findings, notes);
     }
     if (lacksLeader(members)) {
-      String text = "No leader: %s. Writes fail.".formatted(count);
-      return new Diagnosis(State.DOWN, text, findings, notes);
+      String text = "%s. Writes fail.".formatted(count);
+      return new Diagnosis(Verdict.NO_LEADER, text, findings, notes);
     }
     if (members.stream().anyMatch(Diagnosis::hasOtherData)) {
-      String text = "At risk: %s, but their data differs.".formatted(count);
-      return new Diagnosis(State.AT_RISK, text, findings, notes);
+      String text = "%s, but their data differs.".formatted(count);
+      return new Diagnosis(Verdict.AT_RISK, text, findings, notes);
     }
     if (mayFail == 0 && voters.size() > 1) {
-      String text = "At risk: %s. No further member may fail.".formatted(count);
-      return new Diagnosis(State.AT_RISK, text, findings, notes);
+      String text = "%s. No further member may fail.".formatted(count);
+      return new Diagnosis(Verdict.AT_RISK, text, findings, notes);
     }
-    String verdict = anonymousAccess.isPresent() ? "Open to anonymous clients" : HEALTHY_VERDICT;
+    Verdict verdict = anonymousAccess.isPresent() ? Verdict.OPEN : Verdict.HEALTHY;
     String text =
         voters.size() == 1
-            ? verdict + ": a single member, so no failure is tolerated."
-            : verdict + ": %s, %d may fail.".formatted(count, mayFail);
-    return new Diagnosis(State.HEALTHY, text, findings, notes);
+            ? "a single member, so no failure is tolerated."
+            : "%s, %d may fail.".formatted(count, mayFail);
+    return new Diagnosis(verdict, text, findings, notes);
   }
 
   static boolean hasOtherData(MemberReport member) {
@@ -141,8 +153,19 @@ public record Diagnosis(State state, String headline, List<String> findings, Lis
     if (because(member).contains(Wait.JOIN_PREFIX)) {
       return "%s runs, but has not joined%s.".formatted(member.title(), because(member));
     }
+    if (lacksConnections(member)) {
+      return connectionsUsedUp(member);
+    }
     return "%s is down%s: start it, or repair its machine or network.%s"
         .formatted(member.title(), because(member), lastStatus(member));
+  }
+
+  private static boolean lacksConnections(MemberReport member) {
+    return because(member).contains(NO_CONNECTIONS);
+  }
+
+  private static String connectionsUsedUp(MemberReport member) {
+    return "%s refuses clients%s: %s".formatted(member.title(), because(member), FREE_CONNECTIONS);
   }
 
   private static String lastStatus(MemberReport member) {
@@ -201,7 +224,9 @@ public record Diagnosis(State state, String headline, List<String> findings, Lis
       return;
     }
     member.contact().tlsAdvice().forEach(advice -> findings.add(name + " at " + advice));
-    if (member.runs() && member.contact().hasSilentUrl()) {
+    if (member.runs() && lacksConnections(member)) {
+      findings.add(connectionsUsedUp(member));
+    } else if (member.runs() && member.contact().hasSilentUrl()) {
       findings.add(
           ("%s does not respond at a client URL%s, but it was running a moment ago: check its"
                   + " process and load, its --advertise-client-urls, and the network.")
@@ -236,15 +261,8 @@ public record Diagnosis(State state, String headline, List<String> findings, Lis
           "%s knows no leader: check that it can reach a quorum of the members at their peer URLs."
               .formatted(name));
     }
-    long syncs = status.get(Figure.SYNCS).orElse(0);
-    long syncMicros = status.get(Figure.SYNC_MICROS).orElse(0) / Math.max(1, syncs);
-    if (syncs >= SYNCS_MIN && syncMicros > SYNC_MICROS_MAX) {
-      findings.add(
-          ("the disk of %s takes %d ms for a write on average: give the data directory a faster"
-                  + " disk, or one of its own.")
-              .formatted(name, syncMicros / 1000));
-    }
-    checkStorage(name, status, findings);
+    findings.addAll(StorageFindings.of(name, status));
+    checkData(name, status, findings);
     long seconds = status.get(Figure.CERTIFICATE_SECONDS).orElse(Long.MAX_VALUE);
     if (seconds < 0) {
       findings.add("a certificate of %s has expired: replace it.".formatted(name));
@@ -255,27 +273,7 @@ public record Diagnosis(State state, String headline, List<String> findings, Lis
     }
   }
 
-  private static void checkStorage(String name, MemberStatus status, List<String> findings) {
-    double heap = heap(status);
-    double quota = quota(status);
-    boolean isFull = refusesKeys(status);
-    String refuses = ", which refuses writes (alarm NOSPACE)";
-    if (heap > FULL || isFull && heap > quota) {
-      findings.add(
-          "the keys use %.0f %% of their memory limit on %s%s: delete some, or give it a larger heap."
-              .formatted(100 * heap, name, isFull && heap > quota ? refuses : ""));
-    }
-    if (quota > FULL || isFull && heap <= quota) {
-      findings.add(
-          ("the keys use %.0f %% of the quota on %s%s: delete some, or restart the members with a"
-                  + " larger --quota-backend-bytes.")
-              .formatted(100 * quota, name, isFull && heap <= quota ? refuses : ""));
-    }
-    if (status.isDiskFull()) {
-      findings.add(
-          "the disk of %s is full, so it refuses writes: delete keys and compact, or enlarge it; no restart is needed."
-              .formatted(name));
-    }
+  private static void checkData(String name, MemberStatus status, List<String> findings) {
     if (status.get(Figure.DIFFERS).orElse(0) > 0) {
       findings.add(
           ("the data of %s differs from the majority's (alarm CORRUPT), so it serves no keys until"
@@ -301,25 +299,6 @@ public record Diagnosis(State state, String headline, List<String> findings, Lis
           "The disk of %s has damaged values (%d, alarm CORRUPT): check that disk. Unless a peer repairs them, write or delete the keys in its file member/damaged-keys and then compact to the current revision, or restore a backup."
               .formatted(name, damaged));
     }
-  }
-
-  /** Whether the keys are near or at one of their limits on some member. */
-  public static boolean isNearlyFull(List<MemberReport> members) {
-    return members.stream()
-        .flatMap(member -> member.current().stream())
-        .anyMatch(status -> refusesKeys(status) || Math.max(heap(status), quota(status)) > FULL);
-  }
-
-  private static boolean refusesKeys(MemberStatus status) {
-    return status.get(Figure.NO_SPACE).orElse(0) > 0 && !status.isDiskFull();
-  }
-
-  private static double heap(MemberStatus status) {
-    return share(status, Figure.KEY_BYTES, Figure.KEY_BYTES_MAX);
-  }
-
-  private static double quota(MemberStatus status) {
-    return share(status, Figure.DATA_BYTES, Figure.QUOTA_BYTES);
   }
 
   /** Returns the used share of a limit, or 0 if the member has no such limit. */
@@ -381,13 +360,23 @@ public record Diagnosis(State state, String headline, List<String> findings, Lis
     return OptionalLong.of(Math.max(0, unapplied) + unreplicated);
   }
 
-  /** Returns the headline for a check that fails, which must not call the cluster healthy. */
-  public String headlineOfFailedCheck() {
-    return headline.replace(HEALTHY_VERDICT, "Needs attention");
+  /** Returns this diagnosis with findings that only the caller can make, such as a bad endpoint. */
+  public Diagnosis with(List<String> first, List<String> last) {
+    return new Diagnosis(
+        verdict, summary, Stream.of(first, findings, last).flatMap(List::stream).toList(), notes);
+  }
+
+  public State state() {
+    return verdict.state;
+  }
+
+  /** Returns the line that all views begin with. */
+  public String headline() {
+    return verdict.text + ": " + summary;
   }
 
   /** Returns the state as it is written in JSON, such as {@code at risk}. */
   public String stateName() {
-    return state.name().toLowerCase(Locale.ROOT).replace('_', ' ');
+    return state().name().toLowerCase(Locale.ROOT).replace('_', ' ');
   }
 }

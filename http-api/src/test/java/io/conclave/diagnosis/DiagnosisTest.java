@@ -1,6 +1,7 @@
 package io.conclave.diagnosis;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.cluster.KnownStatus;
@@ -38,7 +39,7 @@ final class DiagnosisTest {
   void allOfThreeAreWell() {
     assertEquals(
         new Diagnosis(
-            State.HEALTHY, "Healthy: 3 of 3 members reachable, 1 may fail.", List.of(), List.of()),
+            Verdict.HEALTHY, "3 of 3 members reachable, 1 may fail.", List.of(), List.of()),
         Diagnosis.of(well(3)));
   }
 
@@ -76,17 +77,17 @@ final class DiagnosisTest {
   void aRunningLearnerIsNoProblemAndDoesNotCountForTheQuorum() {
     assertEquals(
         new Diagnosis(
-            State.HEALTHY,
-            "Healthy: 3 of 3 members reachable, 1 may fail.",
+            Verdict.HEALTHY,
+            "3 of 3 members reachable, 1 may fail.",
             List.of(),
             List.of("spare is a learner: it has no vote and is not counted for the quorum.")),
         Diagnosis.of(with(well(3), learner(true))));
   }
 
   @Test
-  void aLearnerThatIsDownIsReportedButLeavesTheClusterHealthy() {
+  void aLearnerThatIsDownIsReportedButIsNoRisk() {
     Diagnosis diagnosis = Diagnosis.of(with(well(1), learner(false)));
-    assertEquals(State.HEALTHY, diagnosis.state());
+    assertEquals(State.NEEDS_ATTENTION, diagnosis.state());
     assertEquals(
         List.of("the learner spare is down: start it, or repair its machine or network."),
         diagnosis.findings());
@@ -123,7 +124,7 @@ final class DiagnosisTest {
   @Test
   void aMemberThatNeverStartedDoesNotCount() {
     Diagnosis diagnosis = Diagnosis.of(with(well(3), withoutStatus("d", "", false, Contact.NONE)));
-    assertEquals("Healthy: 3 of 3 members reachable, 1 may fail.", diagnosis.headline());
+    assertEquals("Needs attention: 3 of 3 members reachable, 1 may fail.", diagnosis.headline());
     assertEquals(1, diagnosis.findings().size());
     assertTrue(diagnosis.findings().getFirst().startsWith("d was added but never started"));
     assertTrue(diagnosis.findings().getFirst().contains("with --auto-join if the other members"));
@@ -139,7 +140,7 @@ final class DiagnosisTest {
   @Test
   void aMemberThatItsPeersReachIsNotDown() {
     Diagnosis diagnosis = Diagnosis.of(with(well(2), withoutStatus("c", "infra3", true, REFUSED)));
-    assertEquals(State.HEALTHY, diagnosis.state());
+    assertEquals(State.NEEDS_ATTENTION, diagnosis.state());
     assertTrue(diagnosis.findings().getFirst().startsWith("infra3 does not respond at a client"));
   }
 
@@ -240,5 +241,50 @@ final class DiagnosisTest {
           "At risk: 3 of 3 members reachable, but their data differs.", diagnosis.headline());
       assertTrue(diagnosis.findings().getFirst().contains("alarm CORRUPT"));
     }
+  }
+
+  @Test
+  void leasesThatFillTheStoreAreNamedInsteadOfKeys() {
+    MemberStatus full =
+        leader(
+            Map.of(
+                Figure.NO_SPACE,
+                1L,
+                Figure.DATA_BYTES,
+                1000L,
+                Figure.QUOTA_BYTES,
+                1000L,
+                Figure.LEASES,
+                5L,
+                Figure.LEASE_BYTES,
+                970L));
+    Diagnosis diagnosis = Diagnosis.of(List.of(running(1, full, 0)));
+    assertEquals("needs attention", diagnosis.stateName());
+    assertTrue(diagnosis.findings().getFirst().contains("NOSPACE). The 5 leases take 97 %"));
+    assertFalse(StorageFindings.isFilledByKeys(full));
+  }
+
+  @Test
+  void theAverageSinceTheStartCountsOnlyForOlderMembers() {
+    assertEquals(1, findings(Map.of(Figure.SYNCS, 200L, Figure.SYNC_MICROS, 80_000_000L)).size());
+    assertEquals(
+        List.of(),
+        findings(
+            Map.of(
+                Figure.SYNCS, 200L, Figure.SYNC_MICROS, 80_000_000L, Figure.SLOW_SYNC_MICROS, 0L)));
+    assertTrue(findings(Map.of(Figure.SLOW_SYNC_MICROS, 400_000L)).getFirst().contains("400 ms"));
+  }
+
+  @Test
+  void aHungDiskIsAFinding() {
+    assertTrue(findings(Map.of(Figure.JOURNAL_STALLS, 1L)).getFirst().contains("does not finish"));
+  }
+
+  private static List<String> findings(Map<Figure, Long> figures) {
+    return Diagnosis.of(List.of(running(1, leader(figures), 0))).findings();
+  }
+
+  private static MemberStatus leader(Map<Figure, Long> figures) {
+    return new MemberStatus(Role.LEADER, "", figures, Map.of());
   }
 }

@@ -14,18 +14,18 @@ const isMissing = member => ['silent', 'never started'].includes(member.role);
 const byName = cluster => cluster.members.toSorted((one, other) => one.name.localeCompare(other.name, 'en', {numeric: true}));
 
 export async function showVerdict() {
-  const cluster = await get(STATUS).catch(() => null);
-  if (!cluster) {
+  const cluster = await get(STATUS).catch(failure => failure);
+  if (cluster instanceof Error) {
     $('health').className = 'down';
-    update($('health'), h('h2', {id: 'headline'}, `This member has not responded since ${time(respondedAt)}.`));
+    update($('health'), h('h2', {id: 'headline'}, `This member has not reported its state since ${time(respondedAt)}.`),
+      h('ul', {id: 'findings'}, h('li', {}, cluster.message)));
     return;
   }
   respondedAt = Date.now();
   const findings = [...cluster.findings, ...cluster.notes.map(text => 'Note: ' + text)];
   const chips = byName(cluster).map(member => h('a', {class: `chip dim ${isMissing(member) ? 'down' : 'healthy'}`, href: address({view: 'cluster'})},
     member.name || member.id, member.role !== 'follower' && ` (${member.role})`));
-  const isRisky = cluster.state === 'at risk' || cluster.state === 'healthy' && cluster.anonymousAccess;
-  $('health').className = isRisky ? 'risk' : cluster.state;
+  $('health').className = cluster.state === 'down' ? 'down' : cluster.state === 'healthy' && !cluster.anonymousAccess ? 'healthy' : 'risk';
   update($('health'), h('h2', {id: 'headline'}, cluster.headline), h('div', {class: 'chips'}, chips), usage(cluster),
     findings.length > 0 && h('ul', {id: 'findings'}, findings.map(text => h('li', {}, text))));
   update($('self'), `${cluster.members.find(member => member.id === cluster.self)?.name ?? ''} · term ${cluster.term}`);

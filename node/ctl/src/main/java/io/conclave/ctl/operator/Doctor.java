@@ -1,5 +1,6 @@
 package io.conclave.ctl.operator;
 
+import io.conclave.base.Bytes;
 import io.conclave.client.ClusterClient.Request;
 import io.conclave.client.ClusterClient.Response;
 import io.conclave.ctl.connection.Json;
@@ -13,6 +14,7 @@ import io.conclave.ctl.v2.MemberCommands;
 import io.conclave.diagnosis.Diagnosis;
 import io.conclave.diagnosis.MemberReport;
 import io.conclave.diagnosis.Rollback;
+import io.conclave.diagnosis.StorageFindings;
 import io.conclave.member.recovery.Wait;
 import io.conclave.node.flags.BuildVersion;
 import java.io.IOException;
@@ -33,6 +35,7 @@ public final class Doctor {
 
   private static final Duration RETRY_INTERVAL = Duration.ofMillis(500);
 
+  private static final int CAUSE_BYTES_MAX = 300;
   private static final String CHECK_MEMBER = "start its member, or check the URL and the network.";
   private static final String NOT_ADVERTISED =
       "no member advertises this URL, so remove it from --endpoints if its member was removed or"
@@ -86,13 +89,13 @@ public final class Doctor {
     List<String> findings = new ArrayList<>();
     List<String> notes = new ArrayList<>();
     if (listed.isEmpty()) {
-      failed.forEach(endpoint -> findings.add(endpoint.finding(CHECK_MEMBER)));
+      findings = failed.stream().map(endpoint -> endpoint.finding(CHECK_MEMBER)).toList();
     } else {
       List<MemberReport> members = settledReports();
       Diagnosis diagnosis = Diagnosis.of(members);
-      findings.addAll(waitsOfOtherSide(failed, diagnosis));
-      findings.addAll(diagnosis.findings());
-      if (Diagnosis.isNearlyFull(members)) {
+      if (members.stream()
+          .flatMap(member -> member.current().stream())
+          .anyMatch(StorageFindings::isFilledByKeys)) {
         findings.add(largestPrefix());
       }
       failed.stream()
@@ -101,9 +104,9 @@ public final class Doctor {
               endpoint ->
                   endpoint.finding(endpoint.isAdvertised(listed) ? CHECK_MEMBER : NOT_ADVERTISED))
           .forEach(findings::add);
-      console
-          .out()
-          .println(findings.isEmpty() ? diagnosis.headline() : diagnosis.headlineOfFailedCheck());
+      diagnosis = diagnosis.with(waitsOfOtherSide(failed, diagnosis), findings);
+      findings = diagnosis.findings();
+      console.out().println(diagnosis.headline());
       notes.addAll(diagnosis.notes());
       notes.addAll(Checklist.notes(listed, members));
       Rollback.note(members).ifPresent(notes::add);
@@ -168,9 +171,7 @@ public final class Doctor {
         if (!version.headers().containsKey(Wait.HEADER)
             && !version.body().utf8().contains(Diagnosis.AWAITS_PROMOTION)
             && !version.body().utf8().contains("\"etcdserver\"")) {
-          String problem =
-              TlsAdvice.of(url, version)
-                  .orElse(url + " is not a member of a cluster: remove it from --endpoints.");
+          String problem = TlsAdvice.of(url, version).orElseGet(() -> unusable(url, version));
           failed.add(new FailedEndpoint(url, problem, false));
         }
       } catch (IOException failure) {
@@ -189,6 +190,23 @@ public final class Doctor {
     }
     failed.addAll(unreachable.values());
     return failed;
+  }
+
+  /** Explains a response to {@code /version} that has no version. */
+  private static String unusable(String url, Response response) {
+    if (response.status() < 500 && response.status() != 429) {
+      return url + " is not a member of a cluster: remove it from --endpoints.";
+    }
+    Bytes start = response.body().slice(0, Math.min(response.body().length(), CAUSE_BYTES_MAX));
+    String cause = start.utf8().strip().lines().findFirst().orElse("no reason given");
+    return "%s responds with %d (%s): %s"
+        .formatted(
+            url,
+            response.status(),
+            cause,
+            cause.contains(Diagnosis.NO_CONNECTIONS)
+                ? Diagnosis.FREE_CONNECTIONS
+                : "check the log of the member, and of any proxy in front of it.");
   }
 
   /** Returns the member list, or an empty one if it is unavailable and an endpoint has failed. */

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import com.sun.net.httpserver.HttpServer;
 import io.conclave.ctl.Conclavectl;
 import io.conclave.ctl.process.Console;
+import io.conclave.diagnosis.Diagnosis;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -38,20 +39,36 @@ final class DoctorTest {
               "clientURLs": ["%s"], "status": {"role": "leader"}}]}
             """
                 .formatted(advertised));
-    ByteArrayOutputStream out = new ByteArrayOutputStream();
-    PrintStream printed = new PrintStream(out, true, UTF_8);
-    int status =
-        Conclavectl.run(
-            List.of("--timeout", "60s", "--endpoints", endpoint + "," + advertised, "doctor"),
-            new Console(InputStream.nullInputStream(), printed, printed, Map.of()));
+
     assertEquals(
         List.of(
             "Needs attention: a single member, so no failure is tolerated.",
             "a at "
                 + advertised
                 + " requires TLS: begin the URL with https://, and give --cacert."),
-        out.toString(UTF_8).lines().toList());
-    assertEquals(5, status);
+        run(5, endpoint + "," + advertised, "doctor"));
+  }
+
+  @Test
+  void aMemberWithoutFreeConnectionsIsNotCalledAStranger() throws IOException {
+    String endpoint = serve(503, "too many connections, the limit is 700\n");
+    assertEquals(
+        List.of(
+            "the endpoint "
+                + endpoint
+                + " responds with 503 (too many connections, the limit is 700): "
+                + Diagnosis.FREE_CONNECTIONS),
+        run(5, endpoint, "doctor"));
+  }
+
+  private static List<String> run(int status, String endpoints, String command) {
+    var out = new ByteArrayOutputStream();
+    var printed = new PrintStream(out, true, UTF_8);
+    var console = new Console(InputStream.nullInputStream(), printed, printed, Map.of());
+    assertEquals(
+        status,
+        Conclavectl.run(List.of("--timeout", "60s", "--endpoints", endpoints, command), console));
+    return out.toString(UTF_8).lines().toList();
   }
 
   private String serve(int status, String body) throws IOException {

@@ -1,0 +1,125 @@
+package io.conclave.diagnosis;
+
+import io.conclave.cluster.MemberStatus;
+import io.conclave.cluster.MemberStatus.Figure;
+import io.conclave.cluster.RecentSyncs;
+import io.conclave.keyspace.TreeLimit;
+import io.conclave.raft.core.Stall;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Finds a disk that is slow, hung or full, and a store that is near one of its limits. */
+public final class StorageFindings {
+  /** The first syncs after a start are slow on any disk, so an average needs this many. */
+  private static final long SYNCS_MIN = 200;
+
+  /** Leases are mentioned if they take this share of what is used. */
+  private static final double LEASES_NOTABLE = 0.2;
+
+  /** Beyond this share, deleting keys would not help much. */
+  private static final double LEASES_DOMINANT = 0.8;
+
+  private enum Limit {
+    HEAP(Figure.KEY_BYTES, Figure.KEY_BYTES_MAX, "their memory limit", "give it a larger heap"),
+    QUOTA(
+        Figure.DATA_BYTES,
+        Figure.QUOTA_BYTES,
+        "the quota",
+        "restart the members with a larger --quota-backend-bytes");
+
+    private final Figure used;
+    private final Figure max;
+    private final String title;
+    private final String remedy;
+
+    Limit(Figure used, Figure max, String title, String remedy) {
+      this.used = used;
+      this.max = max;
+      this.title = title;
+      this.remedy = remedy;
+    }
+
+    double share(MemberStatus status) {
+      return Diagnosis.share(status, used, max);
+    }
+
+    double shareOfLeases(MemberStatus status) {
+      return Diagnosis.share(status, Figure.LEASE_BYTES, used);
+    }
+
+    boolean refuses(MemberStatus status) {
+      Limit fullest = HEAP.share(status) > QUOTA.share(status) ? HEAP : QUOTA;
+      return this == fullest && status.get(Figure.NO_SPACE).orElse(0) > 0 && !status.isDiskFull();
+    }
+
+    boolean isNear(MemberStatus status) {
+      return share(status) > TreeLimit.NEARLY_FULL || refuses(status);
+    }
+  }
+
+  private StorageFindings() {}
+
+  static List<String> of(String name, MemberStatus status) {
+    List<String> findings = new ArrayList<>();
+    for (Stall stall : Stall.values()) {
+      if (status.get(Figure.ofStall(stall)).isPresent()) {
+        findings.add("%s stores no writes, because %s.".formatted(name, stall.message()));
+      }
+    }
+    long syncMicros =
+        status.get(Figure.SLOW_SYNC_MICROS).orElseGet(() -> averageSinceStart(status));
+    if (syncMicros > RecentSyncs.MICROS_MAX) {
+      findings.add(
+          ("the disk of %s takes %d ms for a write on average: give the data directory a faster"
+                  + " disk, or one of its own.")
+              .formatted(name, syncMicros / 1000));
+    }
+    for (Limit limit : Limit.values()) {
+      if (limit.isNear(status)) {
+        findings.add(nearlyFull(name, status, limit));
+      }
+    }
+    if (status.isDiskFull()) {
+      findings.add(
+          ("the disk of %s is full, so it refuses writes: delete keys and compact, or enlarge it;"
+                  + " no restart is needed.")
+              .formatted(name));
+    }
+    return findings;
+  }
+
+  /** Returns whether a member is near a limit, and deleting keys would help. */
+  public static boolean isFilledByKeys(MemberStatus status) {
+    return Stream.of(Limit.values())
+        .anyMatch(limit -> limit.isNear(status) && limit.shareOfLeases(status) < LEASES_DOMINANT);
+  }
+
+  /** Members up to 1.2.0 report only their totals. */
+  private static long averageSinceStart(MemberStatus status) {
+    long syncs = status.get(Figure.SYNCS).orElse(0);
+    return syncs < SYNCS_MIN ? 0 : status.get(Figure.SYNC_MICROS).orElse(0) / syncs;
+  }
+
+  private static String nearlyFull(String name, MemberStatus status, Limit limit) {
+    String use =
+        "%.0f %% of %s on %s%s"
+            .formatted(
+                100 * limit.share(status),
+                limit.title,
+                name,
+                limit.refuses(status) ? ", which refuses writes (alarm NOSPACE)" : "");
+    double leases = limit.shareOfLeases(status);
+    if (leases < LEASES_NOTABLE) {
+      return "the keys use %s: delete some, or %s.".formatted(use, limit.remedy);
+    }
+    return ("leases and keys use %s. The %d leases take %.0f %% of that: revoke those without keys"
+            + " with 'conclavectl lease prune', %sor %s.")
+        .formatted(
+            use,
+            status.get(Figure.LEASES).orElse(0),
+            100 * leases,
+            leases < LEASES_DOMINANT ? "delete keys, " : "",
+            limit.remedy);
+  }
+}
