@@ -1,5 +1,6 @@
 package io.conclave.node;
 
+import io.conclave.libc.CLibrary;
 import io.conclave.node.flags.StartRefused;
 import java.util.ArrayList;
 import java.util.List;

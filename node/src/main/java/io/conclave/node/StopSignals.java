@@ -1,5 +1,6 @@
 package io.conclave.node;
 
+import io.conclave.libc.CLibrary;
 import io.conclave.signal.Signals;
 import java.util.concurrent.TimeUnit;
 
@@ -23,7 +24,8 @@ final class StopSignals {
    * Installs the handlers. A signal that was ignored when the process began stays ignored (nohup).
    */
   static void install() {
-    Signals.TERMINATING.forEach((name, number) -> Signals.on(name, () -> stop(number)));
+    Signals.TERMINATING.forEach(
+        (name, number) -> Signals.onUnlessIgnored(name, () -> stop(number)));
   }
 
   private static void stop(int number) {

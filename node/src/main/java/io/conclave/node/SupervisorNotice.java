@@ -2,6 +2,7 @@ package io.conclave.node;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.conclave.libc.CLibrary;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Optional;

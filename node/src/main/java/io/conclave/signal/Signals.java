@@ -1,5 +1,6 @@
 package io.conclave.signal;
 
+import io.conclave.libc.CLibrary;
 import java.io.IOException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
@@ -29,6 +30,9 @@ public final class Signals {
 
   private static final int FOREGROUND_GROUP = 5;
 
+  /** Whether SIGINT was found ignored, which is how a script starts its background jobs. */
+  private static volatile boolean isBackgroundJob;
+
   private Signals() {}
 
   /** Returns a process and all its descendants, because a shell does not forward signals. */
@@ -41,7 +45,7 @@ public final class Signals {
    * all of them, and many programs react more drastically to a second one.
    */
   public static void send(String name, List<ProcessHandle> to) {
-    if (name.equals("INT") && isInForeground()) {
+    if (name.equals("INT") && !isBackgroundJob && isInForeground()) {
       return;
     }
     List<String> command = new ArrayList<>(List.of("sh", "-c", "kill -$0 $@", name));
@@ -75,11 +79,21 @@ public final class Signals {
 
   /**
    * Installs {@code action} as the handler of a signal, such as {@code INT}, {@code TERM} or {@code
-   * HUP}.
+   * HUP}. As in Go, this includes a SIGINT that was ignored when the process began. Other ignored
+   * signals stay ignored, for {@code nohup}.
    *
    * @return an action that restores the previous handler
    */
   public static Runnable on(String name, Runnable action) {
+    return install(name, action, name.equals("INT"));
+  }
+
+  /** Installs a handler, unless the signal was ignored when the process began. */
+  public static void onUnlessIgnored(String name, Runnable action) {
+    install(name, action, false);
+  }
+
+  private static Runnable install(String name, Runnable action, boolean evenIfIgnored) {
     try {
       Class<?> signal = Class.forName("sun.misc.Signal");
       Class<?> handler = Class.forName("sun.misc.SignalHandler");
@@ -94,6 +108,12 @@ public final class Signals {
       Method install = signal.getMethod("handle", signal, handler);
       Object named = signal.getConstructor(String.class).newInstance(name);
       Object previous = install.invoke(null, named, handling);
+      if (evenIfIgnored && previous == handler.getField("SIG_IGN").get(null)) {
+        // The JVM installs no handler while the signal is ignored.
+        isBackgroundJob = true;
+        CLibrary.restoreDefaultAction(TERMINATING.get(name));
+        install.invoke(null, named, handling);
+      }
       return () -> {
         try {
           install.invoke(null, named, previous);

@@ -1,4 +1,4 @@
-package io.conclave.node;
+package io.conclave.libc;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -12,50 +12,50 @@ import java.util.NoSuchElementException;
 import java.util.Optional;
 
 /**
- * The functions of the C library that the server calls, on 64-bit systems. Their man pages describe
- * them. An embedded member never uses this class.
+ * The functions of the C library that the programs call, on 64-bit systems. Their man pages
+ * describe them. An embedded member never uses this class.
  *
  * <p>The calls go through {@code java.lang.foreign}, which is final only since Java 22. This class
  * reaches that package by reflection, so that the whole module compiles for Java 21. There it is a
  * preview with the same methods, and reflection needs no {@code --enable-preview}.
  */
-final class CLibrary {
+public final class CLibrary {
   /** {@code SIG_DFL}, which is a null pointer. */
   private static final long DEFAULT_ACTION = 0;
 
   private CLibrary() {}
 
-  static int socket(int family, int type, int protocol) {
+  public static int socket(int family, int type, int protocol) {
     return call(Integer.class, "socket", family, type, protocol);
   }
 
-  static long sendTo(int socket, byte[] message, int flags, byte[] address) {
+  public static long sendTo(int socket, byte[] message, int flags, byte[] address) {
     long length = message.length;
     return call(
         Long.class, "sendto", socket, copy(message), length, flags, copy(address), address.length);
   }
 
-  static int close(int descriptor) {
+  public static int close(int descriptor) {
     return call(Integer.class, "close", descriptor);
   }
 
   /**
    * @throws NoSuchElementException if the C library is too old to have this function
    */
-  static void closeRange(int first, int last, int flags) {
+  public static void closeRange(int first, int last, int flags) {
     call(Integer.class, "close_range", first, last, flags);
   }
 
-  static void restoreDefaultAction(int signal) {
+  public static void restoreDefaultAction(int signal) {
     call(Long.class, "signal", signal, DEFAULT_ACTION);
   }
 
-  static void raise(int signal) {
+  public static void raise(int signal) {
     call(Integer.class, "raise", signal);
   }
 
   /** Replaces the program of this process. Returns only if that fails. */
-  static void execv(String program, List<String> words) {
+  public static void execv(String program, List<String> words) {
     List<byte[]> texts = words.stream().map(CLibrary::terminated).toList();
     // One buffer holds the pointers, a null pointer, and the texts to which they point.
     int pointerBytes = (texts.size() + 1) * Long.BYTES;
@@ -84,7 +84,7 @@ final class CLibrary {
    * Calls a function. Its result and each argument is an {@code Integer} or a {@code Long}; an
    * argument may also be a direct buffer, which is passed as a pointer.
    */
-  static <T> T call(Class<T> result, String name, Object... arguments) {
+  public static <T> T call(Class<T> result, String name, Object... arguments) {
     try {
       Object layouts = Array.newInstance(foreign("MemoryLayout"), arguments.length);
       Object[] values = new Object[arguments.length];
