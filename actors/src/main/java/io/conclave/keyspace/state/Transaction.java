@@ -89,13 +89,13 @@ final class Transaction {
       case Range range -> countScannedBytes(range.keys());
       case DeleteRange delete -> countScannedBytes(delete.keys());
       case Put put -> {
-        boolean mustExist = put.keepsValue() || put.keepsLease();
-        if (mustExist && writes.root().keyOrNull(put.key()) == null) {
-          return Optional.of(Rejected.KEY_NOT_FOUND);
-        }
         Lease lease = put.lease() == 0 ? null : writes.leases().findOrNull(put.lease());
         if (put.lease() != 0 && lease == null) {
           return Optional.of(Rejected.LEASE_NOT_FOUND);
+        }
+        boolean mustExist = put.keepsValue() || put.keepsLease();
+        if (mustExist && writes.root().keyOrNull(put.key()) == null) {
+          return Optional.of(Rejected.KEY_NOT_FOUND);
         }
         if (limitsBytes && lease != null && lease.isLarge()) {
           return Optional.of(Rejected.LEASE_FULL);

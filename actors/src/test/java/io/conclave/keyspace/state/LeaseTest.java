@@ -10,6 +10,7 @@ import io.conclave.keyspace.TreeCodec;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.KeyEvent;
+import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.command.KeyOperation.Compare;
 import io.conclave.keyspace.command.KeyOperation.DeleteRange;
 import io.conclave.keyspace.command.KeyOperation.Put;
@@ -119,6 +120,16 @@ final class LeaseTest {
     assertFalse(exists("/a") || exists("/b"));
     assertEquals(Outcome.Rejected.LEASE_NOT_FOUND, apply(new Command.Revoke(LEASE)));
     assertEquals(Outcome.Rejected.LEASE_NOT_FOUND, put("/a", LEASE));
+  }
+
+  @Test
+  void anUnknownLeaseIsReportedBeforeAMissingKey() {
+    var put =
+        new Command.Operate(
+            new KeyOperation.Put(Bytes.utf8("/none"), Bytes.EMPTY, LEASE, true, false, false));
+    assertEquals(Outcome.Rejected.KEY_NOT_FOUND, apply(put));
+    apply(new Command.Revoke(LEASE));
+    assertEquals(Outcome.Rejected.LEASE_NOT_FOUND, apply(put));
   }
 
   @Test
