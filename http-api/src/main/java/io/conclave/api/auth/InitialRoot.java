@@ -10,8 +10,8 @@ import io.conclave.keyspace.CommandCodec;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.member.MemberReply;
+import io.conclave.secret.SecretFile;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -45,25 +45,19 @@ public final class InitialRoot {
     this.password = password;
   }
 
-  /** Reads a password without its line ending. No error message quotes the content. */
-  public static Bytes readPassword(Path file) throws IOException {
-    if (!Files.isRegularFile(file) || !Files.isReadable(file)) {
-      throw new IOException(file + " is not a readable file: check its path and permissions");
+  /** Reads a file whose text is one password. It is read more than once, so a pipe is refused. */
+  public static SecretFile readPassword(Path file) throws IOException {
+    String rule =
+        "%s must be a regular file that holds the password as one line of 1 to %d bytes"
+            .formatted(file, FILE_BYTES_MAX);
+    if (Files.exists(file) && !Files.isRegularFile(file)) {
+      throw new IOException(rule);
     }
-    try (InputStream in = Files.newInputStream(file)) {
-      Bytes content = Bytes.adopt(in.readNBytes(FILE_BYTES_MAX + 1));
-      int end = content.length();
-      while (end > 0 && (content.at(end - 1) == '\n' || content.at(end - 1) == '\r')) {
-        end--;
-      }
-      Bytes line = content.slice(0, end);
-      if (content.length() > FILE_BYTES_MAX || line.utf8().lines().count() != 1) {
-        throw new IOException(
-            "%s must hold the password as one line of 1 to %d bytes"
-                .formatted(file, FILE_BYTES_MAX));
-      }
-      return line;
+    SecretFile secret = SecretFile.read(file, FILE_BYTES_MAX, rule);
+    if (secret.text().utf8().lines().count() != 1) {
+      throw new IOException(rule);
     }
+    return secret;
   }
 
   /** Completes when the started member first has authentication on. */

@@ -58,7 +58,7 @@ final class AuthGate {
       return Optional.empty();
     }
     try {
-      var root = new InitialRoot(gateways, access, InitialRoot.readPassword(Path.of(file)));
+      var root = new InitialRoot(gateways, access, InitialRoot.readPassword(Path.of(file)).text());
       access.forbidDisabling();
       system
           .scheduler()

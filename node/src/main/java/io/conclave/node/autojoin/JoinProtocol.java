@@ -16,6 +16,7 @@ import io.conclave.member.recovery.JoinReport.Running;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.net.http.Responses;
 import io.conclave.node.bootstrap.RemoteCluster;
+import io.conclave.node.flags.AutoJoinFlags.Secret;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.raft.core.Membership;
@@ -32,6 +33,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
@@ -43,6 +45,12 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
 final class JoinProtocol {
   static final String PATH = "/auto-join";
   static final String CHALLENGE = "challenge=";
+
+  /**
+   * Ends a challenge whose sender accepts both keys of a {@link Secret}. Release 1.2.0 just signs
+   * it as part of the challenge.
+   */
+  static final String ACCEPTS_TEXT = "-text";
 
   private static final Duration TIMEOUT = Duration.ofSeconds(3);
   private static final String MAC = "HmacSHA256";
@@ -77,7 +85,8 @@ final class JoinProtocol {
   }
 
   HttpResponse response(Empty report, String query) {
-    return json(Map.of("empty", report, "signature", sign(report, query).orElse("")));
+    Function<Secret, Bytes> key = query.endsWith(ACCEPTS_TEXT) ? Secret::text : Secret::stored;
+    return json(Map.of("empty", report, "signature", sign(report, query, key).orElse("")));
   }
 
   private static HttpResponse json(Map<String, Object> fields) {
@@ -122,7 +131,7 @@ final class JoinProtocol {
   }
 
   private Optional<Candidate> challengeOne(List<String> urls) {
-    String query = CHALLENGE + UUID.randomUUID();
+    String query = CHALLENGE + UUID.randomUUID() + ACCEPTS_TEXT;
     Signed response = fetch(urls, PATH + "?" + query);
     if (!(response.report().from(urls) instanceof Empty process) || process.ticket().isNone()) {
       return Optional.empty();
@@ -130,9 +139,9 @@ final class JoinProtocol {
     byte[] given = Bytes.utf8(response.signature()).toArray();
     boolean proven =
         hasSecret()
-            ? sign(process, query)
-                .filter(own -> MessageDigest.isEqual(Bytes.utf8(own).toArray(), given))
-                .isPresent()
+            ? Stream.of(sign(process, query, Secret::text), sign(process, query, Secret::stored))
+                .flatMap(Optional::stream)
+                .anyMatch(own -> MessageDigest.isEqual(Bytes.utf8(own).toArray(), given))
             : settings.peerTls().verifiesWithCa()
                 && MemberUrl.parse(urls).stream().allMatch(MemberUrl::isHttps);
     return Optional.of(new Candidate(process, proven));
@@ -143,14 +152,14 @@ final class JoinProtocol {
   }
 
   /** Returns empty without a secret, and while its file is unusable. */
-  private Optional<String> sign(Empty process, String query) {
+  private Optional<String> sign(Empty process, String query, Function<Secret, Bytes> key) {
     try {
-      Optional<Bytes> secret = settings.autoJoin().orElseThrow().secret();
+      Optional<Secret> secret = settings.autoJoin().orElseThrow().secret();
       if (secret.isEmpty()) {
         return Optional.empty();
       }
       Mac mac = Mac.getInstance(MAC);
-      mac.init(new SecretKeySpec(secret.get().toArray(), MAC));
+      mac.init(new SecretKeySpec(key.apply(secret.get()).toArray(), MAC));
       String text =
           String.join(
               "\n",

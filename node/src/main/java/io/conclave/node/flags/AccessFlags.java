@@ -41,15 +41,21 @@ public final class AccessFlags {
     }
     String passwordFile = values.text(Flag.INITIAL_ROOT_PASSWORD_FILE);
     if (!passwordFile.isEmpty()) {
-      checkRootPassword(passwordFile);
+      checkRootPassword(passwordFile, log);
       settings.put("conclave.http.initial-root-password-file", passwordFile);
     }
     return settings;
   }
 
-  private static void checkRootPassword(String file) throws StartRefused {
+  private static void checkRootPassword(String file, StartupLog log) throws StartRefused {
     try {
-      InitialRoot.readPassword(Path.of(file));
+      if (InitialRoot.readPassword(Path.of(file)).hasInvisibleCharacters()) {
+        log.warn(
+            "--initial-root-password-file: "
+                + file
+                + " has surrounding spaces or invisible characters, which are part of the"
+                + " password: if that is a mistake, log in with them and run 'user passwd root'");
+      }
     } catch (IOException | InvalidPathException unusable) {
       throw StartRefused.because("--initial-root-password-file: %s", unusable.getMessage());
     }

@@ -2,10 +2,9 @@ package io.conclave.node.flags;
 
 import io.conclave.base.Bytes;
 import io.conclave.net.http.MemberUrl;
+import io.conclave.secret.SecretFile;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 
@@ -19,6 +18,15 @@ import java.util.Optional;
 public record AutoJoinFlags(Optional<Path> secretFile, boolean countsStartedMembers) {
   private static final int SECRET_BYTES_MIN = 16;
   private static final int SECRET_BYTES_MAX = 64 << 10;
+
+  /**
+   * The keys that a file yields. They differ only if it has a byte order mark.
+   *
+   * @param text the key from the text that an editor shows
+   * @param stored the key from the file's bytes, which is the only one that releases up to 1.2.0
+   *     know
+   */
+  public record Secret(Bytes text, Bytes stored) {}
 
   /** Reads the flags, and returns empty without {@code --auto-join}. */
   static Optional<AutoJoinFlags> of(FlagValues values) throws StartRefused {
@@ -52,23 +60,27 @@ public record AutoJoinFlags(Optional<Path> secretFile, boolean countsStartedMemb
   /**
    * Reads the secret without surrounding white space. The file may change while the member runs.
    */
-  public Optional<Bytes> secret() throws StartRefused {
+  public Optional<Secret> secret() throws StartRefused {
     if (secretFile.isEmpty()) {
       return Optional.empty();
     }
-    try (InputStream in = Files.newInputStream(secretFile.get())) {
-      byte[] content = in.readNBytes(SECRET_BYTES_MAX + 1);
-      String text = new String(content, StandardCharsets.ISO_8859_1).strip();
-      if (text.length() < SECRET_BYTES_MIN || content.length > SECRET_BYTES_MAX) {
-        throw StartRefused.because(
-            "--auto-join-secret-file: %s must have %d to %d bytes: create it with 'openssl rand"
-                + " -hex 32'",
-            secretFile.get(), SECRET_BYTES_MIN, SECRET_BYTES_MAX);
+    String rule =
+        "%s must have %d to %d bytes: create it with 'openssl rand -hex 32'"
+            .formatted(secretFile.get(), SECRET_BYTES_MIN, SECRET_BYTES_MAX);
+    try {
+      SecretFile file = SecretFile.read(secretFile.get(), SECRET_BYTES_MAX, rule);
+      String text = stripped(file.text());
+      String stored = stripped(file.stored());
+      if (stored.length() < SECRET_BYTES_MIN || text.isEmpty()) {
+        throw new IOException(rule);
       }
-      return Optional.of(Bytes.utf8(text));
+      return Optional.of(new Secret(Bytes.utf8(text), Bytes.utf8(stored)));
     } catch (IOException e) {
-      throw StartRefused.because(
-          "cannot read --auto-join-secret-file: %s", StartRefused.problemOf(e));
+      throw StartRefused.because("--auto-join-secret-file: %s", e.getMessage());
     }
+  }
+
+  private static String stripped(Bytes content) {
+    return new String(content.unsafeArray(), StandardCharsets.ISO_8859_1).strip();
   }
 }

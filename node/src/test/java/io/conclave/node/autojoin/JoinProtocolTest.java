@@ -76,11 +76,25 @@ final class JoinProtocolTest {
         """,
         protocol.response(report, JoinProtocol.CHALLENGE + "x"));
     assertEquals("/auto-join", JoinProtocol.PATH);
+
+    // A byte order mark is part of the key only for a challenge of 1.2.0.
+    String query = JoinProtocol.CHALLENGE + "x" + JoinProtocol.ACCEPTS_TEXT;
+    String unmarked = body(protocol.response(report, query));
+    Files.writeString(secret, "\uFEFF" + Files.readString(secret));
+    assertJson(unmarked, protocol.response(report, query));
+    assertEquals(
+        "bb9474e7edb8b9729fbccb23e685daed3fd2f1c04e4e26ccb08fe4ec43e0833a",
+        JoinProtocol.decode(body(protocol.response(report, JoinProtocol.CHALLENGE + "x")))
+            .signature());
   }
 
   private static void assertJson(String expected, HttpResponse response) throws IOException {
     var json = new ObjectMapper();
-    String body = ((HttpEntity.Strict) response.entity()).getData().utf8String();
-    assertEquals(json.readTree(expected), json.readTree(body));
+
+    assertEquals(json.readTree(expected), json.readTree(body(response)));
+  }
+
+  private static String body(HttpResponse response) {
+    return ((HttpEntity.Strict) response.entity()).getData().utf8String();
   }
 }

@@ -32,7 +32,7 @@ final class InitialRootTest {
       member.call("auth/user/add", "{'name':'root','password':'earlier'}").required("header");
     }
     try (member) {
-      member.start(flag("first\n"));
+      member.start(flag("\uFEFFfirst\r\n"));
       assertNotEquals(200, member.get("/v2/keys").status());
       WireHeader token = logIn(member, "first");
       for (String path : List.of("/v2/keys", "/v1/keys/a", "/v2/backup")) {

@@ -40,7 +40,7 @@ final class Decryptor {
   Decryptor(List<Path> keyFiles, List<Path> passphraseFiles) throws IOException {
     List<char[]> passphrases = new ArrayList<>();
     for (Path file : passphraseFiles) {
-      passphrases.add(KeyFiles.passphrase(file));
+      passphrases.addAll(KeyFiles.passphrases(file));
     }
     passphrases.add(new char[0]);
     for (Path file : keyFiles) {

@@ -1,16 +1,15 @@
 package io.conclave.ctl.archive.store;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.conclave.secret.SecretFile;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.bouncycastle.openpgp.api.OpenPGPCertificate;
 import org.bouncycastle.openpgp.api.OpenPGPKeyReader;
 
@@ -23,7 +22,7 @@ final class KeyFiles {
 
   /** Returns the keys of a binary export, or of one or more armored exports. */
   static List<OpenPGPCertificate> keys(Path file) throws IOException {
-    byte[] bytes = read(file);
+    byte[] bytes = read(file).stored().unsafeArray();
     var starts =
         ARMOR.matcher(new String(bytes, ISO_8859_1)).results().map(match -> match.start()).toList();
     String problem =
@@ -45,8 +44,14 @@ final class KeyFiles {
     return keys;
   }
 
-  static char[] passphrase(Path file) throws IOException {
-    return new String(read(file), UTF_8).lines().findFirst().orElse("").toCharArray();
+  /** Returns the first line as an editor shows it, and as gpg reads it if that differs. */
+  static List<char[]> passphrases(Path file) throws IOException {
+    SecretFile secret = read(file);
+    return Stream.of(secret.text(), secret.stored())
+        .map(content -> content.utf8().lines().findFirst().orElse(""))
+        .distinct()
+        .map(String::toCharArray)
+        .toList();
   }
 
   /** Formats the id of a key as gpg does. */
@@ -54,17 +59,8 @@ final class KeyFiles {
     return "%016X".formatted(keyId);
   }
 
-  private static byte[] read(Path file) throws IOException {
-    if (!Files.isReadable(file) || Files.isDirectory(file)) {
-      throw new IOException(
-          file + " is not a readable file; keys and passphrases are given as files");
-    }
-    try (InputStream in = Files.newInputStream(file)) {
-      byte[] bytes = in.readNBytes(MAX_BYTES + 1);
-      if (bytes.length > MAX_BYTES) {
-        throw new IOException(file + " has over 4 MiB: export only the keys of the archive");
-      }
-      return bytes;
-    }
+  private static SecretFile read(Path file) throws IOException {
+    return SecretFile.read(
+        file, MAX_BYTES, file + " has over 4 MiB: export only the keys of the archive");
   }
 }

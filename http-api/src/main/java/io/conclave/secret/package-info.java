@@ -1,0 +1,2 @@
+/** The reader of files with secrets, for the server and the command line. */
+package io.conclave.secret;
