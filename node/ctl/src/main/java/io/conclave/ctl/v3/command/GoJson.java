@@ -5,22 +5,31 @@ import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.MessageType.Field;
 import java.util.Base64;
 import java.util.List;
+import java.util.Set;
 
 /**
  * Writes messages as etcdctl's {@code -w json} does. Unlike in the gateway's JSON, integers and
  * enums are numbers. Empty fields are left out.
  */
 public final class GoJson {
-  private GoJson() {}
+  private static final Set<String> ID_FIELDS = Set.of("cluster_id", "member_id", "ID");
+
+  private final boolean isEtcd37;
+  private final boolean hasHexIds;
+
+  private GoJson(boolean isEtcd37, boolean hasHexIds) {
+    this.isEtcd37 = isEtcd37;
+    this.hasHexIds = hasHexIds;
+  }
 
   public static String of(Message message) {
-    return of(message, false);
+    return of(message, false, false);
   }
 
   /** Returns the JSON, in which the results of a transaction are named as in etcdctl 3.7 or 3.4. */
-  static String of(Message message, boolean isEtcd37) {
+  static String of(Message message, boolean isEtcd37, boolean hasHexIds) {
     var json = new StringBuilder();
-    write(json, message, isEtcd37);
+    new GoJson(isEtcd37, hasHexIds).write(json, message);
     return json.toString();
   }
 
@@ -42,7 +51,7 @@ public final class GoJson {
     return json.append('"').toString();
   }
 
-  private static void write(StringBuilder json, Message message, boolean isEtcd37) {
+  private void write(StringBuilder json, Message message) {
     int start = json.append('{').length();
     for (Field field : message.type().fields()) {
       Object value = message.valueOrNull(field);
@@ -57,7 +66,7 @@ public final class GoJson {
       json.append(field.inOneof() ? "\"Response\":{\"" : "\"")
           .append(field.inOneof() && !isEtcd37 ? oneofName(field) : field.name())
           .append("\":");
-      write(json, field, value, isEtcd37);
+      write(json, field, value);
       json.append(field.inOneof() ? "}" : "");
     }
     json.append('}');
@@ -68,23 +77,26 @@ public final class GoJson {
     return "Response" + field.type().replace("Response", "");
   }
 
-  private static void write(StringBuilder json, Field field, Object value, boolean isEtcd37) {
+  private void write(StringBuilder json, Field field, Object value) {
     if (value instanceof List<?> list) {
       int start = json.append('[').length();
-      list.forEach(
-          each -> write(json.append(json.length() > start ? "," : ""), field, each, isEtcd37));
+      list.forEach(each -> write(json.append(json.length() > start ? "," : ""), field, each));
       json.append(']');
       return;
     }
     switch (field.kind()) {
-      case MESSAGE -> write(json, (Message) value, isEtcd37);
+      case MESSAGE -> write(json, (Message) value);
       case BYTES ->
           json.append('"')
               .append(Base64.getEncoder().encodeToString(((Bytes) value).unsafeArray()))
               .append('"');
       case STRING -> json.append(string(((Bytes) value).utf8()));
       case BOOL -> json.append(!value.equals(0L));
-      case UINT64, UINT32 -> json.append(Long.toUnsignedString((Long) value));
+      case UINT64, UINT32 ->
+          json.append(
+              hasHexIds && ID_FIELDS.contains(field.name())
+                  ? string(Long.toHexString((Long) value))
+                  : Long.toUnsignedString((Long) value));
       case INT64, ENUM -> json.append(value);
     }
   }

@@ -41,7 +41,7 @@ public record Printer(PrintStream out, Format format, boolean hex, boolean isEtc
     switch (format) {
       case SIMPLE -> simple.run();
       case FIELDS -> fields.run();
-      case JSON -> line(GoJson.of(response, isEtcd37));
+      case JSON -> line(json(response));
       case PROTOBUF -> out.writeBytes(Protobuf.encode(response).unsafeArray());
       case TABLE -> throw unsupported();
     }
@@ -50,6 +50,11 @@ public record Printer(PrintStream out, Format format, boolean hex, boolean isEtc
   /** Prints a response whose only fields are those of its header. */
   public void print(Message response, Runnable simple) throws Failure {
     print(response, simple, () -> header(response));
+  }
+
+  /** Returns the JSON of a response. As in etcdctl, {@code --hex} applies only to members. */
+  public String json(Message response) {
+    return GoJson.of(response, isEtcd37, hex && response.type().name().startsWith("Member"));
   }
 
   /** Returns the failure for a format that the command does not have. */
@@ -83,11 +88,26 @@ public record Printer(PrintStream out, Format format, boolean hex, boolean isEtc
     field(name, GoQuoting.quote(value));
   }
 
+  /** Prints the ID of a member or a cluster in the format {@code fields}. */
+  public void idField(String name, long id) {
+    field(name, Long.toUnsignedString(id, hex ? 16 : 10));
+  }
+
+  /** Prints the ID of a lease in the format {@code fields}. */
+  public void leaseField(String name, long id) {
+    field(name, hex ? leaseId(id) : Long.toString(id));
+  }
+
+  /** Returns the ID of a lease as the commands read it. */
+  public static String leaseId(long id) {
+    return id < 0 ? "-%015x".formatted(-id) : HexFormat.of().toHexDigits(id);
+  }
+
   /** Prints the header of a response in the format {@code fields}. */
   public void header(Message response) {
     ResponseHeader header = headerOf(response);
-    field("ClusterID", Long.toUnsignedString(header.clusterId()));
-    field("MemberID", Long.toUnsignedString(header.memberId()));
+    idField("ClusterID", header.clusterId());
+    idField("MemberID", header.memberId());
     field("Revision", header.revision());
     field("RaftTerm", Long.toUnsignedString(header.raftTerm()));
   }

@@ -46,7 +46,7 @@ public final class AlarmGroup {
           () -> {
             printer.header(response);
             for (AlarmMember alarm : alarms) {
-              printer.field("MemberID", Long.toUnsignedString(alarm.memberId()));
+              printer.idField("MemberID", alarm.memberId());
               printer.field("AlarmType", typeOf(alarm));
               printer.line("");
             }

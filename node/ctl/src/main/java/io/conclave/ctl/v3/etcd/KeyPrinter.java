@@ -107,7 +107,7 @@ record KeyPrinter(Printer printer, boolean valuesOnly) {
     printer.field(prefix + "ModRevision", kv.modRevision());
     printer.field(prefix + "Version", kv.version());
     printer.quotedField(prefix + "Value", kv.value());
-    printer.field(prefix + "Lease", kv.lease());
+    printer.leaseField(prefix + "Lease", kv.lease());
   }
 
   private static Stream<Message> results(TxnResponse transaction) {

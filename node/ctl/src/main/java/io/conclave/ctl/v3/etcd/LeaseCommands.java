@@ -20,7 +20,6 @@ import io.conclave.net.grpc.LeaseTimeToLiveResponse;
 import io.conclave.net.grpc.Message;
 import java.util.ArrayList;
 import java.util.Base64;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
@@ -44,10 +43,6 @@ public final class LeaseCommands {
       throw Exit.BAD_ARGUMENTS.because(ifMissing);
     }
     return GoNumbers.parse(arguments.getFirst(), 16, "bad lease ID arg (%s), expecting ID in Hex");
-  }
-
-  private static String hex(long id) {
-    return id < 0 ? "-%015x".formatted(-id) : HexFormat.of().toHexDigits(id);
   }
 
   /**
@@ -80,9 +75,9 @@ public final class LeaseCommands {
         printer,
         response,
         "\"ID\":" + id + ",\"TTL\":" + ttl + moreJson,
-        () -> printer.line("lease " + hex(id) + " " + verb.formatted(ttl)),
+        () -> printer.line("lease " + Printer.leaseId(id) + " " + verb.formatted(ttl)),
         () -> {
-          printer.field("ID", id);
+          printer.leaseField("ID", id);
           printer.field("TTL", ttl);
         });
   }
@@ -133,7 +128,7 @@ public final class LeaseCommands {
       try {
         LeaseRevokeResponse response =
             client().call(LeaseService.LEASE_REVOKE, new LeaseRevokeRequest().id(id));
-        printer.print(response, () -> printer.line("lease " + hex(id) + " revoked"));
+        printer.print(response, () -> printer.line("lease " + Printer.leaseId(id) + " revoked"));
       } catch (CallFailure failure) {
         throw failure.reworded(Failure.REFUSED, "failed to revoke lease (%s)");
       }
@@ -181,7 +176,7 @@ public final class LeaseCommands {
               .formatted(id, ttl, granted, keysJson),
           () -> printSimple(printer, id, ttl, granted, keys),
           () -> {
-            printer.field("ID", id);
+            printer.leaseField("ID", id);
             printer.field("TTL", ttl);
             printer.field("GrantedTTL", granted);
             keys.forEach(key -> printer.quotedField("Key", key));
@@ -190,12 +185,14 @@ public final class LeaseCommands {
 
     private void printSimple(Printer printer, long id, long ttl, long granted, List<Bytes> keys) {
       if (granted == 0 && ttl == -1) {
-        printer.line("lease " + hex(id) + " already expired");
+        printer.line("lease " + Printer.leaseId(id) + " already expired");
         return;
       }
       printer
           .out()
-          .print("lease %s granted with TTL(%ds), remaining(%ds)".formatted(hex(id), granted, ttl));
+          .print(
+              "lease %s granted with TTL(%ds), remaining(%ds)"
+                  .formatted(Printer.leaseId(id), granted, ttl));
       printer.out().print(withKeys ? ", attached keys([" : "");
       for (int i = 0; i < keys.size(); i++) {
         printer.out().print(i == 0 ? "" : " ");
@@ -225,9 +222,9 @@ public final class LeaseCommands {
               .collect(Collectors.joining(",", "\"leases\":[", "]")),
           () -> {
             printer.line("found " + ids.size() + " leases");
-            ids.forEach(id -> printer.line(hex(id)));
+            ids.forEach(id -> printer.line(Printer.leaseId(id)));
           },
-          () -> ids.forEach(id -> printer.field("ID", id)));
+          () -> ids.forEach(id -> printer.leaseField("ID", id)));
     }
   }
 
@@ -261,7 +258,7 @@ public final class LeaseCommands {
         throw Exit.BAD_CONNECTION.because(EtcdError.LEASE_NOT_FOUND.message());
       }
       if (printer().format() == Printer.Format.SIMPLE) {
-        printer().line("lease " + hex(id) + " expired or revoked.");
+        printer().line("lease " + Printer.leaseId(id) + " expired or revoked.");
       }
     }
   }

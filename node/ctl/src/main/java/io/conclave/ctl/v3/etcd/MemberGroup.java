@@ -5,7 +5,6 @@ import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.process.Words;
 import io.conclave.ctl.v3.command.AdminCommand;
 import io.conclave.ctl.v3.command.Exit;
-import io.conclave.ctl.v3.command.GoJson;
 import io.conclave.ctl.v3.command.GoQuoting;
 import io.conclave.ctl.v3.command.Printer;
 import io.conclave.ctl.v3.command.Table;
@@ -26,7 +25,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -196,21 +194,13 @@ public final class MemberGroup {
             String.join(",", member.clientUrls()),
             member.isLearner());
       }
-      String json = GoJson.of(response);
-      printReport(table, printer.hex() ? withHexIds(json) : json, () -> fields(printer, response));
-    }
-
-    /** Quotes inside JSON strings are escaped, so the pattern only matches field names. */
-    private static String withHexIds(String json) {
-      return Pattern.compile("(?<=[{,]\"(?:cluster_id|member_id|ID)\":)\\d+")
-          .matcher(json)
-          .replaceAll(id -> "\"%x\"".formatted(Long.parseUnsignedLong(id.group())));
+      printReport(table, printer.json(response), () -> fields(printer, response));
     }
 
     private static void fields(Printer printer, MemberListResponse response) {
       printer.header(response);
       for (Member member : response.members()) {
-        printer.field("ID", Long.toUnsignedString(member.id()));
+        printer.idField("ID", member.id());
         printer.quotedField("Name", member.nameBytes());
         member.peerUrls().forEach(url -> printer.quotedField("PeerURL", Bytes.utf8(url)));
         member.clientUrls().forEach(url -> printer.quotedField("ClientURL", Bytes.utf8(url)));
