@@ -34,6 +34,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Order;
@@ -264,6 +265,36 @@ class V3CommandLineTest {
       assertEquals(printed("root\n"), run("user list", at, "ETCDCTL_USER=root:pw"));
       assertEquals(printed("/secret\n"), run("ls", at, "ETCDCTL_USER=root", "ETCDCTL_PASSWORD=pw"));
     }
+  }
+
+  @Test
+  void sigintReleasesTheLockOfABackgroundJob() throws Exception {
+    String script =
+        "trap '' INT; exec ../deploy/bin/etcd3/etcdctl --dial-timeout=60s --command-timeout=60s"
+            + " --endpoints=$0 lock background";
+    Process job = TestProcess.builder("sh", "-c", script, member.clientUrl().toString()).start();
+    try {
+      assertTrue(job.inputReader().readLine().startsWith("background/"));
+      assertEquals(0, TestProcess.builder("sh", "-c", "kill -INT " + job.pid()).start().waitFor());
+      assertTrue(job.waitFor(1, TimeUnit.MINUTES));
+      assertEquals(printed(""), run("get background/ --prefix"));
+    } finally {
+      job.destroyForcibly();
+    }
+  }
+
+  @Test
+  void checkPerfRefusesAnUnknownLoadAndAPrefixInUse() throws Exception {
+    assertEquals(4, run("check perf --load xs").status());
+    assertEquals(3, run("check perf --prefix read").status());
+    assertEquals(printed("yes\n"), run("get ready"));
+  }
+
+  @Test
+  @Tag("nightly")
+  void checkPerfDeletesItsKeys() throws Exception {
+    assertTrue(run("check perf").out().matches("(?s).*Throughput \\D+ [1-9]\\d* writes/s.*"));
+    assertEquals(printed(""), run("get /etcdctl-check-perf/ --prefix"));
   }
 
   @Test

@@ -261,9 +261,9 @@ class AdminCommandsBesideEtcdctlTest {
 
   @Test
   void anOmittedCommandSaysSo() {
-    Outcome outcome = ours("check", "perf", "--load=s");
+    Outcome outcome = ours("check", "datascale", "--load=s");
     assertEquals(4, outcome.status());
-    assertTrue(outcome.err().startsWith("Error: check is not included"), outcome.err());
+    assertTrue(outcome.err().startsWith("Error: datascale is not included"), outcome.err());
   }
 
   private static Path save(String name) {

@@ -115,6 +115,17 @@ public final class Client implements AutoCloseable {
     return copy;
   }
 
+  /**
+   * Returns a new client with the same token, which begins at the endpoint with this index, modulo
+   * their number. The caller closes it.
+   */
+  public Client startingAt(int index) throws Failure {
+    var copy = new Client(endpoints(), settings, options);
+    copy.current = index % addresses.size();
+    copy.tokenOrNull = tokenOrNull;
+    return copy;
+  }
+
   /** Returns an anonymous HTTP client for the endpoint in use; empty for a Unix socket. */
   public Optional<ClusterClient> http() {
     Address address = addresses.get(current);

@@ -10,7 +10,7 @@ import picocli.CommandLine.Unmatched;
 
 /** A command of etcdctl 3 that is not included. It accepts any arguments, and names the remedy. */
 @Command(hidden = true)
-final class OmittedCommand extends V3Command {
+class OmittedCommand extends V3Command {
   @Unmatched List<String> ignored = new ArrayList<>();
 
   private final String remedy;

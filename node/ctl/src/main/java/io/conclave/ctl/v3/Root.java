@@ -115,7 +115,8 @@ public final class Root implements Program.Online {
           case "user" -> new UserGroup();
           case "role" -> new RoleGroup();
           case "auth" -> new AuthGroup();
-          case "check", "make-mirror" -> new OmittedCommand("use the etcdctl of etcd 3 for it");
+          case "check" -> new CheckGroup();
+          case "make-mirror" -> new OmittedCommand("use the etcdctl of etcd 3 for it");
           case "migrate" -> new OmittedCommand("Conclave serves v2 and v3 from the same keys");
           case "downgrade" -> new OmittedCommand("it applies only to versions of etcd");
 
