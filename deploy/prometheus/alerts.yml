@@ -101,6 +101,19 @@ groups:
           severity: warning
         annotations:
           summary: "the keys take {{ $value | humanizePercentage }} of the quota on {{ $labels.instance }}: delete some, or raise --quota-backend-bytes"
+      - alert: ConclavePrefixNearlyFull
+        expr: conclave_prefix_quota_used_bytes / conclave_prefix_quota_bytes > 0.8
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "the prefix {{ $labels.prefix }} uses {{ $value | humanizePercentage }} of its quota"
+      - alert: ConclavePrefixRefusesWrites
+        expr: increase(conclave_prefix_quota_refusals_total[5m]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "the quota of {{ $labels.prefix }} refuses writes: delete keys in it, or raise it with conclavectl quota set"
       - alert: ConclaveNoSpace
         expr: etcd_store_no_space > 0
         for: 1m

@@ -10,6 +10,7 @@ import io.conclave.keyspace.history.AttributeChange.Clock;
 import io.conclave.keyspace.history.AttributeChange.DirectoryRemoved;
 import io.conclave.keyspace.history.AttributeChange.DirectorySet;
 import io.conclave.keyspace.history.AttributeChange.KeyTtl;
+import io.conclave.keyspace.history.AttributeChange.Quota;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.raft.core.Stamp;
 
@@ -20,6 +21,7 @@ public final class AttributeCodec {
   private static final int DIRECTORY_REMOVED = 3;
   private static final int KEY_TTL = 4;
   private static final int CLOCK = 5;
+  private static final int QUOTA = 6;
 
   private AttributeCodec() {}
 
@@ -36,6 +38,8 @@ public final class AttributeCodec {
           out.writeByte(DIRECTORY_REMOVED).writeBytes(path.bytes());
       case KeyTtl(KeyPath path, long deadline) ->
           out.writeByte(KEY_TTL).writeBytes(path.bytes()).writeLong(deadline);
+      case Quota(Bytes prefix, long limitBytes) ->
+          out.writeByte(QUOTA).writeBytes(prefix).writeVarint(limitBytes);
       case Clock() -> out.writeByte(CLOCK);
     }
     return out.finish();
@@ -55,6 +59,7 @@ public final class AttributeCodec {
           case DIRECTORY_SET -> new DirectorySet(KeyPath.of(in.readBytes()), in.readLong());
           case DIRECTORY_REMOVED -> new DirectoryRemoved(KeyPath.of(in.readBytes()));
           case KEY_TTL -> new KeyTtl(KeyPath.of(in.readBytes()), in.readLong());
+          case QUOTA -> new Quota(in.readBytes(), in.readNatural());
           case CLOCK -> new Clock();
           default ->
               throw new MalformedData(

@@ -40,7 +40,7 @@ public final class CommandCodec {
    * The latest command version that this program reads. It introduced the newest kind, flag or
    * rule.
    */
-  public static final int VERSION = 10;
+  public static final int VERSION = 11;
 
   /** The {@link #VERSION} of the previous release, 1.2.0; see {@link VersionPolicy}. */
   public static final int PREVIOUS_RELEASE_VERSION = 10;
@@ -73,6 +73,7 @@ public final class CommandCodec {
   private static final int CHECK_STATE = 23;
   private static final int REPORT_STATE = 24;
   private static final int FETCH_STATE = 25;
+  private static final int SET_QUOTA = 26;
 
   /** Flags of {@link #WITH_CALLER}. */
   private static final int SLASH = 1;
@@ -166,6 +167,11 @@ public final class CommandCodec {
           begin(CommandVersion.VALUE_FILES, AUTO_COMPACT, 0).writeVarint(revision).finish();
       case Command.DiscardHistory(long index) ->
           begin(CommandVersion.VALUE_FILES, DISCARD_HISTORY, 0).writeVarint(index).finish();
+      case Command.SetQuota(Bytes prefix, long limitBytes) ->
+          begin(CommandVersion.PREFIX_QUOTA, SET_QUOTA, prefix.length())
+              .writeBytes(prefix)
+              .writeVarint(limitBytes)
+              .finish();
       case Command.CheckState() -> begin(CommandVersion.AGREEMENT, CHECK_STATE, 0).finish();
       case Command.ReportState(MemberId member, long index, long hash) ->
           begin(CommandVersion.AGREEMENT, REPORT_STATE, 0)
@@ -288,10 +294,14 @@ public final class CommandCodec {
     return command.length() > 1 && command.at(1) >= CHECK_STATE && command.at(1) <= FETCH_STATE;
   }
 
-  /** Whether an encoded command comes from a client, and may change keys, leases or users. */
+  /**
+   * Whether an encoded command comes from a client, and may change keys, leases, users or quotas.
+   */
   public static boolean isClientWrite(Bytes command) {
     int kind = command.length() > 1 ? command.at(1) : 0;
-    return (kind >= SET && kind <= COMPARE_AND_DELETE) || (kind >= CHANGE_AUTH && kind <= REVOKE);
+    return (kind >= SET && kind <= COMPARE_AND_DELETE)
+        || (kind >= CHANGE_AUTH && kind <= REVOKE)
+        || kind == SET_QUOTA;
   }
 
   private static int versionOf(Bytes command) {
@@ -355,6 +365,7 @@ public final class CommandCodec {
       case EXPIRE_LEASES -> new Command.ExpireLeases(StoredParts.readLeaseClock(in));
       case AUTO_COMPACT -> new Command.AutoCompact(in.readNatural());
       case DISCARD_HISTORY -> new Command.DiscardHistory(in.readNatural());
+      case SET_QUOTA -> new Command.SetQuota(in.readBytes(), in.readNatural());
       case CHECK_STATE -> new Command.CheckState();
       case REPORT_STATE ->
           new Command.ReportState(new MemberId(in.readLong()), in.readNatural(), in.readLong());

@@ -6,6 +6,7 @@ import io.conclave.keyspace.TreeLimit.Kind;
 import io.conclave.keyspace.TreeLimit.Use;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.KeyOperation;
+import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.state.KeySpace;
 import java.time.Duration;
 import java.util.Comparator;
@@ -58,6 +59,16 @@ public final class SpaceAlarm {
     // A write that exceeds the whole limit does not show that the store is full.
     excess.filter(each -> each.growth() <= each.use().bytesMax()).ifPresent(refusedOrNull::set);
     return excess.map(Excess::message);
+  }
+
+  /**
+   * Returns the outcome of a write that fits neither the store nor the quota of its prefix. Call
+   * this before {@link #refusal}, because such a write must raise no alarm.
+   */
+  public Optional<Outcome> prefixRefusal(KeySpace tree, Command command, long pendingBytes) {
+    return tree.quotas().isEmpty() || limit.refusal(tree, command, pendingBytes).isEmpty()
+        ? Optional.empty()
+        : tree.expectedQuotaRefusal(command);
   }
 
   /** Returns the limit that makes the store full, or empty if it is not full. */

@@ -11,6 +11,8 @@ import io.conclave.keyspace.command.NodeView;
 import io.conclave.keyspace.history.StoredPage;
 import io.conclave.keyspace.key.DeletedPaths;
 import io.conclave.keyspace.key.KeyPath;
+import io.conclave.keyspace.key.PrefixQuota;
+import io.conclave.keyspace.key.PrefixQuotas;
 import io.conclave.keyspace.key.Revisions;
 import io.conclave.keyspace.lease.Lease;
 import io.conclave.keyspace.lease.LeaseClock;
@@ -116,7 +118,17 @@ final class StoredParts {
         in.readSignedVarint(),
         new RevisionTimes(
             in.readList(
-                2, each -> new RevisionTimes.Sample(each.readNatural(), each.readNatural()))));
+                2, each -> new RevisionTimes.Sample(each.readNatural(), each.readNatural()))),
+        PrefixQuotas.NONE);
+  }
+
+  static void write(BinaryWriter out, PrefixQuota quota) {
+    out.writeBytes(quota.prefix()).writeVarint(quota.limitBytes());
+    out.writeVarint(quota.refusals()).writeVarint(quota.refusedAt());
+  }
+
+  static PrefixQuota readQuota(BinaryReader in) {
+    return new PrefixQuota(in.readBytes(), in.readNatural(), in.readNatural(), in.readNatural());
   }
 
   static LeaseClock readLeaseClock(BinaryReader in) {

@@ -16,6 +16,7 @@ import io.conclave.keyspace.history.OriginCodec;
 import io.conclave.keyspace.history.StoredChanges;
 import io.conclave.keyspace.history.StoredPage;
 import io.conclave.keyspace.key.DeletedPaths;
+import io.conclave.keyspace.key.PrefixQuota;
 import io.conclave.keyspace.key.ValueKeeper;
 import io.conclave.keyspace.lease.Lease;
 import io.conclave.keyspace.lease.LeaseClock;
@@ -121,6 +122,9 @@ public final class TreeCodec {
 
   private static final int OMITTED_EVENTS = 31;
 
+  /** Occurs only from {@link CommandVersion#PREFIX_QUOTA} on, after {@link #STORAGE}. */
+  private static final int QUOTA = 32;
+
   private static final int LENGTH_BYTES = 4;
 
   private TreeCodec() {}
@@ -164,8 +168,8 @@ public final class TreeCodec {
   /**
    * Writes format 2 with a choice of the nodes.
    *
-   * @param isWhole whether users, leases and the v3 history are included. Without them, the result
-   *     is a {@link TreeOutline}, which the previous release must be able to read
+   * @param isWhole whether users, quotas, leases and the v3 history are included. Without them, the
+   *     result is a {@link TreeOutline}, which the previous release must be able to read
    */
   static void writePartly(
       KeySpace tree,
@@ -200,6 +204,7 @@ public final class TreeCodec {
       StoredParts.write(blocks.records.writeByte(STORAGE), tree.storage());
     }
     if (isWhole) {
+      tree.quotas().list().forEach(blocks::quota);
       tree.allLeases().forEach(blocks::lease);
     }
     nodes.forEachRemaining(blocks::node);
@@ -239,6 +244,11 @@ public final class TreeCodec {
     private Blocks(Consumer<Bytes> chunks, ValueWriter values) {
       this.values = values;
       this.chunks = chunks;
+    }
+
+    private void quota(PrefixQuota quota) {
+      StoredParts.write(records.writeByte(QUOTA), quota);
+      closeIfFull();
     }
 
     private void lease(Lease lease) {
@@ -485,6 +495,7 @@ public final class TreeCodec {
               restore.leaseSchedule(in.readLong(), in.readNatural(), in.readNatural());
           case LEASE_CLOCK -> restore.leaseClock(StoredParts.readLeaseClock(in));
           case STORAGE -> restore.storage(StoredParts.readStorage(in));
+          case QUOTA -> restore.quota(StoredParts.readQuota(in));
           case KEY_LEASE -> keyLease = in.readLong();
           case AUTH -> restore.auth(AuthCodec.readState(in));
           default -> throw new MalformedData("unknown kind of record " + kind);

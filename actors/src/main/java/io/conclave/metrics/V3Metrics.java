@@ -26,6 +26,17 @@ public final class V3Metrics extends Declarations {
           "etcd_debugging_mvcc_compact_revision",
           "The revision of the last compaction; -1 if there was none.");
 
+  // Quotas of prefixes.
+  public final Value quotaLimits =
+      gauge("conclave_prefix_quota_bytes", "The quota of a prefix.", "prefix");
+  public final Value quotaUses =
+      gauge("conclave_prefix_quota_used_bytes", "The size of a prefix that has a quota.", "prefix");
+  public final Value quotaRefusals =
+      total(
+          "conclave_prefix_quota_refusals_total",
+          "Writes in the whole cluster that a quota has refused since it was set.",
+          "prefix");
+
   // Watches.
   public final Value watchStreams =
       gauge("etcd_debugging_mvcc_watch_stream_total", "Open watch streams of v3.");

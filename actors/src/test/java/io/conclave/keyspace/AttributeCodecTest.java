@@ -18,6 +18,7 @@ class AttributeCodecTest {
     assertStoredAs("02022f610000000000000009", new AttributeChange.DirectorySet(path, 9));
     assertStoredAs("03022f61", new AttributeChange.DirectoryRemoved(path));
     assertStoredAs("04022f610000000000000009", new AttributeChange.KeyTtl(path, 9));
+    assertStoredAs("06012f07", new AttributeChange.Quota(Bytes.utf8("/"), 7));
     assertStoredAs("05", new AttributeChange.Clock());
   }
 

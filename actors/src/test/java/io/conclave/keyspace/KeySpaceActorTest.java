@@ -295,6 +295,7 @@ final class KeySpaceActorTest {
           case Outcome.Rejected unfit -> "unfit " + unfit;
           case Outcome.Renewed renewed -> "renewed " + renewed.seconds();
           case Outcome.AuthChanged(var result) -> "auth " + result;
+          case Outcome.OverQuota over -> "over quota";
           case Outcome.Forbidden() -> "forbidden";
         };
     told.add(position + " " + what);

@@ -163,6 +163,9 @@ public sealed interface Command {
    */
   record DiscardHistory(long index) implements Command {}
 
+  /** Sets the quota of a prefix, or removes it if the limit is 0. It takes one store index. */
+  record SetQuota(Bytes prefix, long limitBytes) implements Command {}
+
   /** Changes users or roles, or enables or disables auth. It changes no key. */
   record ChangeAuth(AuthChange change) implements Command {}
 

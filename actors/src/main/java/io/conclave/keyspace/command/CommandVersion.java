@@ -43,7 +43,9 @@ public enum CommandVersion {
   /** An upgrade infers the marks that earlier releases did not record. */
   INFERRED_MARKS(10),
   /** All members serve what etcd 3.6 and 3.7 added. */
-  ETCD_3_7(10);
+  ETCD_3_7(10),
+  /** {@link Command.SetQuota}. */
+  PREFIX_QUOTA(11);
 
   /** The first command version that has this command or rule. */
   public final int number;

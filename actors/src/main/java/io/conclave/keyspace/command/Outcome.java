@@ -1,6 +1,7 @@
 package io.conclave.keyspace.command;
 
 import io.conclave.auth.AuthChange;
+import io.conclave.keyspace.key.PrefixQuota;
 import java.util.List;
 
 /** The result of one applied command, which is returned to its proposer. */
@@ -61,8 +62,13 @@ public sealed interface Outcome {
     /** The history is already compacted to the requested revision or beyond. */
     COMPACTED,
 
-    FUTURE_REVISION
+    FUTURE_REVISION,
+    QUOTA_NOT_FOUND,
+    TOO_MANY_QUOTAS
   }
+
+  /** A v3 write did not fit the quota of a prefix; no key changed. */
+  record OverQuota(PrefixQuota quota) implements Outcome {}
 
   /** The caller lacked permission when the command was applied; nothing changed. */
   record Forbidden() implements Outcome {}

@@ -2,6 +2,7 @@ package io.conclave.keyspace.command;
 
 import io.conclave.base.Bytes;
 import io.conclave.base.Value;
+import io.conclave.keyspace.key.PrefixQuota;
 import java.util.List;
 import java.util.Objects;
 
@@ -25,6 +26,8 @@ public record V2Error(Code code, List<Value> causeParts, long index) {
     ROOT_READ_ONLY(107, 400, "Root is read only"),
     DIRECTORY_NOT_EMPTY(108, 403, "Directory not empty"),
     UNAUTHORIZED(110, 401, "The request requires user authentication"),
+    /** etcd lacks this error. With a status of 500, its clients would retry and hide the cause. */
+    QUOTA_EXCEEDED(111, 403, "Quota exceeded"),
     PREV_VALUE_REQUIRED(201, 400, "PrevValue is Required in POST form"),
     TTL_NOT_A_NUMBER(202, 400, "The given TTL in POST form is not a number"),
     INDEX_NOT_A_NUMBER(203, 400, "The given index in POST form is not a number"),
@@ -69,6 +72,11 @@ public record V2Error(Code code, List<Value> causeParts, long index) {
 
   public static V2Error of(Code code, String cause, long index) {
     return new V2Error(code, Bytes.utf8(cause), index);
+  }
+
+  /** Returns the error for a write that does not fit a quota. */
+  public static V2Error of(PrefixQuota exceeded, long index) {
+    return of(Code.QUOTA_EXCEEDED, exceeded.refusalMessage(), index);
   }
 
   /** Returns the joined cause, which may read the disk. */

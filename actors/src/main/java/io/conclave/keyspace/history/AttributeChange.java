@@ -1,12 +1,13 @@
 package io.conclave.keyspace.history;
 
 import io.conclave.auth.AuthChange;
+import io.conclave.base.Bytes;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.raft.core.Stamp;
 
 /**
- * A change of what the v3 keys do not show: users, roles, v2 directories and v2 TTLs. It takes
- * effect after the changes of keys that have the same revision. Deadlines are cluster times.
+ * A change of what the v3 keys do not show: users, roles, quotas, v2 directories and v2 TTLs. It
+ * takes effect after the changes of keys that have the same revision. Deadlines are cluster times.
  */
 public record AttributeChange(long revision, Stamp stamp, Effect effect) {
   /** What has changed. */
@@ -19,6 +20,9 @@ public record AttributeChange(long revision, Stamp stamp, Effect effect) {
    *     but takes no revision
    */
   public record Auth(AuthChange change, boolean usedV3) implements Effect {}
+
+  /** The quota of a prefix was set, or removed if the limit is 0. */
+  public record Quota(Bytes prefix, long limitBytes) implements Effect {}
 
   /** A directory was created, or got another deadline. */
   public record DirectorySet(KeyPath path, long deadline) implements Effect {}

@@ -74,6 +74,7 @@ public final class AttributeLog {
           case AttributeChange.DirectorySet set -> set.path().length();
           case AttributeChange.DirectoryRemoved removed -> removed.path().length();
           case AttributeChange.KeyTtl ttl -> ttl.path().length();
+          case AttributeChange.Quota quota -> quota.prefix().length();
           case AttributeChange.Clock clock -> 0;
         };
   }

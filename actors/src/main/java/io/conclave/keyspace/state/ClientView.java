@@ -8,6 +8,8 @@ import io.conclave.keyspace.history.AttributeLog;
 import io.conclave.keyspace.history.ChangeSearch;
 import io.conclave.keyspace.history.PagedHistory;
 import io.conclave.keyspace.history.UsageSearch;
+import io.conclave.keyspace.key.PrefixQuota;
+import io.conclave.keyspace.key.PrefixQuotas;
 import io.conclave.keyspace.lease.Lease;
 import io.conclave.keyspace.lease.LeaseClock;
 import java.util.Optional;
@@ -50,6 +52,16 @@ public sealed interface ClientView extends ReadView permits KeySpace {
   UsageSearch.Result searchUsage(UsageSearch.Query query);
 
   StorageState storage();
+
+  PrefixQuotas quotas();
+
+  /** Returns the size that counts against a quota, without visiting any keys. */
+  long usedBytes(PrefixQuota quota);
+
+  int leaseCount();
+
+  /** Returns the size of all leases, which counts for the store but for no prefix. */
+  long leaseBytes();
 
   /** Explains to a client which members keep the command version below {@code wanted}. */
   String unsupportedVersionMessage(int wanted);

@@ -8,6 +8,7 @@ import io.conclave.keyspace.key.Deadline;
 import io.conclave.keyspace.key.FlatKey;
 import io.conclave.keyspace.key.HeapBytes;
 import io.conclave.keyspace.key.KeyPath;
+import io.conclave.keyspace.key.PrefixQuota;
 import io.conclave.keyspace.key.Revisions;
 import io.conclave.keyspace.key.Ttl;
 import io.conclave.keyspace.tree.Directory;
@@ -30,14 +31,25 @@ final class Growth {
   private final KeySpace before;
   private final Directory root;
   private final ToLongFunction<Directory> size;
+  private final boolean countsLeases;
 
   /**
    * @param size measures the root of a tree
    */
   Growth(KeySpace before, ToLongFunction<Directory> size) {
+    this(before, size, true);
+  }
+
+  private Growth(KeySpace before, ToLongFunction<Directory> size, boolean countsLeases) {
+    this.countsLeases = countsLeases;
     this.size = size;
     this.before = before;
     this.root = before.root();
+  }
+
+  /** Estimates only the growth that counts against a quota. */
+  static Growth ofPrefix(KeySpace before, PrefixQuota quota) {
+    return new Growth(before, root -> QuotaCheck.usedBytes(root, quota), false);
   }
 
   /** Returns the growth in bytes, never negative. It is 0 for commands that can't grow any tree. */
@@ -55,7 +67,7 @@ final class Growth {
           ofNode(swap.key(), swap.value(), swap.dir(), swap.ttl(), swap.refresh());
       case Command.WithCaller withCaller -> of(withCaller.command());
       case Command.Operate(KeyOperation operation) -> of(operation);
-      case Command.Grant grant -> HeapBytes.LEASE_BYTES;
+      case Command.Grant grant -> countsLeases ? HeapBytes.LEASE_BYTES : 0;
       case Command.Revoke revoke -> 0;
       case Command.KeepAlive renewal -> 0;
       case Command.Delete delete -> 0;
@@ -70,6 +82,7 @@ final class Growth {
       case Command.Publish publish -> 0;
       case Command.SetClusterVersion version -> 0;
       case Command.ChangeAuth change -> 0;
+      case Command.SetQuota quota -> 0;
     };
   }
 
@@ -92,7 +105,8 @@ final class Growth {
     Value value = put.keepsValue() && replaced != null ? replaced.content() : put.value();
     TreeEdit tree = new TreeEdit(root);
     tree.putKey(key, file(FlatKey.name(key), value, Deadline.NEVER, put.lease(), replaced), 0);
-    return added(tree) + (put.lease() == 0 ? 0 : HeapBytes.ofLeasedKey(key.length()));
+    return added(tree)
+        + (put.lease() == 0 || !countsLeases ? 0 : HeapBytes.ofLeasedKey(key.length()));
   }
 
   private long ofNode(KeyPath key, Bytes value, boolean dir, Ttl ttl, boolean refresh) {

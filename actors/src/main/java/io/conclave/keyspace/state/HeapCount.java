@@ -8,6 +8,7 @@ import io.conclave.keyspace.history.Origin;
 import io.conclave.keyspace.history.StoredPage;
 import io.conclave.keyspace.key.DeletedPaths;
 import io.conclave.keyspace.key.HeapBytes;
+import io.conclave.keyspace.key.PrefixQuota;
 import io.conclave.keyspace.key.ValueKeeper;
 import io.conclave.keyspace.lease.LeaseClock;
 import io.conclave.keyspace.tree.FileNode;
@@ -98,6 +99,9 @@ public final class HeapCount implements StoredKeySpace, ValueKeeper {
 
   @Override
   public void storage(StorageState stored) {}
+
+  @Override
+  public void quota(PrefixQuota stored) {}
 
   @Override
   public void leaseClock(LeaseClock clock) {}

@@ -15,6 +15,7 @@ import io.conclave.keyspace.command.KeyResult;
 import io.conclave.keyspace.command.Lookup;
 import io.conclave.keyspace.command.NodeView;
 import io.conclave.keyspace.command.Outcome;
+import io.conclave.keyspace.command.V2Error;
 import io.conclave.keyspace.history.AttributeLog;
 import io.conclave.keyspace.history.ChangeHistory;
 import io.conclave.keyspace.history.ChangeSearch;
@@ -26,6 +27,8 @@ import io.conclave.keyspace.history.UsageSearch;
 import io.conclave.keyspace.key.Deadline;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.key.KeyRange;
+import io.conclave.keyspace.key.PrefixQuota;
+import io.conclave.keyspace.key.PrefixQuotas;
 import io.conclave.keyspace.key.Revisions;
 import io.conclave.keyspace.key.ValueKeeper;
 import io.conclave.keyspace.lease.Lease;
@@ -399,6 +402,37 @@ public final class KeySpace implements ClientView {
     return cluster.storage();
   }
 
+  @Override
+  public PrefixQuotas quotas() {
+    return storage().quotas();
+  }
+
+  @Override
+  public long usedBytes(PrefixQuota quota) {
+    return QuotaCheck.usedBytes(root, quota);
+  }
+
+  /**
+   * Returns the refusal by a quota that has no room for the {@link #growth} of a command. This is
+   * an estimate, because only applying the command decides whether it fits.
+   */
+  public Optional<Outcome> expectedQuotaRefusal(Command command) {
+    if (command instanceof Command.WithCaller withCaller) {
+      return expectedQuotaRefusal(withCaller.command());
+    }
+    long growth = growth(command);
+    for (PrefixQuota quota : quotas().list().reversed()) {
+      long room = Math.max(0, quota.limitBytes() - usedBytes(quota));
+      if (growth > room && Growth.ofPrefix(this, quota).of(command) > room) {
+        return Optional.of(
+            command instanceof Command.Operate
+                ? new Outcome.OverQuota(quota)
+                : new Outcome.Refused(V2Error.of(quota, index)));
+      }
+    }
+    return Optional.empty();
+  }
+
   /** Returns a revision that the store had reached at {@code clusterTime}; 0 if none is known. */
   public long revisionAtTime(long clusterTime) {
     return clusterTime >= stamp.clusterTime()
@@ -421,6 +455,12 @@ public final class KeySpace implements ClientView {
     return new TreeBrowser(root, leases);
   }
 
+  @Override
+  public long leaseBytes() {
+    return leases.heapBytes();
+  }
+
+  @Override
   public int leaseCount() {
     return leases.size();
   }

@@ -72,6 +72,7 @@ public final class KeySpaceBatch {
         case Outcome.AuthChanged changed -> HistoryLimits.EVENT_BYTES;
         case Outcome.Forbidden forbidden -> 0;
         case Outcome.Rejected rejected -> 0;
+        case Outcome.OverQuota over -> 0;
         case Outcome.Done done -> eventBytes();
         case Outcome.Renewed renewed -> Long.BYTES * (long) renewed.seconds().size();
         case Outcome.Operated operated -> eventBytes() + operated.result().bytes();
@@ -156,6 +157,7 @@ public final class KeySpaceBatch {
       case Command.Revoke(long lease) -> writes.revoke(lease);
       case Command.KeepAlive(List<Long> leases) -> writes.renew(leases);
       case Command.ExpireLeases(LeaseClock clock) -> writes.expireLeases(clock);
+      case Command.SetQuota(Bytes prefix, long limitBytes) -> writes.setQuota(prefix, limitBytes);
       case Command.Compact(long revision) -> compact(revision);
       case Command.AutoCompact(long revision) -> autoCompact(revision);
       case Command.DiscardHistory(long index) -> discardHistory(index);

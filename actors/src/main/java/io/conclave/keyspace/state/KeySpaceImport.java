@@ -21,6 +21,7 @@ import io.conclave.keyspace.history.RevisionChanges;
 import io.conclave.keyspace.key.Deadline;
 import io.conclave.keyspace.key.FlatKey;
 import io.conclave.keyspace.key.KeyRange;
+import io.conclave.keyspace.key.PrefixQuotas;
 import io.conclave.keyspace.key.Revisions;
 import io.conclave.keyspace.key.ValueKeeper;
 import io.conclave.keyspace.lease.Lease;
@@ -71,6 +72,7 @@ public final class KeySpaceImport {
   private Bytes lastRemoved = Bytes.EMPTY;
   private PagedHistory changes;
   private Leases leases = Leases.NONE;
+  private PrefixQuotas quotas = PrefixQuotas.NONE;
   private AuthState auth = AuthState.NONE;
   private EventHistory events = EventHistory.startingAfter(0, LIMITS);
   private StoreStats stats = StoreStats.ZERO;
@@ -232,13 +234,18 @@ public final class KeySpaceImport {
     auth = before.apply(made.change()).after();
   }
 
+  /** Sets the quota of a prefix, or removes it if the limit is 0. No imported key is refused. */
+  public void setQuota(Bytes prefix, long limitBytes) {
+    quotas = quotas.withLimit(prefix, limitBytes);
+  }
+
   public void setAuth(AuthState changed) {
     auth = changed;
   }
 
   /** Returns what has been imported so far, in constant time. */
   public KeySpace current() {
-    return build(EventHistory.startingAfter(revision, LIMITS), auth, 0);
+    return build(EventHistory.startingAfter(revision, LIMITS), auth, quotas, 0);
   }
 
   /**
@@ -251,7 +258,8 @@ public final class KeySpaceImport {
       auth = applied.after();
       return new Outcome.AuthChanged(applied.result());
     }
-    KeySpace before = build(EventHistory.startingAfter(revision, LIMITS), AuthState.NONE, 0);
+    KeySpace before =
+        build(EventHistory.startingAfter(revision, LIMITS), AuthState.NONE, PrefixQuotas.NONE, 0);
     KeySpace.Result result = before.apply(command, Stamp.ZERO);
     ChangeHistory after = result.after().changes();
     leases = result.after().leases();
@@ -388,16 +396,22 @@ public final class KeySpaceImport {
     while (events.newestIndex() < revision) {
       events = events.append(null);
     }
-    return build(events, auth, wallTime);
+    return build(events, auth, quotas, wallTime);
   }
 
-  private KeySpace build(EventHistory history, AuthState users, long wallTime) {
+  private KeySpace build(
+      EventHistory history, AuthState users, PrefixQuotas limits, long wallTime) {
     endRevision();
     Directory root = tree.frozenRoot();
     StorageState storage =
-        StorageState.NONE.withInheritedBytes(root.dataBytes() + leases.heapBytes());
+        StorageState.NONE
+            .withInheritedBytes(root.dataBytes() + leases.heapBytes())
+            .withQuotas(limits);
     int version =
         users.marks().isUsed() ? CommandVersion.V3_MARKS.number : CommandVersion.ORIGIN.number;
+    if (!limits.isEmpty()) {
+      version = CommandVersion.PREFIX_QUOTA.number;
+    }
     ClusterState cluster = ClusterState.NONE.withCommandVersion(version).withStorage(storage);
     return new KeySpace(
         revision,

@@ -16,6 +16,7 @@ import io.conclave.keyspace.history.RevisionChanges;
 import io.conclave.keyspace.history.StoredPage;
 import io.conclave.keyspace.key.DeletedPaths;
 import io.conclave.keyspace.key.HeapBytes;
+import io.conclave.keyspace.key.PrefixQuota;
 import io.conclave.keyspace.key.ValueKeeper;
 import io.conclave.keyspace.lease.Lease;
 import io.conclave.keyspace.lease.LeaseClock;
@@ -78,6 +79,11 @@ public final class KeySpaceRestore implements StoredKeySpace {
   @Override
   public void storage(StorageState stored) {
     storage = stored;
+  }
+
+  @Override
+  public void quota(PrefixQuota stored) {
+    storage = storage.withQuotas(storage.quotas().with(stored));
   }
 
   @Override

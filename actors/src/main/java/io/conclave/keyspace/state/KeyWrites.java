@@ -24,6 +24,8 @@ import io.conclave.keyspace.key.DeletedPaths;
 import io.conclave.keyspace.key.FlatKey;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.key.KeyRange;
+import io.conclave.keyspace.key.PrefixQuota;
+import io.conclave.keyspace.key.PrefixQuotas;
 import io.conclave.keyspace.key.Revisions;
 import io.conclave.keyspace.key.ValueKeeper;
 import io.conclave.keyspace.lease.Lease;
@@ -40,6 +42,8 @@ import io.conclave.keyspace.tree.TreeEdit;
 import io.conclave.raft.core.Stamp;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
 
 /**
  * Applies the writes of one {@link KeySpaceBatch} to keys and leases, and updates the store index,
@@ -55,6 +59,7 @@ final class KeyWrites {
   private final long[] counts;
 
   private Leases leases;
+  private PrefixQuotas quotas;
   private EventHistory history;
   private ChangeHistory changes;
   private AttributeLog attributes;
@@ -93,6 +98,7 @@ final class KeyWrites {
     this.tree = new TreeEdit(before.root());
     this.counts = before.stats().counts();
     this.leases = before.leases();
+    this.quotas = before.quotas();
     this.history = before.history();
     this.changes = before.changes();
     this.attributes = before.attributes();
@@ -207,7 +213,9 @@ final class KeyWrites {
         history,
         known,
         StoreStats.of(counts),
-        cluster,
+        quotas == cluster.storage().quotas()
+            ? cluster
+            : cluster.withStorage(cluster.storage().withQuotas(quotas)),
         auth,
         attributes);
   }
@@ -263,6 +271,38 @@ final class KeyWrites {
               : changes.append(next, values);
       changed = new ArrayList<>();
     }
+  }
+
+  /** A change of a quota takes an index, so that the archive can restore it by revision. */
+  Outcome setQuota(Bytes prefix, long limitBytes) {
+    if (quotas.find(prefix).isEmpty()) {
+      if (limitBytes == 0) {
+        return Outcome.Rejected.QUOTA_NOT_FOUND;
+      }
+      if (quotas.list().size() >= PrefixQuotas.COUNT_MAX) {
+        return Outcome.Rejected.TOO_MANY_QUOTAS;
+      }
+    }
+    quotas = quotas.withLimit(prefix, limitBytes);
+    internalChange(limitBytes == 0 ? Counter.DELETE_SUCCESS : Counter.SETS_SUCCESS);
+    record(new AttributeChange.Quota(prefix, limitBytes));
+    return new Outcome.Done(revision());
+  }
+
+  /**
+   * Returns the quota that refuses the next write, and counts that refusal.
+   *
+   * @param write describes the write; it is called only if there are quotas
+   */
+  Optional<PrefixQuota> checkQuotas(Consumer<QuotaCheck> write) {
+    if (quotas.isEmpty()) {
+      return Optional.empty();
+    }
+    var check = new QuotaCheck(quotas, tree.root(), index + 1);
+    write.accept(check);
+    Optional<PrefixQuota> exceeded = check.exceeded();
+    exceeded.ifPresent(quota -> quotas = quotas.with(quota.withRefusalAt(now.clusterTime())));
+    return exceeded;
   }
 
   Outcome compact(long to) {

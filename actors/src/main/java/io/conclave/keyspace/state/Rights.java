@@ -51,6 +51,7 @@ record Rights(AuthState auth, Leases leases, Directory root, int commandVersion)
                   ? AccessRule.allowsLeases(auth, caller)
                   : AccessRule.isRoot(auth, caller);
           case Command.ChangeAuth change -> AccessRule.isRoot(auth, caller);
+          case Command.SetQuota quota -> AccessRule.isRoot(auth, caller);
           case Command.AutoCompact compact -> true;
           case Command.OfAgreement step -> true;
           case Command.DiscardHistory discard -> true;

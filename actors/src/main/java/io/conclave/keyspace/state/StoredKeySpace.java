@@ -4,6 +4,7 @@ import io.conclave.auth.AuthState;
 import io.conclave.keyspace.command.KeyEvent;
 import io.conclave.keyspace.history.StoredChanges;
 import io.conclave.keyspace.key.DeletedPaths;
+import io.conclave.keyspace.key.PrefixQuota;
 import io.conclave.keyspace.lease.LeaseClock;
 import java.util.Optional;
 
@@ -24,6 +25,9 @@ public interface StoredKeySpace extends StoredChanges {
 
   /** Sets the storage state. It is not called for {@link StorageState#NONE}. */
   void storage(StorageState stored);
+
+  /** Adds the quota of a prefix. All quotas follow the {@link #storage}. */
+  void quota(PrefixQuota stored);
 
   /** Sets the lease clock. It is not called for {@link LeaseClock#ZERO}. */
   void leaseClock(LeaseClock clock);

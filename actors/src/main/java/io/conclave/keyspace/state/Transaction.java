@@ -14,6 +14,7 @@ import io.conclave.keyspace.command.KeyResult;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.command.Outcome.Rejected;
 import io.conclave.keyspace.key.KeyRange;
+import io.conclave.keyspace.key.PrefixQuota;
 import io.conclave.keyspace.key.Revisions;
 import io.conclave.keyspace.lease.Lease;
 import io.conclave.keyspace.tree.Directory;
@@ -79,6 +80,11 @@ final class Transaction {
     Optional<Rejected> problem = decide(operation);
     if (problem.isPresent()) {
       return problem.get();
+    }
+    Optional<PrefixQuota> exceeded =
+        writes.checkQuotas(check -> check.add(operation, decisions.iterator()));
+    if (exceeded.isPresent()) {
+      return new Outcome.OverQuota(exceeded.get());
     }
     KeyResult result = perform(operation);
     return new Outcome.Operated(result, writes.index() < revision ? before : revision, before);

@@ -70,6 +70,7 @@ public final class V2Replay {
         tree.put(path, expiring, change.revision());
       }
       case AttributeChange.Auth auth -> {}
+      case AttributeChange.Quota quota -> {}
       case AttributeChange.Clock clock -> {}
     }
   }

@@ -17,6 +17,7 @@ import io.conclave.keyspace.tree.FileNode;
 import io.conclave.keyspace.tree.Node;
 import io.conclave.keyspace.tree.TreeEdit;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Checks the write commands of v2 and builds their nodes. The checks run in the order of spec
@@ -43,6 +44,10 @@ final class V2Writes {
       return refused(Counter.SETS_FAIL, Code.NOT_A_FILE, key.bytes());
     }
     Value value = set.refresh() ? before.content() : set.value();
+    Optional<V2Error> overQuota = checkQuotas(key, value, set.dir(), set.ttl());
+    if (overQuota.isPresent()) {
+      return refused(Counter.SETS_FAIL, overQuota.get());
+    }
     Node node = newNode(key, value, set.dir(), set.ttl(), before);
     return writes.changed(Counter.SETS_SUCCESS, Action.SET, key, node, before, set.refresh());
   }
@@ -63,6 +68,10 @@ final class V2Writes {
     if (missing.code() == Code.NOT_A_DIRECTORY) {
       writes.count(Counter.SETS_FAIL);
       return refused(Counter.CREATE_FAIL, missing);
+    }
+    Optional<V2Error> overQuota = checkQuotas(key, value, dir, ttl);
+    if (overQuota.isPresent()) {
+      return refused(Counter.CREATE_FAIL, overQuota.get());
     }
     Node node = newNode(key, value, dir, ttl, null);
     return writes.changed(Counter.CREATE_SUCCESS, Action.CREATE, key, node, null, false);
@@ -86,6 +95,10 @@ final class V2Writes {
       return refused(Counter.UPDATE_FAIL, Code.NOT_A_DIRECTORY, key.bytes());
     }
     Value value = update.refresh() ? before.content() : update.value();
+    Optional<V2Error> overQuota = checkQuotas(key, value, false, update.ttl());
+    if (overQuota.isPresent()) {
+      return refused(Counter.UPDATE_FAIL, overQuota.get());
+    }
     Node node = updatedFile(key, value, before, update.ttl());
     return writes.changed(
         Counter.UPDATE_SUCCESS, Action.UPDATE, key, node, before, update.refresh());
@@ -113,6 +126,10 @@ final class V2Writes {
           new V2Error(Code.COMPARE_FAILED, mismatch, writes.index()));
     }
     Value value = swap.refresh() ? before.content() : swap.value();
+    Optional<V2Error> overQuota = checkQuotas(key, value, false, swap.ttl());
+    if (overQuota.isPresent()) {
+      return refused(Counter.COMPARE_AND_SWAP_FAIL, overQuota.get());
+    }
     Node node = updatedFile(key, value, before, swap.ttl());
     return writes.changed(
         Counter.COMPARE_AND_SWAP_SUCCESS,
@@ -161,6 +178,21 @@ final class V2Writes {
     }
     return writes.removed(
         Counter.COMPARE_AND_DELETE_SUCCESS, Action.COMPARE_AND_DELETE, key, before, false);
+  }
+
+  /** This check precedes the building of the node, which would store a large value. */
+  private Optional<V2Error> checkQuotas(KeyPath key, Value value, boolean dir, Ttl ttl) {
+    return writes
+        .checkQuotas(
+            check -> {
+              long deadline = Deadline.ofNewNode(ttl, writes.now());
+              if (dir) {
+                check.addDirectory(key, deadline);
+              } else {
+                check.addKey(key.bytes(), value, deadline, 0);
+              }
+            })
+        .map(quota -> V2Error.of(quota, writes.index()));
   }
 
   private Bytes inOrderName() {

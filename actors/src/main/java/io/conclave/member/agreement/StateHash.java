@@ -4,6 +4,7 @@ import io.conclave.base.BinaryWriter;
 import io.conclave.base.Value;
 import io.conclave.keyspace.AuthCodec;
 import io.conclave.keyspace.DiskValue;
+import io.conclave.keyspace.key.PrefixQuota;
 import io.conclave.keyspace.lease.Lease;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.tree.StoredNode;
@@ -13,7 +14,7 @@ import java.security.NoSuchAlgorithmException;
 import java.util.Iterator;
 
 /**
- * Hashes the store index, the keys, the leases, and the users and roles of a tree.
+ * Hashes the store index, the keys, the leases, the quotas, and the users and roles of a tree.
  *
  * <p>The histories, the statistics and all times are left out, because they may depend on a
  * member's settings or on the release that wrote its snapshot. A large value counts with its
@@ -33,6 +34,9 @@ public final class StateHash {
     MessageDigest digest = sha256();
     BinaryWriter out = newBlock().writeVarint(tree.index());
     AuthCodec.write(out, tree.auth());
+    for (PrefixQuota quota : tree.quotas().list()) {
+      out = digestIfFull(out.writeBytes(quota.prefix()).writeVarint(quota.limitBytes()), digest);
+    }
     out.writeVarint(tree.leaseCount());
     for (Lease lease : tree.allLeases()) {
       out = digestIfFull(out.writeLong(lease.id()).writeVarint(lease.seconds()), digest);

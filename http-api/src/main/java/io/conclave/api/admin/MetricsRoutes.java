@@ -7,6 +7,7 @@ import io.conclave.api.EtcdVersion;
 import io.conclave.api.MemberGateways;
 import io.conclave.json.JsonBytes;
 import io.conclave.keyspace.TreeLimit;
+import io.conclave.keyspace.key.PrefixQuota;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.StoreStats;
 import io.conclave.keyspace.state.StoreStats.Counter;
@@ -25,7 +26,9 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.http.javadsl.model.ContentType;
 import org.apache.pekko.http.javadsl.model.ContentTypes;
@@ -108,12 +111,20 @@ public final class MetricsRoutes {
     Supplier<KeySpace> tree = gateways.published().tree()::get;
     metrics.v3.keys.read(() -> tree.get().keyCount());
     metrics.v3.leases.read(() -> tree.get().leaseCount());
+    metrics.v3.quotaLimits.readAll(() -> byPrefix(PrefixQuota::limitBytes));
+    metrics.v3.quotaUses.readAll(() -> byPrefix(tree.get()::usedBytes));
+    metrics.v3.quotaRefusals.readAll(() -> byPrefix(PrefixQuota::refusals));
     metrics.v3.revision.read(() -> tree.get().revision());
     metrics.v3.compactRevision.read(
         () -> {
           long compacted = tree.get().changes().compacted();
           return compacted == 0 ? -1 : compacted;
         });
+  }
+
+  private Map<String, Long> byPrefix(Function<PrefixQuota, Long> figure) {
+    return gateways.published().tree().get().quotas().list().stream()
+        .collect(Collectors.toMap(PrefixQuota::name, figure));
   }
 
   private void registerStore() {

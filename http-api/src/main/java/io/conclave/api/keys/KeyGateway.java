@@ -283,6 +283,10 @@ public final class KeyGateway {
   private CompletionStage<MemberReply<Outcome>> propose(
       Command command, BooleanSupplier clientHasGone) {
     long pendingBytes = gateways.member().proposalBytes();
+    Optional<Outcome> overQuota = gateways.space().prefixRefusal(newest(), command, pendingBytes);
+    if (overQuota.isPresent()) {
+      return CompletableFuture.completedFuture(new MemberReply.Done<>(overQuota.get(), raft()));
+    }
     Optional<Failure> refusal =
         gateways.disk().refuses(command, pendingBytes)
             ? Optional.of(new Failure.Refused(Refusal.NO_SPACE))

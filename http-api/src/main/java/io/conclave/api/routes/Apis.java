@@ -38,6 +38,7 @@ import io.conclave.api.v3.LeaseCalls;
 import io.conclave.api.v3.LockCalls;
 import io.conclave.api.v3.MaintenanceCalls;
 import io.conclave.api.v3.OldTrees;
+import io.conclave.api.v3.QuotaCalls;
 import io.conclave.api.v3.RangeStreams;
 import io.conclave.api.v3.SnapshotCalls;
 import io.conclave.api.v3.V3Access;
@@ -212,6 +213,7 @@ public final class Apis {
             new BrowseCalls(gateway, v3Access, responseBudget, header),
             new AuthCalls(gateways, v3Access, header, version),
             new HistoryCalls(gateway, v3Access, responseBudget, header, settings.v3Api()),
+            new QuotaCalls(gateway, v3Access, responseBudget, header),
             new ResponseValues(longResponses));
     var agreed = new AgreementGate(gateways, oldTrees, services);
     var calls = authGate.map(gate -> gate.guardCalls(agreed)).orElse(agreed);

@@ -292,6 +292,9 @@ public final class V1Route implements RequestHandler {
     if (error.code() == V2Error.Code.COMPARE_FAILED) {
       return responses.compareFailed(error);
     }
+    if (error.code() == V2Error.Code.QUOTA_EXCEEDED) {
+      return responses.error(error);
+    }
     if (!(command instanceof Command.Set set)) {
       return Responses.notFound();
     }

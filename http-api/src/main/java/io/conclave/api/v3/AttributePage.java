@@ -50,6 +50,7 @@ record AttributePage(long first, long last, List<AttributeChange> changes) {
       case AttributeChange.DirectorySet set -> "setdir";
       case AttributeChange.DirectoryRemoved removed -> "rmdir";
       case AttributeChange.KeyTtl ttl -> "";
+      case AttributeChange.Quota quota -> "quota";
       case AttributeChange.Clock clock -> "";
     };
   }

@@ -26,6 +26,7 @@ public record EtcdCalls(
     BrowseCalls browse,
     AuthCalls auth,
     HistoryCalls history,
+    QuotaCalls quotas,
     ResponseValues values)
     implements Calls {
   @Override
@@ -63,6 +64,7 @@ public record EtcdCalls(
       case MAINTENANCE -> values.loaded(maintenance.handle(call, request, from));
       case HISTORY -> values.loaded(history.handle(call, request, from));
       case HEALTH -> Reply.now(HealthCalls.check(request));
+      case QUOTA -> quotas.handle(request, from);
       case AUTH -> auth.handle(call, request, from);
       case WATCH -> throw new IllegalArgumentException(call.path() + " streams");
     };

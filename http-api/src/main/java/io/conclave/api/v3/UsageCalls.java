@@ -6,6 +6,7 @@ import io.conclave.api.v3.response.ResultMemory;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.history.UsageSearch;
 import io.conclave.keyspace.history.UsageSearch.Usage;
+import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.key.KeyRanges;
 import io.conclave.keyspace.state.ClientView;
 import io.conclave.net.grpc.Credentials;
@@ -25,6 +26,7 @@ import java.util.function.Supplier;
 /** The call {@code UsageGet}, which etcd does not have: the sizes of the children of a prefix. */
 final class UsageCalls {
 
+  private static final Bytes SLASH = Bytes.utf8("/");
   private static final int CHILDREN_DEFAULT = 1000;
   private static final int CHILDREN_MAX = 10_000;
 
@@ -87,18 +89,28 @@ final class UsageCalls {
 
   private Reply usage(ClientView tree, UsageSearch.Query query) {
     UsageSearch.Result found = tree.searchUsage(query);
+    boolean showsLeases =
+        SLASH.startsWith(query.prefix()) && query.readable().encloses(KeyRange.ALL);
     var response =
         new UsageGetResponse()
             .header(header.at(tree.revision()))
             .children(found.children().stream().map(UsageCalls::message).toList())
             .total(message(found.total()))
             .more(found.more())
+            .leases(showsLeases ? tree.leaseCount() : 0)
+            .leaseBytes(showsLeases ? tree.leaseBytes() : 0)
+            .quotas(QuotaCalls.uses(tree, prefix -> showsQuota(query, prefix)))
             .recentSeconds(RECENT.toSeconds());
-    long bytes = 2L * query.prefix().length();
+    long bytes = 2L * query.prefix().length() + QuotaCalls.bytesOf(response.quotas());
     for (Usage child : found.children()) {
       bytes += CHILD_BYTES + 2L * child.prefix().length();
     }
     return ResultMemory.reply(budget, bytes, () -> response);
+  }
+
+  private static boolean showsQuota(UsageSearch.Query query, Bytes prefix) {
+    return (prefix.startsWith(query.prefix()) || query.prefix().startsWith(prefix))
+        && query.readable().encloses(KeyRange.withPrefix(prefix));
   }
 
   private static io.conclave.net.grpc.Usage message(Usage usage) {

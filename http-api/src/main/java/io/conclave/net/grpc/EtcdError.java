@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.conclave.base.UnreadableValue;
 import io.conclave.keyspace.command.Outcome;
+import io.conclave.keyspace.key.PrefixQuotas;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.net.grpc.Status.Code;
 import io.conclave.raft.core.ProposalTracker.Failure;
@@ -53,6 +54,16 @@ public enum EtcdError {
   AFTER_WITHOUT_BY_NAME(Code.INVALID_ARGUMENT, "etcdserver: after requires by_name"),
   UNKNOWN_ACTION(Code.INVALID_ARGUMENT, "etcdserver: the action must be one of %s"),
   NO_SUCH_CHANGE(Code.NOT_FOUND, "etcdserver: the key did not change at revision %s"),
+
+  // Quotas of prefixes.
+  OVER_QUOTA(Code.RESOURCE_EXHAUSTED, "etcdserver: quota exceeded: %s"),
+  QUOTA_NOT_POSITIVE(
+      Code.INVALID_ARGUMENT, "etcdserver: the size of a quota must be at least 1 byte"),
+  QUOTA_NOT_FOUND(
+      Code.NOT_FOUND, "etcdserver: the prefix has no quota; see 'conclavectl quota list'"),
+  TOO_MANY_QUOTAS(
+      Code.FAILED_PRECONDITION,
+      "etcdserver: a store has at most " + PrefixQuotas.COUNT_MAX + " quotas; remove one first"),
 
   // Leases and elections.
   LEASE_NOT_FOUND(Code.NOT_FOUND, "etcdserver: requested lease not found"),
@@ -204,6 +215,8 @@ public enum EtcdError {
           case LEASE_NOT_FOUND -> LEASE_NOT_FOUND;
           case LEASE_EXISTS -> LEASE_EXISTS;
           case LEASE_FULL -> LEASE_FULL;
+          case QUOTA_NOT_FOUND -> QUOTA_NOT_FOUND;
+          case TOO_MANY_QUOTAS -> TOO_MANY_QUOTAS;
         };
     return error.status();
   }

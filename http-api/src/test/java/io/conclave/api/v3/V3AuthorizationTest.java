@@ -108,6 +108,9 @@ final class V3AuthorizationTest {
       History/ChangeList         user    {'key':'</secret/>','range_end':'</secret0>','values':true}
       History/RevisionGet        user    {'time':253402300800000}
       History/UsageGet           user    {'prefix':'</secret/>'}
+      Quota/QuotaSet             rights  {'prefix':'</secret/>','limit_bytes':1}
+      Quota/QuotaDelete          rights  {'prefix':'</secret/>'}
+      Quota/QuotaList            rights  {}
       Health/Check               anybody {}
       Health/Watch               anybody {}
       """;

@@ -3,9 +3,11 @@ package io.conclave.etcd.v3;
 import io.conclave.base.BinaryReader;
 import io.conclave.base.BinaryWriter;
 import io.conclave.base.Bytes;
+import io.conclave.base.MalformedData;
 import io.conclave.etcd.format.BoltFile;
 import io.conclave.keyspace.TreeCodec;
 import io.conclave.keyspace.TreeOutline;
+import io.conclave.keyspace.key.PrefixQuota;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.KeySpaceImport;
 import io.conclave.persistence.backup.ClusterOrigin;
@@ -14,15 +16,16 @@ import java.util.Optional;
 import java.util.function.BiConsumer;
 
 /**
- * The bucket in which a snapshot file carries what only v2 has, and who made each change. etcd
- * ignores the bucket but keeps it, so a later snapshot of that etcd can hold a bucket that is older
- * than its keys.
+ * The bucket in which a snapshot file carries what only v2 has, the quotas, and who made each
+ * change. etcd ignores the bucket but keeps it, so a later snapshot of that etcd can hold a bucket
+ * that is older than its keys.
  *
  * <p>This is a stored format. The entry {@code outline/N}, with N as eight big-endian bytes, is the
  * next part of a {@link TreeOutline}, and {@code origins/N} one of the {@link StoredOrigins}. The
  * entry {@code revision} is the revision of the file, and {@code ttls/N} is a part of the {@link
  * StoredTtls}. The entry {@code cluster} is the {@link ClusterOrigin#code}. The entry {@code
- * only-v3} exists if {@link ClusterOrigin#servedOnlyV3} holds.
+ * only-v3} exists if {@link ClusterOrigin#servedOnlyV3} holds. The entry {@code quotas/PREFIX} is
+ * the limit of that prefix, in bytes.
  *
  * @param revision the revision of the file when the bucket was written
  */
@@ -35,6 +38,7 @@ public record ConclaveBucket(KeySpace outline, long revision) {
   private static final String CLUSTER = "cluster";
   private static final String ONLY_V3 = "only-v3";
   private static final Bytes TTLS = Bytes.utf8("ttls/");
+  private static final Bytes QUOTAS = Bytes.utf8("quotas/");
   private static final String REVISION = "revision";
 
   /** Passes the entries of the bucket on, in the order of their keys. */
@@ -47,6 +51,9 @@ public record ConclaveBucket(KeySpace outline, long revision) {
     StoredOrigins.write(
         tree.changes(), part -> entries.accept(ORIGINS.concat(number(parts[0]++)), part));
     TreeOutline.write(tree, part -> entries.accept(OUTLINE.concat(number(parts[0]++)), part));
+    for (PrefixQuota quota : tree.quotas().list()) {
+      entries.accept(QUOTAS.concat(quota.prefix()), number(quota.limitBytes()));
+    }
     entries.accept(Bytes.utf8(REVISION), number(tree.revision()));
     StoredTtls.write(tree.changes(), part -> entries.accept(TTLS.concat(number(parts[0]++)), part));
   }
@@ -85,6 +92,22 @@ public record ConclaveBucket(KeySpace outline, long revision) {
             origins.add(value);
           } else if (key.startsWith(TTLS)) {
             ttls.add(value);
+          }
+        });
+  }
+
+  /** Gives {@code store} the quotas of a database. */
+  static void readQuotas(BoltFile database, KeySpaceImport store) throws IOException {
+    database.forEach(
+        NAME,
+        (key, value) -> {
+          if (key.startsWith(QUOTAS)) {
+            Bytes prefix = key.slice(QUOTAS.length(), key.length());
+            long limitBytes = new BinaryReader(value).readLong();
+            if (limitBytes <= 0 || PrefixQuota.problemOf(prefix).isPresent()) {
+              throw new MalformedData("the quota of a prefix is invalid");
+            }
+            store.setQuota(prefix, limitBytes);
           }
         });
   }

@@ -63,6 +63,7 @@ public final class SnapshotReplay implements Closeable {
       }
       EtcdDatabase.requireBuckets(database);
       this.store = EtcdDatabase.readKeys(database, compacted, values, progress);
+      ConclaveBucket.readQuotas(database, store);
     } catch (IOException | RuntimeException failed) {
       database.close();
       if (failed instanceof MalformedData) {
@@ -109,10 +110,14 @@ public final class SnapshotReplay implements Closeable {
     }
   }
 
-  /** Applies a change of users or roles, and after {@link #followV2} the other kinds too. */
+  /**
+   * Applies a change of users, roles or quotas, and after {@link #followV2} the other kinds too.
+   */
   public void apply(AttributeChange change) {
     if (change.effect() instanceof AttributeChange.Auth auth) {
       authChanges.add(auth);
+    } else if (change.effect() instanceof AttributeChange.Quota(Bytes prefix, long limitBytes)) {
+      store.setQuota(prefix, limitBytes);
     }
     v2.ifPresent(replay -> replay.apply(change));
   }

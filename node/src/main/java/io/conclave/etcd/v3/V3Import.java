@@ -82,6 +82,7 @@ public final class V3Import {
           new V3Import(EtcdDatabase.readKeys(database, values, options.progress()), options);
       attachLeases(read.store, EtcdDatabase.readLeases(database), read.warnings::add);
       read.bucket = ConclaveBucket.read(database);
+      ConclaveBucket.readQuotas(database, read.store);
       read.isFromEtcd = ConclaveBucket.clusterOrigin(database).fromEtcd3();
       read.clusterVersion = database.get("cluster", "clusterVersion").map(Bytes::utf8).orElse("");
       read.auth = AuthRecords.read(database);

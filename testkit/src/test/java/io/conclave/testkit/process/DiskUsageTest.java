@@ -13,28 +13,77 @@ import io.conclave.junit.ConclaveExtension;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Tests {@code conclavectl du}, and what {@code doctor} says about a store that is nearly full. */
+/**
+ * Tests {@code conclavectl du} and {@code quota}, and what {@code doctor} says about a store that
+ * is nearly full.
+ */
 @Tag("slow")
 class DiskUsageTest {
   private static final String ROOT = "--username=root:pw";
 
   @RegisterExtension
-  static final ConclaveExtension etcd =
+  final ConclaveExtension etcd =
       ConclaveExtension.builder()
           .withAdditionalArgs("--quota-backend-bytes=1000000", "--bcrypt-cost=4")
           .build();
 
-  private final URI member = etcd.member(0).clientEndpoint();
+  private URI member;
+
+  @BeforeEach
+  void findMember() {
+    member = etcd.member(0).clientEndpoint();
+  }
+
+  @Test
+  void aFullPrefixRefusesWritesOfAllApisWithoutAnAlarm() throws Exception {
+    assertTrue(ctl(128, "quota", "set", "/q", "1MB").contains("must end with a slash"));
+    for (String size : List.of("0", "1.5", "1XB", "", "9999999999TB")) {
+      assertTrue(ctl(128, "quota", "set", "/q/", size).contains("invalid size"));
+    }
+    ctl(0, "quota", "set", "/q/", "1.5KiB");
+    ctl(0, "put", "/q/a", "v".repeat(1400));
+    ctl(0, "put", "/other", "v".repeat(600_000));
+
+    String refusal = "the prefix /q/ would exceed its quota of 1536 bytes";
+    assertTrue(ctl(1, "put", "/q/b", "v".repeat(200)).contains(refusal));
+    for (String api : List.of("/v1", "/v2")) {
+      assertTrue(
+          body(WireRequest.form("POST", api + "/keys/q/b", "value=" + "v".repeat(200)))
+              .contains(refusal));
+    }
+    // This write does not fit the store either.
+    assertTrue(ctl(1, "put", "/q/b", "v".repeat(600_000)).contains(refusal));
+    assertEquals("", ctl(0, "alarm", "list"));
+
+    assertTrue(ctl(0, "du", "/q/").endsWith(ctl(0, "quota", "list")));
+    JsonNode usage = new ObjectMapper().readTree(ctl(0, "du", "/q/", "-w", "json"));
+    assertEquals(usage.required("live_bytes"), usage.at("/quotas/0/used_bytes"));
+    assertTrue(
+        body(WireRequest.get("/metrics"))
+            .contains("conclave_prefix_quota_refusals_total{prefix=\"/q/\"} 3"));
+
+    ctl(0, "quota", "del", "/q/");
+    assertTrue(ctl(1, "quota", "del", "/q/").contains("has no quota"));
+    ctl(0, "put", "/q/b", "v".repeat(200));
+    ctl(0, "lease", "grant", "600");
+    assertEquals("(in addition, 1 lease)", labels("du").getLast());
+  }
+
+  private String body(WireRequest request) throws IOException {
+    return WireConnection.exchange(member, request, ProcessCluster.PATIENCE).body().utf8();
+  }
 
   @Test
   void duAndDoctorNameTheLargestPrefixThatTheUserMayRead() throws Exception {

@@ -2,11 +2,13 @@ package io.conclave.testkit.process;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.conclave.base.Bytes;
+import io.conclave.keyspace.CommandCodec;
 import io.conclave.node.flags.BuildVersion;
 import io.conclave.programs.TestProcess;
 import io.conclave.testkit.wire.WireConnection;
@@ -54,6 +56,9 @@ final class UpgradeFromReleaseTest {
   private static final int TTL_SECONDS = 9000;
   private static final String ROOT = "{'name':'root','password':'secret'}";
 
+  private static final String QUOTA = "{'prefix':'L3Ev','limit_bytes':1}";
+  private static final String PUT_OVER_QUOTA = "{'key':'L3EvYQ=='}";
+
   @TempDir private Path home;
   private Certificates certificates;
   private final List<FreePorts> ports = new ArrayList<>();
@@ -92,6 +97,7 @@ final class UpgradeFromReleaseTest {
           restart(i, current, Map.of());
         }
         awaitWritesOnEachMember();
+        useQuota();
         saved = acknowledged();
         ctl("snapshot", "save", file.toString());
       } finally {
@@ -103,6 +109,7 @@ final class UpgradeFromReleaseTest {
     requireAgreement("history/changes", "{'key':'AA==','range_end':'AA==','limit':10000}");
     requireKeysEndWithTheirLease();
 
+    requireReleaseRefusesNewData(released);
     stopMembers();
     members.clear();
     members.add(
@@ -112,6 +119,34 @@ final class UpgradeFromReleaseTest {
     awaitReadiness();
     requireData(saved);
     requireKeysEndWithTheirLease();
+    call(members.getFirst(), "kv/put", PUT_OVER_QUOTA); // The release skips the file's quotas.
+  }
+
+  /** The first command that the release cannot read works once no member is held. */
+  private void useQuota() throws Exception {
+    Polling.await(
+        () -> "the quota" + members.getFirst().logTail(),
+        () -> succeeds(members.getFirst().clientUrl(), v3("quota/set", QUOTA)));
+    for (MemberProcess member : members) {
+      requireRefusal(member, "kv/put", PUT_OVER_QUOTA, "the prefix /q/ would exceed");
+    }
+    assertEquals(
+        members.size(), requireAgreement("quota/list", "{}").at("/quotas/0/refusals").asInt());
+  }
+
+  private void requireReleaseRefusesNewData(LaunchCommand released) throws Exception {
+    restart(0, released, Map.of());
+    MemberProcess old = members.getFirst();
+    assertNotEquals(0, old.awaitExit(ProcessCluster.PATIENCE).orElseThrow());
+    assertTrue(old.log().contains("commands of version " + CommandCodec.VERSION), old::logTail);
+  }
+
+  private void requireRefusal(MemberProcess member, String path, String body, String reason)
+      throws IOException {
+    WireResponse response = asRoot(member.clientUrl(), v3(path, body));
+    assertTrue(
+        response.status() >= 400 && response.body().utf8().contains(reason),
+        response.body().utf8());
   }
 
   private void found(LaunchCommand released) throws Exception {
@@ -144,6 +179,7 @@ final class UpgradeFromReleaseTest {
       }
       restart(i, current, HOLD);
       awaitWritesOnEachMember();
+      requireRefusal(members.get(i), "quota/set", QUOTA, "older version or --hold-version");
       changeUsersThrough(members.get(i));
       requireAgreement("auth/role/get", "{'role':'%s'}".formatted(members.get(i).name()));
       // Each version leads the other one at least once.

@@ -92,6 +92,7 @@ public final class Help {
       row(text, "undo KEY --to REVISION", "put a key or a prefix back as it was");
       row(text, "archive run DIR", "keep every revision in a directory");
       row(text, "du [PREFIX]", "show what fills the store");
+      row(text, "quota set PREFIX SIZE", "limit the size of a prefix");
       text.append("\nthe commands of etcdctl 3 (ETCDCTL_API=3 ")
           .append(PROGRAM)
           .append(" --help):\n  ");

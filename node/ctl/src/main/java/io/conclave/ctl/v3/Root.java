@@ -31,6 +31,7 @@ import io.conclave.ctl.v3.etcd.WatchCommand;
 import io.conclave.ctl.v3.own.ArchiveGroup;
 import io.conclave.ctl.v3.own.DuCommand;
 import io.conclave.ctl.v3.own.HistoryCommand;
+import io.conclave.ctl.v3.own.QuotaGroup;
 import io.conclave.ctl.v3.own.UndoCommand;
 import java.util.ArrayList;
 import java.util.List;
@@ -78,7 +79,8 @@ public final class Root implements Program.Online {
           "version");
 
   /** The commands that only Conclave has. They work with any {@code ETCDCTL_API}. */
-  public static final List<String> OWN_COMMANDS = List.of("history", "undo", "du", "archive");
+  public static final List<String> OWN_COMMANDS =
+      List.of("history", "undo", "du", "quota", "archive");
 
   @Mixin private final GlobalFlags flags = new GlobalFlags();
   private final Console console;
@@ -124,6 +126,7 @@ public final class Root implements Program.Online {
           case "history" -> new HistoryCommand();
           case "undo" -> new UndoCommand();
           case "du" -> new DuCommand();
+          case "quota" -> new QuotaGroup();
           case "archive" -> new ArchiveGroup();
 
           default -> null;

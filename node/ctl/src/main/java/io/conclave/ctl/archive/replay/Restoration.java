@@ -135,6 +135,13 @@ public final class Restoration {
                 out, new Progress("writing the snapshot", export.sizeBytes(), replay.progress())));
       }
       describeAttributes(tree.auth());
+      if (!tree.quotas().isEmpty()) {
+        notes.add(
+            "The file has %s as of revision %d, which etcd ignores."
+                .formatted(
+                    count(tree.quotas().list().size(), "prefix quota"),
+                    Math.max(replay.base().revision(), replay.attributesUntil())));
+      }
       describeTtls(result);
       return new Summary(tree.keyCount(), tree.leaseCount(), tree.revision(), List.copyOf(notes));
     } catch (UncheckedIOException unwritten) {

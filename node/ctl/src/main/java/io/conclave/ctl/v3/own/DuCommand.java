@@ -9,6 +9,7 @@ import io.conclave.ctl.v3.command.Printer;
 import io.conclave.ctl.v3.command.Table;
 import io.conclave.ctl.v3.command.V3Command;
 import io.conclave.net.grpc.HistoryService;
+import io.conclave.net.grpc.QuotaUse;
 import io.conclave.net.grpc.Usage;
 import io.conclave.net.grpc.UsageGetRequest;
 import io.conclave.net.grpc.UsageGetResponse;
@@ -74,6 +75,7 @@ public final class DuCommand extends V3Command {
     checkArguments();
     Printer printer = printer();
     UsageGetResponse response = usage(arguments.isEmpty() ? Bytes.EMPTY : arguments.getFirst());
+    List<QuotaUse> quotas = response.quotas();
     // For /app, a list with the one child /app/ would say nothing.
     List<Usage> children = response.children();
     Bytes slashed = response.totalOrEmpty().prefix().concat(SLASH);
@@ -83,15 +85,33 @@ public final class DuCommand extends V3Command {
     Entry all = listed(response, depth);
     if (printer.format() == Printer.Format.JSON) {
       printer.line(
-          "{\"revision\":%s,\"recent_seconds\":%s,%s}"
+          "{\"revision\":%s,\"recent_seconds\":%s,%s,\"leases\":%s,\"lease_bytes\":%s,\"quotas\":%s}"
               .formatted(
-                  response.headerOrEmpty().revision(), response.recentSeconds(), jsonFields(all)));
+                  response.headerOrEmpty().revision(),
+                  response.recentSeconds(),
+                  jsonFields(all),
+                  response.leases(),
+                  response.leaseBytes(),
+                  QuotaReport.json(quotas)));
       return;
     }
     String writes = "WRITES/" + response.recentSeconds() / 60 + "MIN";
     printer.line(ROW.formatted("KEYS", "LIVE", "HISTORY", writes, "PREFIX"));
     printChildren(printer, all, "");
     printer.line(row(figure -> figure.applyAsLong(all.usage), "total"));
+    if (response.leases() > 0) {
+      printer.line(
+          ROW.formatted(
+              "-",
+              Table.size(response.leaseBytes()),
+              "-",
+              "-",
+              "(in addition, " + TerminalText.count(response.leases(), "lease") + ")"));
+    }
+    if (!quotas.isEmpty()) {
+      printer.line("");
+      QuotaReport.lines(quotas).forEach(printer::line);
+    }
   }
 
   private void checkArguments() throws Failure {

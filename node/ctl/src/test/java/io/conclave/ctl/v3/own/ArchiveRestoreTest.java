@@ -16,6 +16,7 @@ import io.conclave.ctl.process.Console;
 import io.conclave.etcd.v3.EtcdExport;
 import io.conclave.etcd.v3.ImportOptions;
 import io.conclave.etcd.v3.V3Import;
+import io.conclave.keyspace.AttributeCodec;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.key.KeyPath;
@@ -146,6 +147,35 @@ class ArchiveRestoreTest {
     assertEquals(StoredNode.Kind.FILE, node("replaced").kind());
     assertFalse(nodes().containsKey("inner"));
     assertTrue(node("sessions").expires());
+  }
+
+  @Test
+  void quotasAreThoseOfTheMoment() throws IOException {
+    apply(new Command.RaiseVersion(CommandVersion.PREFIX_QUOTA.number));
+    setQuota("/a/", 1);
+    writer.addBase(snapshot(), START.plusSeconds(tree.revision()));
+    List<KeySpace> moments = List.of(tree, setQuota("/b/", 2), setQuota("/a/", 0));
+    for (KeySpace moment : moments) {
+      assertContains(restore(0, "--to=" + moment.revision()), "prefix quota");
+      assertEquals(moment.quotas(), restored().quotas());
+      assertTrue(restored().supports(CommandVersion.PREFIX_QUOTA));
+    }
+  }
+
+  private KeySpace setQuota(String prefix, long limitBytes) throws IOException {
+    apply(new Command.SetQuota(Bytes.utf8(prefix), limitBytes));
+    long revision = tree.revision();
+    Bytes attribute =
+        AttributeCodec.encode(tree.attributes().between(revision, revision).getFirst());
+    add(
+        new Change()
+            .revision(revision)
+            .time(START.plusSeconds(revision).toEpochMilli())
+            .action("quota")
+            .attribute(attribute)
+            .completeFrom(revision),
+        0);
+    return tree;
   }
 
   @Test

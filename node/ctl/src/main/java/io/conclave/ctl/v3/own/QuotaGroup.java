@@ -1,0 +1,124 @@
+package io.conclave.ctl.v3.own;
+
+import io.conclave.base.Bytes;
+import io.conclave.ctl.history.TerminalText;
+import io.conclave.ctl.process.Failure;
+import io.conclave.ctl.v3.command.AdminCommand;
+import io.conclave.ctl.v3.command.Exit;
+import io.conclave.ctl.v3.command.Printer;
+import io.conclave.ctl.v3.command.Table;
+import io.conclave.keyspace.key.PrefixQuota;
+import io.conclave.net.grpc.QuotaDeleteRequest;
+import io.conclave.net.grpc.QuotaListRequest;
+import io.conclave.net.grpc.QuotaListResponse;
+import io.conclave.net.grpc.QuotaService;
+import io.conclave.net.grpc.QuotaSetRequest;
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+/** {@code quota} and its commands. */
+@Command(
+    name = "quota",
+    description = "limit the size of prefixes",
+    subcommands = {QuotaGroup.SetLimit.class, QuotaGroup.ListAll.class, QuotaGroup.Delete.class})
+public final class QuotaGroup {
+  private static final Pattern SIZE =
+      Pattern.compile("(\\d{1,19}(?:\\.\\d{1,9})?) ?(?:([KMGT])(I)?)?B?");
+
+  /** Parses a number of bytes, which may have a decimal or binary unit. */
+  static long parseSize(Bytes text) throws Failure {
+    Matcher size = SIZE.matcher(text.utf8().toUpperCase(Locale.ROOT));
+    if (size.matches()) {
+      int power = size.group(2) == null ? 0 : "KMGT".indexOf(size.group(2)) + 1;
+      BigDecimal unit = BigDecimal.valueOf(size.group(3) == null ? 1000 : 1024).pow(power);
+      var number = new BigDecimal(size.group(1));
+      BigInteger bytes = number.multiply(unit).toBigInteger();
+      if ((power > 0 || number.scale() == 0)
+          && bytes.signum() > 0
+          && bytes.bitLength() < Long.SIZE) {
+        return bytes.longValue();
+      }
+    }
+    throw Exit.BAD_ARGUMENTS.because(
+        "invalid size \""
+            + TerminalText.of(text)
+            + "\": give a positive size below 8 EiB, such as 65536, 500MB or 1.5GiB");
+  }
+
+  private static Bytes checkedPrefix(Bytes prefix) throws Failure {
+    Optional<String> problem = PrefixQuota.problemOf(prefix);
+    if (problem.isPresent()) {
+      throw Exit.BAD_ARGUMENTS.because(problem.get());
+    }
+    return prefix;
+  }
+
+  @Command(name = "set", description = "set or change the quota of a prefix")
+  static final class SetLimit extends AdminCommand {
+    @Parameters(
+        paramLabel = "PREFIX SIZE",
+        hideParamSyntax = true,
+        description = "a prefix that ends with /, and a size such as 500MB or 2GiB")
+    List<Bytes> arguments = new ArrayList<>();
+
+    @Override
+    public void run() throws Failure {
+      if (arguments.size() != 2) {
+        throw Exit.BAD_ARGUMENTS.because(
+            "quota set takes a prefix and a size, such as /app/ 500MB");
+      }
+      Bytes prefix = checkedPrefix(arguments.getFirst());
+      long limit = parseSize(arguments.getLast());
+      print(
+          client()
+              .call(QuotaService.QUOTA_SET, new QuotaSetRequest().prefix(prefix).limitBytes(limit)),
+          "The quota of %s is now %s.".formatted(TerminalText.of(prefix), Table.size(limit)));
+    }
+  }
+
+  @Command(
+      name = "del",
+      aliases = "delete",
+      description = "remove the quota of a prefix, and keep its keys")
+  static final class Delete extends AdminCommand {
+    @Parameters(paramLabel = "PREFIX", hideParamSyntax = true, description = "as in quota list")
+    List<Bytes> arguments = new ArrayList<>();
+
+    @Override
+    public void run() throws Failure {
+      if (arguments.size() != 1) {
+        throw Exit.BAD_ARGUMENTS.because("quota del takes one prefix");
+      }
+      Bytes prefix = checkedPrefix(arguments.getFirst());
+      print(
+          client().call(QuotaService.QUOTA_DELETE, new QuotaDeleteRequest().prefix(prefix)),
+          "The quota of %s is removed.".formatted(TerminalText.of(prefix)));
+    }
+  }
+
+  @Command(name = "list", description = "list the quotas and their use")
+  static final class ListAll extends AdminCommand {
+    @Override
+    public void run() throws Failure {
+      Printer printer = printer();
+      if (printer.hex()) {
+        throw Exit.BAD_FEATURE.because(
+            "quota list does not support --hex; it always escapes bytes that are not text");
+      }
+      QuotaListResponse response = client().call(QuotaService.QUOTA_LIST, new QuotaListRequest());
+      switch (printer.format()) {
+        case SIMPLE, TABLE -> QuotaReport.lines(response.quotas()).forEach(printer::line);
+        case JSON -> printer.line("{\"quotas\":" + QuotaReport.json(response.quotas()) + "}");
+        case FIELDS, PROTOBUF -> throw printer.unsupported();
+      }
+    }
+  }
+}
