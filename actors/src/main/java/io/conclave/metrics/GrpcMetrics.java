@@ -179,6 +179,7 @@ public final class GrpcMetrics extends Declarations {
           switch (labels[2]) {
             case "Range" ->
                 new ByOutcome[] {new ByOutcome(requests, "Range"), new ByOutcome(ranges)};
+            case "RangeStream" -> new ByOutcome[] {new ByOutcome(ranges)};
             case "Compact" -> new ByOutcome[] {new ByOutcome(requests, "Compaction")};
             case "Put", "DeleteRange", "Txn", "LeaseGrant", "LeaseRevoke" ->
                 new ByOutcome[] {new ByOutcome(requests, labels[2])};
@@ -204,14 +205,15 @@ public final class GrpcMetrics extends Declarations {
     }
 
     /**
-     * Counts the end of a call.
+     * Counts the end of a call, and returns its duration in nanoseconds.
      *
      * @param code the number of its gRPC status code
      * @param start the result of {@link #started}
      */
-    public void handled(int code, long start) {
+    public long handled(int code, long start) {
       handledByCode[code].increment();
-      double seconds = Unit.nanosToSeconds(System.nanoTime() - start);
+      long nanos = System.nanoTime() - start;
+      double seconds = Unit.nanosToSeconds(nanos);
       for (ByOutcome timer : timers) {
         timer.observe(code == 0, seconds);
       }
@@ -221,6 +223,7 @@ public final class GrpcMetrics extends Declarations {
       if (secondsOrNull != null) {
         secondsOrNull.observe(seconds);
       }
+      return nanos;
     }
 
     private void reportHandled(CounterWithCallback.Callback series) {

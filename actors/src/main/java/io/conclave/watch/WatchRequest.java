@@ -26,8 +26,5 @@ public sealed interface WatchRequest extends WatcherHub.Command {
     record Watching(long index) implements Reply {}
 
     record Refused(V2Error error) implements Reply {}
-
-    /** The limit on watchers is reached. */
-    record TooMany(int watchersMax) implements Reply {}
   }
 }

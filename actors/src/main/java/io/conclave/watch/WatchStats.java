@@ -6,11 +6,10 @@ package io.conclave.watch;
  *
  * @param watchers the watchers registered now; a watch served from the history alone never counts
  * @param slow the total of watches that ended because their client fell behind
- * @param refused the total of watches that were rejected because there were too many
  * @param evicted the total of watches that lost unread events to the byte limit of the log
  * @param retainedBytes the size of the events that the log kept for readers when it was last
  *     trimmed
  */
-public record WatchStats(int watchers, long slow, long refused, long evicted, long retainedBytes) {
-  public static final WatchStats NONE = new WatchStats(0, 0, 0, 0, 0);
+public record WatchStats(int watchers, long slow, long evicted, long retainedBytes) {
+  public static final WatchStats NONE = new WatchStats(0, 0, 0, 0);
 }

@@ -43,14 +43,12 @@ public final class WatcherHub extends AbstractMatchingBehavior<WatcherHub.Comman
   private static final Duration TRIM_INTERVAL = Duration.ofSeconds(1);
 
   private final TimerScheduler<Command> timers;
-  private final WatchSettings settings;
   private final Supplier<KeySpace> tree;
   private final Consumer<WatchStats> stats;
   private final EventLog log;
   private final WatcherTable table = new WatcherTable();
 
   private long slow;
-  private long refused;
   private long evicted;
   private long retainedBytes;
 
@@ -68,13 +66,11 @@ public final class WatcherHub extends AbstractMatchingBehavior<WatcherHub.Comman
   private WatcherHub(
       ActorContext<Command> context,
       TimerScheduler<Command> timers,
-      WatchSettings settings,
       Supplier<KeySpace> tree,
       Consumer<WatchStats> stats,
       EventLog log) {
     super(context);
     this.timers = timers;
-    this.settings = settings;
     this.tree = tree;
     this.stats = stats;
     this.log = log;
@@ -92,12 +88,11 @@ public final class WatcherHub extends AbstractMatchingBehavior<WatcherHub.Comman
    * @param log the same instance that this hub's {@link WatchFeed} is created with
    */
   public static Behavior<Command> create(
-      WatchSettings settings, Supplier<KeySpace> tree, Consumer<WatchStats> stats, EventLog log) {
+      Supplier<KeySpace> tree, Consumer<WatchStats> stats, EventLog log) {
     Behavior<Command> hub =
         Behaviors.withTimers(
             timers ->
-                Behaviors.setup(
-                    context -> new WatcherHub(context, timers, settings, tree, stats, log)));
+                Behaviors.setup(context -> new WatcherHub(context, timers, tree, stats, log)));
     return Behaviors.supervise(hub).onFailure(SupervisorStrategy.restart());
   }
 
@@ -131,10 +126,6 @@ public final class WatcherHub extends AbstractMatchingBehavior<WatcherHub.Comman
   }
 
   private Reply subscribe(WatchCursor cursor) {
-    if (table.size() >= settings.watchersMax()) {
-      refused++;
-      return new Reply.TooMany(settings.watchersMax());
-    }
     // The cursor is opened before the tree is read. So an event that is being applied is either in
     // that tree, or its publisher sees the cursor and appends the event to the log.
     cursor.open(log);
@@ -260,6 +251,6 @@ public final class WatcherHub extends AbstractMatchingBehavior<WatcherHub.Comman
   }
 
   private void publishStats() {
-    stats.accept(new WatchStats(table.size(), slow, refused, evicted, retainedBytes));
+    stats.accept(new WatchStats(table.size(), slow, evicted, retainedBytes));
   }
 }

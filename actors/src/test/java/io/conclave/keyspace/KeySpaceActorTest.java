@@ -28,7 +28,6 @@ import io.conclave.watch.WatchCursor;
 import io.conclave.watch.WatchFeed;
 import io.conclave.watch.WatchQuery;
 import io.conclave.watch.WatchRequest;
-import io.conclave.watch.WatchSettings;
 import io.conclave.watch.WatcherHub;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -51,8 +50,7 @@ final class KeySpaceActorTest {
   private final WatchCursor watch =
       new WatchCursor(new WatchQuery(KeyPath.ROOT, true, false, true, 0), 1000, () -> true);
   private final BehaviorTestKit<WatcherHub.Command> hubWithOneWatch =
-      BehaviorTestKit.create(
-          WatcherHub.create(new WatchSettings(1, 1000), published::get, unused -> {}, eventLog));
+      BehaviorTestKit.create(WatcherHub.create(published::get, unused -> {}, eventLog));
   private long index;
 
   /** Events are appended to the log only while a watch is open. */

@@ -21,7 +21,6 @@ import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
 import io.conclave.watch.EventLog;
 import io.conclave.watch.WatchFeed;
-import io.conclave.watch.WatchSettings;
 import io.conclave.watch.WatcherHub;
 import java.time.Duration;
 import java.util.List;
@@ -134,11 +133,7 @@ final class LoopbackMember implements AutoCloseable {
                   EventLog eventLog = new EventLog(100_000, 40 << 20);
                   ActorRef<WatcherHub.Command> hub =
                       context.spawn(
-                          WatcherHub.create(
-                              WatchSettings.from(config),
-                              published.tree()::get,
-                              unused -> {},
-                              eventLog),
+                          WatcherHub.create(published.tree()::get, unused -> {}, eventLog),
                           "watch");
                   ActorRef<RaftSupervisor.Command> raftTree =
                       context.spawn(

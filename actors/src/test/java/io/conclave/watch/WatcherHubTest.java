@@ -30,7 +30,6 @@ import org.junit.jupiter.api.Test;
 
 final class WatcherHubTest {
   private static final int HISTORY_MAX = 10;
-  private static final int WATCHERS_MAX = 3;
   private static final int BACKLOG_MAX = 4;
   private static final int PENDING_MAX = 5;
   private static final int LOG_BYTES_MAX = 10_000;
@@ -42,9 +41,7 @@ final class WatcherHubTest {
   private final Published<WatchStats> stats = new Published<>(WatchStats.NONE);
   private final EventLog log = new EventLog(BACKLOG_MAX, LOG_BYTES_MAX);
   private final BehaviorTestKit<WatcherHub.Command> hub =
-      BehaviorTestKit.create(
-          WatcherHub.create(
-              new WatchSettings(WATCHERS_MAX, BACKLOG_MAX), tree::get, stats::set, log));
+      BehaviorTestKit.create(WatcherHub.create(tree::get, stats::set, log));
   private final WatchFeed feed = new WatchFeed(hub.getRef(), log);
   private boolean allowed = true;
 
@@ -177,7 +174,7 @@ final class WatcherHubTest {
     assertEquals(range(1, PENDING_MAX), slow.indexes());
     assertTrue(slow.cursor.isFinished());
     hub.run(WatcherHub.LogTask.TRIM);
-    assertEquals(new WatchStats(1, 1, 0, 0, 0), stats.get());
+    assertEquals(new WatchStats(1, 1, 0, 0), stats.get());
   }
 
   @Test
@@ -187,7 +184,7 @@ final class WatcherHubTest {
     assertEquals(List.of(1L), idle.indexes());
     set("/other", MANY);
     hub.run(WatcherHub.LogTask.TRIM);
-    assertEquals(new WatchStats(1, 0, 0, 0, 0), stats.get());
+    assertEquals(new WatchStats(1, 0, 0, 0), stats.get());
     set("/a");
     assertEquals(List.of(1L, MANY + 2L), idle.indexes());
   }
@@ -220,7 +217,7 @@ final class WatcherHubTest {
       assertTrue(reader.cursor.isFinished());
       assertEquals(List.of(), reader.indexes());
     }
-    assertEquals(new WatchStats(0, 2, 0, 3, 0), stats.get());
+    assertEquals(new WatchStats(0, 2, 3, 0), stats.get());
     assertFalse(log.hasCursors());
   }
 
@@ -312,15 +309,6 @@ final class WatcherHubTest {
     runHub();
     assertEquals(List.of(1L, 1001L, 2001L), reader.indexes());
     assertFalse(reader.cursor.isFinished());
-  }
-
-  @Test
-  void oneWatcherTooManyIsRefusedAndCounted() {
-    for (int i = 0; i < WATCHERS_MAX; i++) {
-      subscribe("/a", false, true, 0);
-    }
-    assertEquals(new Reply.TooMany(WATCHERS_MAX), subscribe("/a", false, true, 0).reply);
-    assertEquals(new WatchStats(WATCHERS_MAX, 0, 1, 0, 0), stats.get());
   }
 
   @Test

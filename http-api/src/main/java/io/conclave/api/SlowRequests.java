@@ -1,23 +1,12 @@
 package io.conclave.api;
 
+import io.conclave.keyspace.key.KeyRange;
 import io.conclave.log.LogInterval;
 import io.conclave.member.MemberView;
-import io.conclave.net.grpc.Calls;
-import io.conclave.net.grpc.Credentials;
-import io.conclave.net.grpc.ElectionService;
-import io.conclave.net.grpc.LockService;
-import io.conclave.net.grpc.Message;
-import io.conclave.net.grpc.Reply;
-import io.conclave.net.grpc.Rpc;
-import io.conclave.net.grpc.Status;
-import io.conclave.net.grpc.StreamedCall;
-import io.conclave.net.http.RequestTarget;
+import io.conclave.net.clients.ClientTracking;
 import java.time.Duration;
 import java.util.Set;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
-import org.apache.pekko.http.javadsl.model.HttpRequest;
-import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,83 +19,43 @@ public final class SlowRequests {
   private static final int PATH_CHARS_MAX = 200;
 
   /**
-   * Monitoring paths, which are never logged: the first scrape after a start loads classes, and no
-   * user waits for it.
+   * The paths that are never logged: the first scrape after a start loads classes, and no user
+   * waits for it. A backup takes long by design.
    */
-  private static final Set<String> MONITORING_PATHS = Set.of("/metrics", "/v2/stats/cluster");
-
-  /** The calls that wait for another client by design. */
-  private static final Set<Rpc<?, ?>> WAITING_CALLS =
-      Set.of(LockService.LOCK, ElectionService.CAMPAIGN);
+  private static final Set<String> UNTIMED_PATHS =
+      Set.of("/metrics", "/v2/stats/cluster", "/admin/cluster", "/v2/backup");
 
   private final MemberGateways gateways;
-  private final long slowNanos;
   private final LogInterval lines = new LogInterval(Duration.ofSeconds(1));
   private final AtomicLong suppressed = new AtomicLong();
 
-  /**
-   * @param slow the duration from which a request is logged
-   */
-  public SlowRequests(MemberGateways gateways, Duration slow) {
+  public SlowRequests(MemberGateways gateways) {
     this.gateways = gateways;
-    this.slowNanos = slow.toNanos();
   }
 
-  /** Logs the request if its response is slow. A response that is already complete is not timed. */
-  public CompletionStage<HttpResponse> timed(
-      HttpRequest request, RequestTarget target, CompletionStage<HttpResponse> pending) {
-    boolean isWork = !MONITORING_PATHS.contains(target.pathText());
-    if (isWork && !pending.toCompletableFuture().isDone()) {
-      long begunNanos = System.nanoTime();
-      pending.thenAccept(
-          response -> {
-            long nanos = System.nanoTime() - begunNanos;
-            if (nanos >= slowNanos) {
-              log(request.method().value(), target.pathText(), response.status().intValue(), nanos);
-            }
-          });
+  public void log(ClientTracking.SlowRequest request) {
+    String path = request.path();
+    if (UNTIMED_PATHS.contains(path)) {
+      return;
     }
-    return pending;
-  }
-
-  /** Returns {@code calls} with a log of its slow unary calls. The status is that of gRPC. */
-  public Calls timed(Calls calls) {
-    return new Calls() {
-      @Override
-      public CompletionStage<Reply> handle(Rpc<?, ?> call, Message request, Credentials from) {
-        CompletionStage<Reply> pending = calls.handle(call, request, from);
-        if (!pending.toCompletableFuture().isDone() && !WAITING_CALLS.contains(call)) {
-          long begunNanos = System.nanoTime();
-          pending.thenAccept(
-              reply -> {
-                long nanos = System.nanoTime() - begunNanos;
-                if (nanos >= slowNanos) {
-                  int code = reply instanceof Reply.Failed(Status why) ? why.code().number() : 0;
-                  log("gRPC", call.path(), code, nanos);
-                }
-              });
-        }
-        return pending;
-      }
-
-      @Override
-      public StreamedCall open(Rpc<?, ?> call, Credentials from, Runnable wakeUp) {
-        return calls.open(call, from, wakeUp);
-      }
-    };
-  }
-
-  private void log(String method, String path, int status, long nanos) {
     if (!lines.isDue()) {
       suppressed.incrementAndGet();
       return;
     }
     MemberView view = gateways.published().view().get();
-    LOG.atWarn()
-        .addKeyValue("method", method)
-        .addKeyValue("path", path.substring(0, Math.min(path.length(), PATH_CHARS_MAX)))
-        .addKeyValue("status", status)
-        .addKeyValue("millis", Duration.ofNanos(nanos).toMillis())
+    var line =
+        LOG.atWarn()
+            .addKeyValue("method", request.method())
+            .addKeyValue("path", path.substring(0, Math.min(path.length(), PATH_CHARS_MAX)))
+            .addKeyValue("status", request.status())
+            .addKeyValue("millis", Duration.ofNanos(request.nanos()).toMillis())
+            .addKeyValue("client", request.client().toString());
+    if (request.keys().isPresent()) {
+      KeyRange keys = request.keys().get();
+      line = line.addKeyValue("key", keys.key().utf8()).addKeyValue("rangeEnd", keys.end().utf8());
+    }
+    line.addKeyValue("requestBytes", request.receivedBytes())
+        .addKeyValue("responseBytes", request.sentBytes())
         .addKeyValue("leader", view.hasLeader() ? view.leader() : "none")
         .addKeyValue("waitingWrites", gateways.member().proposals())
         .addKeyValue("notApplied", Math.max(0, view.commitIndex() - view.appliedIndex()))

@@ -2,6 +2,7 @@ package io.conclave.node;
 
 import com.typesafe.config.Config;
 import io.conclave.metrics.Metrics;
+import io.conclave.net.clients.ClientTracking;
 import io.conclave.net.http.HttpServer;
 import io.conclave.net.http.HttpSettings;
 import io.conclave.net.http.MemberUrl;
@@ -83,6 +84,7 @@ final class Listeners {
       RequestHandler peers,
       RequestHandler monitoring,
       Optional<OtherProtocol> other,
+      ClientTracking tracking,
       PeerPort.Messages messages) {}
 
   private Listeners(
@@ -149,6 +151,7 @@ final class Listeners {
                               http,
                               clientServices(settings, handlers),
                               certificates.clients(),
+                              handlers.tracking(),
                               System::nanoTime))
                   .whenCompleteAsync(
                       (clients, failure) -> {

@@ -190,6 +190,7 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
                             system, member.settings(), actors.gateways(), handlers.peers())),
                 handlers.monitoring(),
                 apis.grpc(),
+                apis.tracking(),
                 messages),
             new PeerPortEvents(actors.gateways().member())),
         (bound, failure) -> failure == null ? new Bound(bound) : new NotBound(failure));

@@ -27,7 +27,7 @@ public record WatchSpec(
     return revision.iterator(keys, puts, deletes, previous);
   }
 
-  long bytes() {
+  public long bytes() {
     return HistoryLimits.EVENT_BYTES + 2L * (keys.key().length() + keys.end().length());
   }
 

@@ -150,7 +150,6 @@ public final class MetricsRoutes {
     Supplier<WatchStats> watches = gateways.watchStats()::get;
     metrics.watchers.read(() -> watches.get().watchers());
     metrics.watchesSlow.read(() -> watches.get().slow());
-    metrics.watchesRefused.read(() -> watches.get().refused());
   }
 
   private void registerSpace() {

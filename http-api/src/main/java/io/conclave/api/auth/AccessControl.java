@@ -17,6 +17,7 @@ import io.conclave.keyspace.state.KeySpace;
 import io.conclave.log.Causes;
 import io.conclave.member.MemberReply;
 import io.conclave.metrics.Metrics;
+import io.conclave.net.clients.ClientRequest;
 import io.conclave.net.http.ClientAddress;
 import io.conclave.net.http.MessageErrors;
 import io.conclave.net.http.Responses;
@@ -186,7 +187,15 @@ public final class AccessControl {
     String credentials = request.getHeader("authorization").map(HttpHeader::value).orElse("");
     return credentials.isEmpty()
         ? CompletableFuture.completedFuture(withoutPassword(request, auth))
-        : passwords.check(credentials, auth, ClientAddress.from(request).address());
+        : passwords
+            .check(credentials, auth, ClientAddress.from(request).address())
+            .thenApply(
+                caller -> {
+                  if (caller instanceof Caller.Known user) {
+                    ClientRequest.of(request).setUser(user.name());
+                  }
+                  return caller;
+                });
   }
 
   /**

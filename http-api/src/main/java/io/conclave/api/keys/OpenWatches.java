@@ -5,7 +5,11 @@ import io.conclave.keyspace.command.KeyEvent;
 import io.conclave.keyspace.command.V2Error;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.metrics.Metrics;
-import io.conclave.net.wire.ByteBudget;
+import io.conclave.net.clients.Client;
+import io.conclave.net.clients.ClientRequest;
+import io.conclave.net.clients.ClientTable;
+import io.conclave.net.clients.Limit;
+import io.conclave.net.clients.SharedLimit;
 import io.conclave.reading.ReadThreads;
 import io.conclave.watch.WatchCursor;
 import io.conclave.watch.WatchQuery;
@@ -14,6 +18,7 @@ import io.conclave.watch.WatchRequest.Reply;
 import io.conclave.watch.WatchStats;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -27,7 +32,8 @@ import org.apache.pekko.util.ByteString;
 
 /**
  * Opens the v1 and v2 watches of the HTTP layer, and tracks them until they are closed. It limits
- * the memory of their keys, and ends watches whose client has lost its permission. Thread-safe.
+ * their number and the memory of their keys, and ends watches whose client has lost its permission.
+ * Thread-safe.
  */
 public final class OpenWatches {
   /** The keys of all open watches may take {@code bytesMax} divided by this. */
@@ -47,15 +53,18 @@ public final class OpenWatches {
   private final ActorRef<WatchRequest> hub;
   private final Supplier<WatchStats> hubStats;
   private final int pendingEventsMax;
-  private final ByteBudget keys;
+  private final SharedLimit watchers;
+  private final SharedLimit keys;
   private final EventTexts texts;
 
-  /** The open watches, each with the bytes reserved for its key. */
-  private final Map<OpenWatch, Integer> open = new ConcurrentHashMap<>();
+  /** The open watches, each with what it holds of the limits. */
+  private final Map<OpenWatch, Holding> open = new ConcurrentHashMap<>();
 
   private final LongAdder requested = new LongAdder();
   private final LongAdder evicted = new LongAdder();
   private volatile boolean closed;
+
+  private record Holding(Client client, int keyBytes) {}
 
   /**
    * @param hubStats supplies the counters that the hub publishes
@@ -65,6 +74,8 @@ public final class OpenWatches {
   public OpenWatches(
       ActorRef<WatchRequest> hub,
       Supplier<WatchStats> hubStats,
+      ClientTable clients,
+      int watchersMax,
       int pendingEventsMax,
       long bytesMax,
       ReadThreads threads) {
@@ -72,7 +83,8 @@ public final class OpenWatches {
     this.hub = hub;
     this.hubStats = hubStats;
     this.pendingEventsMax = pendingEventsMax;
-    this.keys = new ByteBudget(bytesMax / KEYS_PART);
+    this.keys = clients.newLimit(Limit.WATCHER_BYTES, bytesMax / KEYS_PART);
+    this.watchers = clients.newLimit(Limit.WATCHERS, watchersMax);
     this.texts = new EventTexts(bytesMax);
   }
 
@@ -108,17 +120,22 @@ public final class OpenWatches {
    *     periodically
    */
   public CompletionStage<Opened> open(
-      WatchQuery query, Writer writer, BooleanSupplier allowed, Scheduler scheduler) {
+      ClientRequest request,
+      WatchQuery query,
+      Writer writer,
+      BooleanSupplier allowed,
+      Scheduler scheduler) {
     requested.increment();
-    int keyBytes = bytesOf(query.key());
-    if (!keys.reserve(keyBytes)) {
-      String cause = "the keys of open watches take too much memory, watch shorter ones or fewer";
+    request.markWaiting();
+    var holding = new Holding(request.sender(), bytesOf(query.key()));
+    Optional<String> refusal = reserve(holding);
+    if (refusal.isPresent()) {
       return CompletableFuture.completedFuture(
-          new Opened.Refused(V2Error.of(V2Error.Code.RAFT_INTERNAL, cause, 0)));
+          new Opened.Refused(V2Error.of(V2Error.Code.RAFT_INTERNAL, refusal.get(), 0)));
     }
     WatchCursor cursor = new WatchCursor(query, pendingEventsMax, allowed);
     OpenWatch watch = new OpenWatch(cursor, writer, texts, this, threads);
-    open.put(watch, keyBytes);
+    open.put(watch, holding);
     if (closed) {
       cursor.end();
     }
@@ -133,17 +150,23 @@ public final class OpenWatches {
                   refused(watch, AccessControl.REFUSED);
               case Reply.Watching(long index) -> new Opened.Watching(index, watch);
               case Reply.Refused(V2Error error) -> refused(watch, error);
-              case Reply.TooMany(int watchersMax) ->
-                  refused(
-                      watch,
-                      V2Error.of(
-                          V2Error.Code.RAFT_INTERNAL,
-                          "too many watchers, the limit is " + watchersMax,
-                          0));
               case null ->
                   refused(watch, V2Error.of(V2Error.Code.RAFT_INTERNAL, "no answer in time", 0));
             },
         Runnable::run);
+  }
+
+  /** Takes a watch's part of both limits, or returns why it is refused. */
+  private Optional<String> reserve(Holding holding) {
+    if (!watchers.take(holding.client, 1)) {
+      return Optional.of("too many watchers, the limit is " + watchers.max());
+    }
+    if (!keys.take(holding.client, holding.keyBytes)) {
+      watchers.release(holding.client, 1);
+      return Optional.of(
+          "the keys of open watches take too much memory, watch shorter ones or fewer");
+    }
+    return Optional.empty();
   }
 
   /**
@@ -170,9 +193,10 @@ public final class OpenWatches {
 
   /** Forgets a closed watch and releases the memory of its key. */
   void remove(OpenWatch watch) {
-    Integer keyBytes = open.remove(watch);
-    if (keyBytes != null) {
-      keys.release(keyBytes);
+    Holding holding = open.remove(watch);
+    if (holding != null) {
+      keys.release(holding.client, holding.keyBytes);
+      watchers.release(holding.client, 1);
     }
   }
 

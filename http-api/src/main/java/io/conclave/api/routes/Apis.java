@@ -50,6 +50,8 @@ import io.conclave.cluster.StatusBoard;
 import io.conclave.metrics.Metrics;
 import io.conclave.metrics.RecentRates;
 import io.conclave.net.clients.ClientTable;
+import io.conclave.net.clients.ClientTracking;
+import io.conclave.net.clients.Limit;
 import io.conclave.net.grpc.CallCounters;
 import io.conclave.net.grpc.GrpcServer;
 import io.conclave.net.grpc.LongResponses;
@@ -62,6 +64,7 @@ import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.transport.MemberThreads;
 import io.conclave.reading.ReadThreads;
 import io.conclave.settings.InvalidSettings;
+import io.conclave.watch.WatchSettings;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -99,11 +102,11 @@ public final class Apis {
   final UiFiles uiFiles = new UiFiles();
   final DiagnosisRoute diagnosis;
   final GatewayRoute gateway;
-  final SlowRequests slow;
   final boolean servesV2;
   final boolean servesGateway;
   final boolean servesUi;
 
+  private final ClientTracking tracking;
   private final OpenWatches watches;
   private final boolean v3;
   private final OldTrees oldTrees = new OldTrees();
@@ -140,6 +143,7 @@ public final class Apis {
     Metrics metrics = Metrics.of(system);
     responseBudget.registerMetrics(metrics);
     access.showIn(metrics);
+    clients.showIn(metrics);
     var gateway = new KeyGateway(gateways, metrics, responseBudget, counters, threads);
     var limits = KeyLimits.of(settings);
     this.longResponses =
@@ -162,13 +166,18 @@ public final class Apis {
     this.logLevel = new LogLevelRoute(gateways.logLevels(), bodies);
     this.backup = new BackupRoute(system, gateways, access);
     this.servesV2 = settings.access().v2();
-    this.slow = new SlowRequests(gateways, settings.slowRequest());
     this.servesUi = settings.ui();
     this.diagnosis = new DiagnosisRoute(gateways, statuses, settings.v3Api());
     ReplyHeader header = new ReplyHeader(gateways);
     var executor = system.executionContext();
     boolean isStatusPublic = servesV2 && !settings.v3Api().etcd3Conventions();
     var v3Access = new V3Access(gateways, access, tokens(settings), isStatusPublic);
+    this.tracking =
+        new ClientTracking(
+            clients,
+            new KnownUsers(access, v3Access),
+            settings.slowRequest().toNanos(),
+            new SlowRequests(gateways)::log);
     var keyCalls = new KeyCalls(gateway, limits, v3Access, responseBudget, oldTrees, header);
     this.watchCalls =
         new WatchCalls(
@@ -177,7 +186,7 @@ public final class Apis {
             v3Access,
             header,
             MemberThreads.loops(system.classicSystem()).all(),
-            settings.watchBytesMax(),
+            clients.newLimit(Limit.WATCH_BYTES, settings.watchBytesMax()),
             settings.v3Api().progressInterval(),
             version);
     watchCalls.registerMetrics(metrics.v3);
@@ -234,7 +243,8 @@ public final class Apis {
             () -> gateways.published().view().get().hasLeader());
     this.grpc =
         new GrpcServer(
-            slow.timed(calls),
+            calls,
+            clients.newLimit(Limit.CALLS, GrpcServer.CALLS_MAX),
             messageLimits,
             bodies.budget(),
             longResponses,
@@ -267,12 +277,14 @@ public final class Apis {
     }
   }
 
-  private static OpenWatches watches(
+  private OpenWatches watches(
       ActorSystem<?> system, HttpSettings settings, MemberGateways gateways) {
     var watches =
         new OpenWatches(
             gateways.watchers(),
             gateways.watchStats()::get,
+            clients,
+            WatchSettings.from(system.settings().config()).watchersMax(),
             settings.watchQueueEvents(),
             settings.watchBytesMax(),
             MemberThreads.reads(system.classicSystem()));
@@ -290,6 +302,11 @@ public final class Apis {
     if (grpc.hasLostLeader()) {
       gateway.onLeaderLost();
     }
+  }
+
+  /** Returns what the server of the client URLs needs to keep the table of clients. */
+  public ClientTracking tracking() {
+    return tracking;
   }
 
   /** Returns the gRPC server that shares the client port, if v3 is served. */

@@ -3,8 +3,9 @@ package io.conclave.api.routes;
 import io.conclave.api.MemberGateways;
 import io.conclave.api.Probes;
 import io.conclave.api.RecoveryGate;
-import io.conclave.api.v1.V1Route;
 import io.conclave.member.agreement.Agreement;
+import io.conclave.net.clients.ClientConnection;
+import io.conclave.net.clients.ClientRequest;
 import io.conclave.net.http.CleanPaths;
 import io.conclave.net.http.ClientAddress;
 import io.conclave.net.http.Cors;
@@ -18,11 +19,10 @@ import io.conclave.net.http.Responses;
 import io.conclave.net.http.RouteHandler;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.http.javadsl.model.AttributeKey;
 import org.apache.pekko.http.javadsl.model.HttpHeader;
-import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
@@ -97,8 +97,9 @@ public final class RootHandlers {
             apis,
             selected ->
                 HostedHandler.complete(
-                    (request, target) ->
-                        steps.handle(request.addAttribute(SELECTED, selected), target)));
+                    tracked(
+                        (request, target) ->
+                            steps.handle(request.addAttribute(SELECTED, selected), target))));
     return HostedHandler.mountable(hosted.v1AndV2());
   }
 
@@ -107,10 +108,24 @@ public final class RootHandlers {
         apis.authGate.map(gate -> gate.guardHttp(route, system.executionContext())).orElse(route);
     RequestHandler handler =
         forListedHosts(new Cors(settings.corsOrigins(), new CleanPaths(unlessDiffering(guarded))));
+    return (request, target) -> apis.responseBudget.counted(handler.handle(request, target));
+  }
+
+  /** Counts the requests of a host's server for their clients, up to the start of the response. */
+  private RequestHandler tracked(RequestHandler handler) {
     return (request, target) -> {
-      CompletionStage<HttpResponse> pending =
-          apis.responseBudget.counted(handler.handle(request, target));
-      return V1Route.watches(target) ? pending : apis.slow.timed(request, target, pending);
+      var account =
+          new ClientRequest(
+              new ClientConnection(apis.tracking(), ClientAddress.from(request).address()));
+      account.begin(request.method().value(), target.path(), target.path().length());
+      return CompletableFuture.completedFuture(request.addAttribute(ClientRequest.KEY, account))
+          .thenCompose(counted -> handler.handle(counted, target))
+          .whenComplete(
+              (response, failure) -> {
+                account.countSentBytes(
+                    failure == null ? response.entity().getContentLengthOption().orElse(0) : 0);
+                account.end(failure == null ? response.status().intValue() : 500);
+              });
     };
   }
 

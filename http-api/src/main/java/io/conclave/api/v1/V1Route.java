@@ -32,6 +32,7 @@ import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.MemberAccess;
 import io.conclave.member.MemberReply;
 import io.conclave.metrics.Metrics;
+import io.conclave.net.clients.ClientRequest;
 import io.conclave.net.grpc.LongResponses;
 import io.conclave.net.http.ClientGone;
 import io.conclave.net.http.RequestBodies;
@@ -100,11 +101,6 @@ public final class V1Route implements RequestHandler {
     this.metrics = new MeteredRequests(Metrics.of(system));
     this.system = system;
     this.executor = system.executionContext();
-  }
-
-  /** Whether the target is a watch, whose response may wait for an event. */
-  public static boolean watches(RequestTarget target) {
-    return prefix(target).equals(WATCH);
   }
 
   /** Returns the v1 prefix that the path begins with, or "" if it has none. */
@@ -329,7 +325,8 @@ public final class V1Route implements RequestHandler {
     WatchQuery query = requested.limitedTo(allowed.readRights());
     BooleanSupplier stillAllowed = access.stillAllowed(request, allowed, query);
     return watches
-        .open(query, V1Responses.EVENTS, stillAllowed, system.scheduler())
+        .open(
+            ClientRequest.of(request), query, V1Responses.EVENTS, stillAllowed, system.scheduler())
         .thenCompose(
             opened ->
                 switch (opened) {

@@ -24,6 +24,7 @@ import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.MemberAccess;
 import io.conclave.member.MemberReply;
 import io.conclave.metrics.Metrics;
+import io.conclave.net.clients.ClientRequest;
 import io.conclave.net.grpc.LongResponses;
 import io.conclave.net.http.ClientGone;
 import io.conclave.net.http.RequestBodies;
@@ -149,7 +150,12 @@ public final class KeysRoute implements RequestHandler {
       case KeyRequest.Watch(var requested) -> {
         var query = requested.limitedTo(allowed.readRights());
         yield watches
-            .open(query, V2Json.LINES, access.stillAllowed(httpRequest, allowed, query), scheduler)
+            .open(
+                ClientRequest.of(httpRequest),
+                query,
+                V2Json.LINES,
+                access.stillAllowed(httpRequest, allowed, query),
+                scheduler)
             .thenApply(this::opened);
       }
       case KeyRequest.Get get when get.quorum() ->

@@ -57,7 +57,7 @@ public final class ElectionCalls implements Calls {
   @Override
   public StreamedCall open(Rpc<?, ?> call, Credentials from, Runnable wakeUp) {
     Caller caller = reads.caller(from);
-    return new Observation(reads, caller, watches.open(caller, wakeUp), header);
+    return new Observation(reads, caller, watches.open(caller, from.sender(), wakeUp), header);
   }
 
   @Override

@@ -116,7 +116,10 @@ public final class LeaseCalls implements Calls {
     return writes.write(
         from,
         new Command.Grant(id, seconds),
-        outcome -> Reply.of(new LeaseGrantResponse().header(at(outcome)).id(id).ttl(seconds)));
+        outcome -> {
+          from.sender().countLeaseGrant();
+          return Reply.of(new LeaseGrantResponse().header(at(outcome)).id(id).ttl(seconds));
+        });
   }
 
   private ResponseHeader at(Outcome outcome) {

@@ -98,6 +98,7 @@ final class LockQueue {
   private long grant() throws Refused {
     long lease = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
     write(from, new Command.Grant(lease, LEASE_SECONDS));
+    from.sender().countLeaseGrant();
     return lease;
   }
 
@@ -113,8 +114,7 @@ final class LockQueue {
   /** Removes an entry, if its key still has the create revision {@code created}. */
   Outcome.Operated leave(Bytes key, long created) throws Refused {
     Txn leave = new Txn(created(key, created), List.of(deletion(key)), List.of());
-    Credentials evenIfGone = new Credentials(from.token(), from.client());
-    return (Outcome.Operated) write(evenIfGone, new Command.Operate(leave));
+    return (Outcome.Operated) write(from.evenIfGone(), new Command.Operate(leave));
   }
 
   KeyOperation deletion(Bytes key) throws Refused {
@@ -194,7 +194,11 @@ final class LockQueue {
       }
       NextChange change =
           new NextChange(
-              watches, caller, List.of(before.get().key(), entry.key), tree.revision() + 1);
+              watches,
+              caller,
+              from.sender(),
+              List.of(before.get().key(), entry.key),
+              tree.revision() + 1);
       try {
         Optional<Status> failure = change.get();
         if (failure.isPresent()) {

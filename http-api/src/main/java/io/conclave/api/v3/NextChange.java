@@ -3,6 +3,7 @@ package io.conclave.api.v3;
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.key.KeyRange;
+import io.conclave.net.clients.Client;
 import io.conclave.net.grpc.Status;
 import io.conclave.watch.range.WatchResponse;
 import java.util.List;
@@ -22,14 +23,15 @@ final class NextChange extends CompletableFuture<Optional<Status>> {
   /**
    * @param from the first revision whose changes count
    */
-  NextChange(WatchCalls watches, Caller caller, List<Bytes> keys, long from) {
+  NextChange(WatchCalls watches, Caller caller, Client sender, List<Bytes> keys, long from) {
     Executor loop = watches.anyLoop();
-    loop.execute(() -> begin(watches, caller, keys, from));
+    loop.execute(() -> begin(watches, caller, sender, keys, from));
     whenComplete((done, cancelled) -> loop.execute(() -> watch.close()));
   }
 
-  private void begin(WatchCalls watches, Caller caller, List<Bytes> keys, long from) {
-    watch = watches.open(caller, this::poll);
+  private void begin(
+      WatchCalls watches, Caller caller, Client sender, List<Bytes> keys, long from) {
+    watch = watches.open(caller, sender, this::poll);
     keys.forEach(key -> watch.watch(KeyRange.of(key), from));
     poll();
   }

@@ -14,6 +14,7 @@ import io.conclave.log.LogInterval;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.Status;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -68,7 +69,7 @@ public final class V3Access {
       return GUEST;
     }
     if (!from.token().isEmpty()) {
-      return tokens.check(from.token(), from.client().address(), auth, clusterTime());
+      return ofToken(from.token(), from.client().address(), auth);
     }
     Optional<Caller.Known> certified = control.certified(from.client());
     if (certified.isEmpty()) {
@@ -78,6 +79,11 @@ public final class V3Access {
         .filter(known -> auth.user(known.name()).isPresent() || auth.anonymousRole().isEmpty())
         .map(Caller.class::cast)
         .orElse(GUEST);
+  }
+
+  /** Checks a token against the users in {@code auth}. */
+  public Caller ofToken(String token, InetAddress from, AuthState auth) {
+    return tokens.check(token, from, auth, clusterTime());
   }
 
   /** Logs the remedy for a client that expects its certificate to authenticate it, as in etcd 3. */

@@ -14,6 +14,8 @@ import io.conclave.keyspace.command.KeyChange;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.metrics.V3Metrics;
+import io.conclave.net.clients.Client;
+import io.conclave.net.clients.SharedLimit;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.Event;
@@ -25,7 +27,6 @@ import io.conclave.net.grpc.WatchCreateRequest;
 import io.conclave.net.grpc.WatchCreateRequest.FilterType;
 import io.conclave.net.grpc.WatchRequest;
 import io.conclave.net.http.ResponseBudget;
-import io.conclave.net.wire.ByteBudget;
 import io.conclave.reading.ReadThreads;
 import io.conclave.reading.ReadThreads.Pool;
 import io.conclave.reading.ValueReads;
@@ -57,6 +58,10 @@ public final class WatchCalls {
   /** Maximum number of requests on one stream whose responses the client has not read. */
   private static final int UNREAD_MAX = 10_000;
 
+  private static final String NO_MEMORY =
+      EtcdError.TOO_MANY_REQUESTS.message()
+          + ": watches take too much memory; cancel some, or raise conclave.http.watch-bytes-max";
+
   private static final Bytes FIRST_KEY = Bytes.adopt(new byte[1]);
 
   private final Published<KeySpace> tree;
@@ -65,13 +70,13 @@ public final class WatchCalls {
   private final ReadThreads threads;
   private final ReplyHeader header;
   private final EtcdVersion version;
-  private final ByteBudget budget;
+  private final SharedLimit budget;
   private final List<Loop> loops;
   private final LongAdder eventsSent = new LongAdder();
 
   /**
    * @param loops the event loops that serve connections
-   * @param bytesMax the memory budget for the watches of all clients
+   * @param budget the memory budget for the watches of all clients
    * @param progressInterval time between the progress notifications of a quiet watch
    */
   public WatchCalls(
@@ -80,7 +85,7 @@ public final class WatchCalls {
       V3Access access,
       ReplyHeader header,
       List<? extends EventLoop> loops,
-      long bytesMax,
+      SharedLimit budget,
       Duration progressInterval,
       EtcdVersion version) {
     this.tree = tree;
@@ -89,7 +94,7 @@ public final class WatchCalls {
     this.threads = keys.threads();
     this.header = header;
     this.version = version;
-    this.budget = new ByteBudget(bytesMax);
+    this.budget = budget;
     this.loops = loops.stream().map(loop -> new Loop(loop, progressInterval)).toList();
     tree.onChange(() -> this.loops.forEach(Loop::treeChanged));
   }
@@ -116,7 +121,7 @@ public final class WatchCalls {
     private final EventLoop thread;
     private final RangeWatches watches = new RangeWatches();
     private final ResponseCache recent = new ResponseCache();
-    private final Set<WatchStream> streams = ConcurrentHashMap.newKeySet();
+    private final Set<Stream> streams = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean woken = new AtomicBoolean();
 
     /** The tree whose changes the watches read; null while there is no stream. */
@@ -131,7 +136,7 @@ public final class WatchCalls {
     private Loop(EventLoop thread, Duration progressInterval) {
       this.thread = thread;
       thread.scheduleAtFixedRate(
-          () -> streams.forEach(WatchStream::notifyOfProgress),
+          () -> streams.forEach(stream -> stream.watches.notifyOfProgress()),
           progressInterval.toMillis(),
           progressInterval.toMillis(),
           TimeUnit.MILLISECONDS);
@@ -150,9 +155,9 @@ public final class WatchCalls {
     private void countWatches() {
       long all = 0;
       long slow = 0;
-      for (WatchStream stream : streams) {
-        all += stream.size();
-        slow += stream.watchesBehind(countedRevision);
+      for (Stream stream : streams) {
+        all += stream.watches.size();
+        slow += stream.watches.watchesBehind(countedRevision);
       }
       watchCount = all;
       slowCount = slow;
@@ -162,8 +167,21 @@ public final class WatchCalls {
     private void advance() {
       woken.set(false);
       if (!streams.isEmpty()) {
-        currentOrNull = tree.get();
-        watches.advance(currentOrNull);
+        KeySpace newest = tree.get();
+        if (currentOrNull != null && currentOrNull.auth() != newest.auth()) {
+          thread.execute(this::cancelForbidden);
+        }
+        currentOrNull = newest;
+        watches.advance(newest);
+      }
+    }
+
+    /** Ends the watches of users who were locked out, even if their keys are quiet. */
+    private void cancelForbidden() {
+      for (Stream stream : streams) {
+        if (stream.cancelForbidden()) {
+          stream.wakeUp.run();
+        }
       }
     }
   }
@@ -174,19 +192,19 @@ public final class WatchCalls {
    * @param wakeUp run when the {@link StreamedCall} has something to send
    */
   public StreamedCall open(Credentials from, Runnable wakeUp) {
-    return open(rights -> access.caller(from, rights), wakeUp);
+    return open(rights -> access.caller(from, rights), from.sender(), wakeUp);
   }
 
   /** Opens a watch stream that the lock or election service reads for an identified caller. */
-  Stream open(Caller caller, Runnable wakeUp) {
-    return open(rights -> caller, wakeUp);
+  Stream open(Caller caller, Client sender, Runnable wakeUp) {
+    return open(rights -> caller, sender, wakeUp);
   }
 
-  private Stream open(Function<KeySpace, Caller> callerBy, Runnable wakeUp) {
+  private Stream open(Function<KeySpace, Caller> callerBy, Client sender, Runnable wakeUp) {
     return loops.stream()
         .filter(loop -> loop.thread.inEventLoop())
         .findFirst()
-        .map(loop -> new Stream(loop, callerBy, wakeUp))
+        .map(loop -> new Stream(loop, callerBy, sender, wakeUp))
         .orElseThrow();
   }
 
@@ -209,7 +227,11 @@ public final class WatchCalls {
 
     private final Runnable wakeUp;
     private final WatchStream watches;
+    private final Client sender;
+
+    // The memory and the number of watches that count for the sender.
     private long bytes;
+    private long counted;
 
     /** The users and roles against which the stream's watches were last authorized. */
     private AuthState auth;
@@ -221,8 +243,9 @@ public final class WatchCalls {
 
     private Optional<Status> end = Optional.empty();
 
-    private Stream(Loop loop, Function<KeySpace, Caller> callerBy, Runnable wakeUp) {
+    private Stream(Loop loop, Function<KeySpace, Caller> callerBy, Client sender, Runnable wakeUp) {
       this.loop = loop;
+      this.sender = sender;
       this.callerBy = callerBy;
       this.caller = callerBy.apply(tree.get());
       this.wakeUp = wakeUp;
@@ -233,7 +256,7 @@ public final class WatchCalls {
         fail(EtcdError.UNAVAILABLE_PLAIN.status(why));
         return;
       }
-      loop.streams.add(watches);
+      loop.streams.add(this);
       loop.advance();
       this.auth = loop.currentOrNull.auth();
     }
@@ -259,13 +282,16 @@ public final class WatchCalls {
     void watch(KeyRange keys, long from) {
       if (!closed) {
         loop.advance();
-        create(new WatchSpec(0, keys, true, true, false, false, false), from);
+        if (!create(new WatchSpec(0, keys, true, true, false, false, false), from)) {
+          fail(EtcdError.TOO_MANY_REQUESTS.status());
+        }
         enforceLimits();
       }
     }
 
     private void enforceLimits() {
-      if (watches.responses() > UNREAD_MAX || !resizeReservation(watches.bytes())) {
+      settle();
+      if (watches.responses() > UNREAD_MAX) {
         fail(EtcdError.TOO_MANY_REQUESTS.status());
       }
     }
@@ -275,13 +301,32 @@ public final class WatchCalls {
       end = Optional.of(why);
     }
 
-    private boolean resizeReservation(long wanted) {
-      if (wanted > bytes && !budget.reserve(wanted - bytes)) {
+    /** Releases the memory of the watches that have ended, and updates the client's count. */
+    private void settle() {
+      if (bytes != watches.bytes()) {
+        budget.release(sender, bytes - watches.bytes());
+        bytes = watches.bytes();
+      }
+      if (counted != watches.size()) {
+        sender.addRangeWatches(watches.size() - counted);
+        counted = watches.size();
+      }
+    }
+
+    /**
+     * Cancels the watches that the current users and roles forbid, and returns whether there were
+     * any.
+     */
+    private boolean cancelForbidden() {
+      KeySpace now = loop.currentOrNull;
+      if (closed || now.auth() == auth || access.cutOffRefusal(now).isPresent()) {
         return false;
       }
-      budget.release(Math.max(0, bytes - wanted));
-      bytes = wanted;
-      return true;
+      auth = now.auth();
+      int before = watches.size();
+      watches.cancelIf(this::refusal);
+      settle();
+      return watches.size() < before;
     }
 
     private void create(WatchCreateRequest request) {
@@ -305,8 +350,20 @@ public final class WatchCalls {
           from < 0 ? 1 : from);
     }
 
-    private void create(WatchSpec spec, long from) {
-      refusal(spec.keys()).ifPresentOrElse(watches::refuse, () -> watches.create(spec, from));
+    /** Creates or refuses a watch. Returns false if it was refused for lack of memory. */
+    private boolean create(WatchSpec spec, long from) {
+      Optional<String> forbidden = refusal(spec.keys());
+      if (forbidden.isPresent()) {
+        watches.refuse(forbidden.get());
+        return true;
+      }
+      if (!budget.take(sender, spec.bytes())) {
+        watches.refuse(NO_MEMORY);
+        return false;
+      }
+      bytes += spec.bytes();
+      watches.create(spec, from);
+      return true;
     }
 
     private Optional<String> refusal(KeyRange keys) {
@@ -335,11 +392,9 @@ public final class WatchCalls {
         fail(cutOff.get());
         return Optional.empty();
       }
-      if (now.auth() != auth) {
-        auth = now.auth();
-        watches.cancelIf(this::refusal);
-      }
+      cancelForbidden();
       Optional<WatchResponse> next = watches.next();
+      settle();
       watches.takePageRequest().ifPresent(this::load);
       if (next.isEmpty() && watches.isBehind()) {
         loop.thread.execute(wakeUp);
@@ -430,13 +485,13 @@ public final class WatchCalls {
     public void close() {
       closed = true;
       countEvents();
-      loop.streams.remove(watches);
+      loop.streams.remove(this);
       if (loop.streams.isEmpty()) {
         loop.currentOrNull = null;
         loop.watches.release();
       }
       watches.close();
-      resizeReservation(0);
+      settle();
     }
   }
 

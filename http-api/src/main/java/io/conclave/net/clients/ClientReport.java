@@ -50,6 +50,6 @@ public record ClientReport(List<Row> rows, Map<Limit, Use> limits) {
   /** Returns the part of a limit that a client holds, where 1 is all of it. */
   public double share(Row row, Limit limit) {
     Use use = limits.get(limit);
-    return use == null ? 0 : (double) row.held().getOrDefault(limit, 0L) / use.max();
+    return use == null ? 0 : (double) row.held().getOrDefault(limit, 0L) / Math.max(1, use.max());
   }
 }

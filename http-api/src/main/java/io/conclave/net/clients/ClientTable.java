@@ -4,6 +4,7 @@ import io.conclave.metrics.Metrics;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
@@ -63,7 +64,7 @@ public final class ClientTable {
     olderSampleNanos = newerSampleNanos;
     newerSampleNanos = now;
     limits.values().forEach(SharedLimit::sweep);
-    for (Client client : clients.values()) {
+    for (Client client : List.copyOf(clients.values())) {
       Duration kept = clients.size() > ROWS_MAX / 2 ? SAMPLE : IDLE;
       if (client.sample(now) >= kept.toNanos()) {
         clients.remove(client.id());
@@ -79,7 +80,16 @@ public final class ClientTable {
     limits.forEach(
         (kind, limit) -> uses.put(kind, new ClientReport.Use(limit.used(), limit.max())));
     return new ClientReport(
-        clients.values().stream().map(client -> client.row(now, seconds)).toList(), uses);
+        clients.values().stream()
+            .map(client -> client.row(now, seconds))
+            .filter(ClientTable::hasActivity)
+            .toList(),
+        uses);
+  }
+
+  /** A connection passes through the row of its bare address before its user is known. */
+  private static boolean hasActivity(ClientReport.Row row) {
+    return row.requests() + row.calls() + row.refusals() > 0 || !row.held().isEmpty();
   }
 
   /** Registers the metrics of the limits. They name no client, because anybody may read them. */

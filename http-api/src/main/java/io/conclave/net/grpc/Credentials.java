@@ -1,5 +1,6 @@
 package io.conclave.net.grpc;
 
+import io.conclave.net.clients.Client;
 import io.conclave.net.http.ClientAddress;
 import java.util.function.BooleanSupplier;
 
@@ -8,21 +9,23 @@ import java.util.function.BooleanSupplier;
  *
  * @param token the token issued by {@code Authenticate}, or "" if there is none
  * @param client the connection on which the call arrived
+ * @param sender the client's row in the member's table
  * @param hasGone true once the client has canceled the call, or its deadline has passed
  */
-public record Credentials(String token, ClientAddress client, BooleanSupplier hasGone) {
-  /** Creates credentials for a call that is carried out even if its client has gone. */
-  public Credentials(String token, ClientAddress client) {
-    this(token, client, () -> false);
-  }
-
+public record Credentials(
+    String token, ClientAddress client, Client sender, BooleanSupplier hasGone) {
   private static final String SCHEME = "Bearer ";
 
   /** Strips the scheme of RFC 6750, which generic HTTP tools put before the token. */
-  public Credentials {
-    if (token.regionMatches(true, 0, SCHEME, 0, SCHEME.length())) {
-      token = token.substring(SCHEME.length());
-    }
+  public static String tokenOf(String header) {
+    return header.regionMatches(true, 0, SCHEME, 0, SCHEME.length())
+        ? header.substring(SCHEME.length())
+        : header;
+  }
+
+  /** Returns the credentials for a call that is carried out even if its client has gone. */
+  public Credentials evenIfGone() {
+    return new Credentials(token, client, sender, () -> false);
   }
 
   /** Omits the token, which must never appear in a log. */

@@ -1,6 +1,7 @@
 package io.conclave.net.grpc;
 
 import io.conclave.base.Bytes;
+import io.conclave.net.http.ClientAddress;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.transport.EventLoops;
 import io.conclave.net.wire.StreamHandler;
@@ -52,6 +53,9 @@ final class GrpcCall implements StreamHandler {
   private Rpc<?, ?> method;
 
   private Credentials from;
+
+  /** Whether the call counts against the limit on calls. */
+  private boolean admitted;
 
   /** The streaming call, or null if the call is unary or has ended. */
   private StreamedCall streamed;
@@ -108,21 +112,13 @@ final class GrpcCall implements StreamHandler {
     this.requestReservation = server.requestBudget().newReservation(() -> message = new byte[0]);
   }
 
-  /**
-   * Starts the call from its request headers.
-   *
-   * @param admitted false if the server has too many calls in progress; the call is then refused
-   */
-  void begin(Http2Headers headers, boolean admitted) {
+  /** Starts the call from its request headers. */
+  void begin(Http2Headers headers) {
     String rawPath = headers.path() == null ? "" : headers.path().toString();
     String path = rawPath.startsWith("/") ? rawPath.substring(1) : rawPath;
     method = EtcdApi.ofGrpc(path).orElse(null);
     if (method != null) {
       response.countAs(method);
-    }
-    if (!admitted) {
-      end(EtcdError.TOO_MANY_REQUESTS.status());
-      return;
     }
     if (!readDeadline(headers.get(TIMEOUT))) {
       end(EtcdError.MALFORMED_TIMEOUT.status());
@@ -139,6 +135,15 @@ final class GrpcCall implements StreamHandler {
     }
     if (method != null) {
       from = credentials(headers);
+      response.attributeTo(from.sender());
+      if (method.streams() && !admitConnection()) {
+        return;
+      }
+      admitted = server.callBegins(from.sender(), method);
+      if (!admitted) {
+        end(EtcdError.TOO_MANY_REQUESTS.status());
+        return;
+      }
       streamed = method.streams() ? server.calls().open(method, from, this::wakeUp) : null;
       if (needsLeader && streamed != null) {
         server.needsLeader(this);
@@ -154,6 +159,20 @@ final class GrpcCall implements StreamHandler {
         slash > 0 && EtcdApi.hasService(service)
             ? EtcdError.UNKNOWN_METHOD.status(path.substring(slash + 1), service)
             : EtcdError.UNKNOWN_SERVICE.status(service));
+  }
+
+  /** Ends the call and returns false if its client must not have this connection. */
+  private boolean admitConnection() {
+    Optional<String> refusal = connection.senders().refusal(from.sender());
+    refusal.ifPresent(why -> end(EtcdError.UNAVAILABLE_PLAIN.status(why)));
+    return refusal.isEmpty();
+  }
+
+  /** Frees the call's share of the limit. Called once. */
+  void streamClosed() {
+    if (admitted) {
+      server.callEnds(this, from.sender());
+    }
   }
 
   /** Returns false if the header is malformed. */
@@ -187,7 +206,9 @@ final class GrpcCall implements StreamHandler {
   }
 
   private Credentials credentials(Http2Headers headers) {
-    return new Credentials(token(headers).toString(), connection.client(context), () -> over);
+    ClientAddress address = connection.client(context);
+    String token = Credentials.tokenOf(token(headers).toString());
+    return new Credentials(token, address, connection.senders().ofToken(token), () -> over);
   }
 
   @Override
@@ -267,6 +288,7 @@ final class GrpcCall implements StreamHandler {
     }
     server.counters().of(method).received();
     server.counters().countReceivedBytes(wantedBytes);
+    from.sender().countRequest(wantedBytes);
     if (wantedBytes > EventLoops.LARGE_READ_BYTES) {
       EventLoops.enlargeReads(context.channel()); // More large requests are likely to follow.
     }
@@ -275,6 +297,14 @@ final class GrpcCall implements StreamHandler {
     boolean awaitsReply = false;
     try {
       Message request = Protobuf.decode(method.request(), Bytes.adopt(whole), limits);
+      if (!connection.senders().isAdmitted()
+          && !CallTraits.isProbe(method, request)
+          && !admitConnection()) {
+        return;
+      }
+      if (!CallTraits.waits(method)) {
+        response.logIfSlow(method, CallTraits.keys(request), wantedBytes);
+      }
       if (streamed == null) {
         CompletionStage<Reply> reply = server.calls().handle(method, request, from);
         if (reply instanceof LongReply longReply) {

@@ -1,5 +1,6 @@
 package io.conclave.net.grpc;
 
+import io.conclave.net.clients.ClientConnection;
 import io.conclave.net.http.ClientAddress;
 import io.conclave.net.http.OtherProtocol;
 import io.conclave.net.http.ResponseBudget;
@@ -41,9 +42,8 @@ final class GrpcConnection extends Http2ServerConnection {
     }
     GrpcCall call = new GrpcCall(server, this, context, stream);
     attach(stream, call);
-    boolean admitted = server.callBegins();
     if (setup.admitsCalls().getAsBoolean()) {
-      call.begin(headers, admitted);
+      call.begin(headers);
     } else {
       call.end(EtcdError.STARTING.status());
     }
@@ -53,7 +53,7 @@ final class GrpcConnection extends Http2ServerConnection {
   protected void closed(StreamHandler handler) {
     super.closed(handler);
     if (handler instanceof GrpcCall call) {
-      server.callEnds(call);
+      call.streamClosed();
     }
   }
 
@@ -73,8 +73,13 @@ final class GrpcConnection extends Http2ServerConnection {
   ClientAddress client(ChannelHandlerContext context) {
     if (clientOrNull == null) {
       clientOrNull = ClientAddress.of(context.channel());
+      senders().setCertificate(clientOrNull.commonName());
     }
     return clientOrNull;
+  }
+
+  ClientConnection senders() {
+    return setup.client();
   }
 
   ShortFrames shortFrames() {

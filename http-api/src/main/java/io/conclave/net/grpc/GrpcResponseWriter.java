@@ -1,7 +1,10 @@
 package io.conclave.net.grpc;
 
 import io.conclave.base.Bytes;
+import io.conclave.keyspace.key.KeyRange;
 import io.conclave.metrics.GrpcMetrics;
+import io.conclave.net.clients.Client;
+import io.conclave.net.clients.ClientTracking;
 import io.conclave.net.grpc.Status.Code;
 import io.conclave.net.http.OtherProtocol;
 import io.conclave.net.http.ResponseBudget;
@@ -75,6 +78,16 @@ final class GrpcResponseWriter {
   /** The result of {@link GrpcMetrics.Method#started}. */
   private long start;
 
+  /** The client, which is known before any message is sent. */
+  private Client sender;
+
+  /** The method of a call that is logged if it is slow; otherwise null. */
+  private Rpc<?, ?> timedOrNull;
+
+  private Optional<KeyRange> keys = Optional.empty();
+  private int requestBytes;
+  private long sentBytes;
+
   private final Runnable sendingPiece = this::sendPiece;
 
   /**
@@ -99,12 +112,44 @@ final class GrpcResponseWriter {
     start = countersOrNull.started();
   }
 
+  void attributeTo(Client client) {
+    sender = client;
+  }
+
+  /** Describes the request for the log of slow requests. */
+  void logIfSlow(Rpc<?, ?> method, Optional<KeyRange> requested, int bytes) {
+    timedOrNull = method;
+    keys = requested;
+    requestBytes = bytes;
+  }
+
+  private void countSentBytes(int bytes) {
+    server.counters().countSentBytes(bytes);
+    sender.countSentBytes(bytes);
+    sentBytes += bytes;
+  }
+
   /** Marks the response as complete. Only the first status of a call is counted. */
   private void markEnded(Code code) {
     ended = true;
     if (countersOrNull != null) {
-      countersOrNull.handled(code.number(), start);
+      long nanos = countersOrNull.handled(code.number(), start);
       countersOrNull = null;
+      ClientTracking tracking = connection.senders().tracking();
+      if (timedOrNull != null && nanos >= tracking.slowNanos()) {
+        tracking
+            .slowLog()
+            .accept(
+                new ClientTracking.SlowRequest(
+                    sender.id(),
+                    "gRPC",
+                    timedOrNull.path(),
+                    keys,
+                    code.number(),
+                    requestBytes,
+                    sentBytes,
+                    nanos));
+      }
     }
   }
 
@@ -173,7 +218,7 @@ final class GrpcResponseWriter {
     ShortFrames frames = connection.shortFrames();
     boolean isShort = frames.fits(stream, encoded);
     countMessage();
-    server.counters().countSentBytes(length);
+    countSentBytes(length);
     if (isLast && isShort) {
       markEnded(Code.OK);
     }
@@ -234,7 +279,7 @@ final class GrpcResponseWriter {
         begun = true;
         write(HEAD, false);
       }
-      server.counters().countSentBytes(piece.get().remaining());
+      countSentBytes(piece.get().remaining());
       queued = true;
       write(Unpooled.wrappedBuffer(piece.get()), bodyOrNull::recordProgress)
           .addListener(

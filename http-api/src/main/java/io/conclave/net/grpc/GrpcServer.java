@@ -1,5 +1,7 @@
 package io.conclave.net.grpc;
 
+import io.conclave.net.clients.Client;
+import io.conclave.net.clients.SharedLimit;
 import io.conclave.net.http.OtherProtocol;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.wire.ByteBudget;
@@ -9,13 +11,18 @@ import io.conclave.net.wire.TransferBudget;
 import io.netty.channel.Channel;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 
 /** Serves gRPC on HTTP/2 connections, and holds the limits and budgets that they share. */
 public final class GrpcServer implements OtherProtocol {
   /** Maximum number of calls in progress, over all clients. Even an idle call uses memory. */
-  private static final int CALLS_MAX = 100_000;
+  public static final int CALLS_MAX = 100_000;
+
+  /**
+   * The short calls that even the largest holder may have beyond the limit. Probes and other
+   * programs may share its address.
+   */
+  private static final int SHORT_CALLS_ALLOWANCE = 100;
 
   /**
    * Time without a leader after which streams that require one are ended. etcd waits for three
@@ -23,7 +30,7 @@ public final class GrpcServer implements OtherProtocol {
    */
   private static final int SECONDS_WITHOUT_LEADER = 3;
 
-  private final AtomicInteger inProgress = new AtomicInteger();
+  private final SharedLimit inProgress;
   private final Set<GrpcCall> needLeader = ConcurrentHashMap.newKeySet();
   private final BooleanSupplier hasLeader;
   private int secondsWithoutLeader;
@@ -57,12 +64,14 @@ public final class GrpcServer implements OtherProtocol {
    */
   public GrpcServer(
       Calls calls,
+      SharedLimit inProgress,
       Limits limits,
       TransferBudget requestBudget,
       LongResponses longResponses,
       CallCounters counters,
       BooleanSupplier hasLeader) {
     this.calls = calls;
+    this.inProgress = inProgress;
     this.limits = limits;
     this.requestBudget = requestBudget;
     this.longResponses = longResponses;
@@ -75,16 +84,13 @@ public final class GrpcServer implements OtherProtocol {
     Http2ServerConnection.serve(channel, setup, codec -> new GrpcConnection(this, setup, codec));
   }
 
-  /**
-   * Counts a new call, and returns false if there are too many. {@link #callEnds} must follow in
-   * either case.
-   */
-  boolean callBegins() {
-    return inProgress.incrementAndGet() <= CALLS_MAX;
+  /** Counts a new call, or returns false if its client must not have another one. */
+  boolean callBegins(Client sender, Rpc<?, ?> method) {
+    return inProgress.take(sender, 1, CallTraits.waits(method) ? 0 : SHORT_CALLS_ALLOWANCE);
   }
 
-  void callEnds(GrpcCall call) {
-    inProgress.decrementAndGet();
+  void callEnds(GrpcCall call, Client sender) {
+    inProgress.release(sender, 1);
     needLeader.remove(call);
   }
 

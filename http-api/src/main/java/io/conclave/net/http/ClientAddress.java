@@ -35,11 +35,15 @@ public record ClientAddress(InetAddress address, String commonName, boolean isTl
    */
   public static ClientAddress of(Channel connection) {
     return new ClientAddress(
-        connection.remoteAddress() instanceof InetSocketAddress remote
-            ? remote.getAddress()
-            : InetAddress.getLoopbackAddress(),
+        addressOf(connection),
         ServerTls.commonName(connection),
         connection.pipeline().get(SslHandler.class) != null);
+  }
+
+  static InetAddress addressOf(Channel connection) {
+    return connection.remoteAddress() instanceof InetSocketAddress remote
+        ? remote.getAddress()
+        : InetAddress.getLoopbackAddress();
   }
 
   /**

@@ -1,6 +1,10 @@
 package io.conclave.net.http;
 
 import io.conclave.log.Causes;
+import io.conclave.net.clients.ClientConnection;
+import io.conclave.net.clients.ClientTracking;
+import io.conclave.net.clients.Limit;
+import io.conclave.net.clients.Slots;
 import io.conclave.net.tls.ServerTls;
 import io.conclave.net.transport.EventLoops;
 import io.conclave.net.transport.MemberThreads;
@@ -26,23 +30,17 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.apache.pekko.actor.Cancellable;
 import org.apache.pekko.actor.typed.ActorSystem;
-import org.apache.pekko.http.javadsl.model.HttpRequest;
-import org.apache.pekko.http.javadsl.model.HttpResponse;
-import org.apache.pekko.http.javadsl.model.headers.Connection;
 
 /**
  * A server for HTTP/1.1 and HTTP/2 on several URLs. A periodic sweep closes idle connections, so
- * they need no timers of their own. A connection beyond the limit gets an error response instead of
- * being left in the backlog.
+ * they need no timers of their own. A connection beyond the limit is not left in the backlog:
+ * {@link Slots} decides whether it is served or gets an error response.
  */
 public final class HttpServer {
   /** The liveness probe is answered even above the limit on connections. */
   public static final String LIVENESS_PATH = "/livez";
 
   private static final Duration SWEEP = Duration.ofSeconds(1);
-
-  /** How long an HTTP/2 connection beyond the limit stays open for its error responses. */
-  private static final Duration REFUSED_HTTP2 = Duration.ofSeconds(1);
 
   /**
    * Length of the kernel's accept queue, which it caps at {@code net.core.somaxconn}. After a
@@ -53,6 +51,9 @@ public final class HttpServer {
   private final HttpSettings settings;
   private final List<Service> services;
   private final Connections connections;
+  private final ClientTracking tracking;
+  private final Slots connectionSlots;
+  private final Slots streamSlots;
   private final EventLoops loops;
   private final List<Channel> listeners = new ArrayList<>();
   private final Cancellable sweep;
@@ -67,9 +68,19 @@ public final class HttpServer {
   public record Service(List<URI> urls, RequestHandler handler, Optional<OtherProtocol> grpc) {}
 
   private HttpServer(
-      ActorSystem<?> system, HttpSettings settings, List<Service> services, LongSupplier nanoTime) {
+      ActorSystem<?> system,
+      HttpSettings settings,
+      List<Service> services,
+      ClientTracking tracking,
+      LongSupplier nanoTime) {
     this.loops = MemberThreads.loops(system.classicSystem());
     this.settings = settings;
+    this.tracking = tracking;
+    int most = settings.connectionsMax();
+    this.connectionSlots =
+        new Slots(tracking.table(), Limit.CONNECTIONS, most, settings.spareConnections());
+    this.streamSlots =
+        new Slots(tracking.table(), Limit.HTTP2_REQUESTS, most, settings.spareConnections());
     this.services = List.copyOf(services);
     this.connections =
         new Connections(
@@ -82,7 +93,10 @@ public final class HttpServer {
             .scheduleAtFixedRate(
                 SWEEP,
                 SWEEP,
-                () -> connections.sweep(settings.idleTimeout()),
+                () -> {
+                  connections.sweep(settings.idleTimeout());
+                  tracking.table().sweep();
+                },
                 system.executionContext());
   }
 
@@ -95,7 +109,12 @@ public final class HttpServer {
       RequestHandler handler,
       Optional<OtherProtocol> grpc) {
     return start(
-        system, settings, List.of(new Service(urls, handler, grpc)), tls, System::nanoTime);
+        system,
+        settings,
+        List.of(new Service(urls, handler, grpc)),
+        tls,
+        ClientTracking.withoutUsers(),
+        System::nanoTime);
   }
 
   /**
@@ -111,8 +130,9 @@ public final class HttpServer {
       HttpSettings settings,
       List<Service> services,
       Optional<ServerTls> tls,
+      ClientTracking tracking,
       LongSupplier nanoTime) {
-    HttpServer server = new HttpServer(system, settings, services, nanoTime);
+    HttpServer server = new HttpServer(system, settings, services, tracking, nanoTime);
     CompletionStage<HttpServer> started = CompletableFuture.completedFuture(server);
     for (Service service : services) {
       for (URI url : service.urls()) {
@@ -201,40 +221,37 @@ public final class HttpServer {
   }
 
   private void accept(Channel channel, Consumer<Channel> secure, Service service, boolean http2) {
-    int open = connections();
-    Optional<Exchanges> exchanges = exchanges(channel, service, open);
-    if (EventLoops.isGone(channel) || exchanges.isEmpty()) {
+    if (EventLoops.isGone(channel)) {
       channel.close();
       return;
     }
     secure.accept(channel);
+    Runnable evict = () -> EventLoops.reset(channel);
+    var client =
+        new ClientConnection(
+            tracking,
+            ClientAddress.addressOf(channel),
+            owner -> Optional.of(connectionSlots.open(owner, evict)));
+    channel.closeFuture().addListener(closed -> client.close());
     if (http2) {
-      boolean isRefused = open >= settings.connectionsMax();
       channel
           .pipeline()
-          .addLast(new FirstBytes(upgraded -> acceptHttp2(upgraded, service, isRefused)));
+          .addLast(new FirstBytes(upgraded -> acceptHttp2(upgraded, service, client)));
     }
-    new HttpConnection(channel, exchanges.get(), connections).start();
+    var exchanges = new PekkoExchanges(service.handler(), channel, client, Optional.empty());
+    new HttpConnection(channel, exchanges, connections).start();
   }
 
-  /**
-   * A connection beyond the limit must still speak HTTP/2, because TLS may have negotiated it. It
-   * gets error responses, and is closed after a moment.
-   */
-  private void acceptHttp2(Channel channel, Service service, boolean isRefused) {
+  private void acceptHttp2(Channel channel, Service service, ClientConnection client) {
     connections.addHttp2(channel);
-    int floor = isRefused ? settings.connectionsMax() : 0;
     var setup =
         new Http2Setup(
             settings.http2(),
             connections,
-            () -> exchanges(channel, service, Math.max(floor, connections.streams())),
+            client,
+            () -> streamHandler(channel, service, client),
             () -> true);
-    if (isRefused) {
-      Runnable close = channel::close;
-      channel.eventLoop().schedule(close, REFUSED_HTTP2.toMillis(), TimeUnit.MILLISECONDS);
-    }
-    if (service.grpc().isPresent() && !isRefused) {
+    if (service.grpc().isPresent()) {
       service.grpc().get().accept(channel, setup);
     } else {
       Http2ServerConnection.serve(channel, setup);
@@ -242,15 +259,14 @@ public final class HttpServer {
   }
 
   /**
-   * Returns the handler for a connection or stream, or empty if there are too many even to refuse.
-   *
-   * @param open the number of other connections, or of other streams
+   * Returns the handler for a stream, or empty if there are too many even to refuse. That bounds
+   * the streams that have no slot, because they are malformed or not dispatched yet.
    */
-  private Optional<Exchanges> exchanges(Channel channel, Service service, int open) {
-    int most = settings.connectionsMax();
-    RequestHandler handler = open < most ? service.handler() : new Refusal(most, service.handler());
-    return open < most + settings.refusedMax()
-        ? Optional.of(new PekkoExchanges(handler, channel))
+  private Optional<Exchanges> streamHandler(
+      Channel channel, Service service, ClientConnection client) {
+    return connections.streams() < settings.connectionsMax() + 2 * settings.spareConnections()
+        ? Optional.of(
+            new PekkoExchanges(service.handler(), channel, client, Optional.of(streamSlots)))
         : Optional.empty();
   }
 
@@ -262,22 +278,6 @@ public final class HttpServer {
   private static String host(URI url) {
     String host = url.getHost();
     return host.startsWith("[") ? host.substring(1, host.length() - 1) : host;
-  }
-
-  /**
-   * Responds with 503 to a request on a connection or stream beyond the limit. The liveness probe
-   * is still served, so that an overloaded process is not reported as dead.
-   */
-  private record Refusal(int connectionsMax, RequestHandler handler) implements RequestHandler {
-    @Override
-    public CompletionStage<HttpResponse> handle(HttpRequest request, RequestTarget target) {
-      if (target.pathText().equals(LIVENESS_PATH)) {
-        return handler.handle(request, target);
-      }
-      String text = "too many connections, the limit is " + connectionsMax + "\n";
-      return Responses.now(
-          Responses.of(503, Responses.TEXT, text).addHeader(Connection.create("close")));
-    }
   }
 
   /** Thrown when the server cannot listen on a URL. */

@@ -1,6 +1,8 @@
 package io.conclave.net.http;
 
 import com.typesafe.config.Config;
+import io.conclave.net.clients.Limit;
+import io.conclave.net.clients.SharedLimit;
 import io.conclave.net.wire.Http2Limits;
 import io.conclave.raft.core.Sizes;
 import io.conclave.settings.InvalidSettings;
@@ -14,6 +16,8 @@ import java.util.List;
  * reference.conf}.
  *
  * @param connectionsMax maximum number of open connections of one server
+ * @param spareConnections how many more may be open, for smaller clients, probes and error
+ *     responses
  * @param idleTimeout time after which a connection without a request is closed
  * @param stopGrace time that requests in progress get to finish when the server stops
  * @param http2 the limits of each HTTP/2 connection
@@ -39,6 +43,7 @@ import java.util.List;
  */
 public record HttpSettings(
     int connectionsMax,
+    int spareConnections,
     Duration idleTimeout,
     Duration stopGrace,
     Http2Limits http2,
@@ -79,9 +84,11 @@ public record HttpSettings(
     int formBytesMax = (int) reader.bytes("form-bytes-max", 1, Sizes.VALUE_MAX);
     Duration idleTimeout = reader.duration("idle-timeout", Duration.ofSeconds(1), LONGEST);
     Duration stopGrace = reader.duration("stop-grace", Duration.ZERO, Duration.ofMinutes(1));
+    int connectionsMax = reader.integer("connections-max", 1, 1_000_000);
     HttpSettings settings =
         new HttpSettings(
-            reader.integer("connections-max", 1, 1_000_000),
+            connectionsMax,
+            (int) SharedLimit.usualReserve(Limit.CONNECTIONS, connectionsMax),
             idleTimeout,
             stopGrace,
             new Http2Limits(
@@ -89,7 +96,7 @@ public record HttpSettings(
                 pingTime(reader, "ping-interval", idleTimeout),
                 pingTime(reader, "ping-timeout", idleTimeout),
                 stopGrace),
-            reader.duration("slow-request", Duration.ofMillis(1), LONGEST),
+            reader.duration("slow-request", Duration.ofNanos(1), LONGEST),
             formBytesMax,
             (int) reader.bytes("pekko-server.parsing.max-header-value-length", 1, 64 << 10),
             reader.bytesOrShare("heads-bytes-max", 1, 1L << 40),
@@ -120,13 +127,15 @@ public record HttpSettings(
 
   /**
    * Returns a copy whose connection limit fits into {@code descriptors} file descriptors, including
-   * the connections that are accepted only to be refused.
+   * the spare connections.
    */
   public HttpSettings within(int descriptors) {
     long fitting = Math.max(descriptors * (long) REFUSED_PART / (REFUSED_PART + 1), 1);
     fitting = Math.max(fitting, (long) descriptors - REFUSED_MAX);
+    int most = (int) Math.min(connectionsMax, fitting);
     return new HttpSettings(
-        (int) Math.min(connectionsMax, fitting),
+        most,
+        Math.clamp(descriptors - most, 1, spareConnections),
         idleTimeout,
         stopGrace,
         http2,
@@ -154,10 +163,5 @@ public record HttpSettings(
   /** The limit on any request message of the v3 API. */
   public int messageBytesMax() {
     return Math.min(formBytesMax, v3Api.messageBytesMax());
-  }
-
-  /** Returns how many connections beyond the limit still get an error response before closing. */
-  int refusedMax() {
-    return Math.clamp(connectionsMax / REFUSED_PART, 1, REFUSED_MAX);
   }
 }

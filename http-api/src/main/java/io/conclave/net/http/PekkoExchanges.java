@@ -1,8 +1,13 @@
 package io.conclave.net.http;
 
+import io.conclave.net.clients.Client;
+import io.conclave.net.clients.ClientConnection;
+import io.conclave.net.clients.ClientRequest;
+import io.conclave.net.clients.Slots;
 import io.conclave.net.wire.Exchange;
 import io.conclave.net.wire.Exchanges;
 import io.conclave.net.wire.Head;
+import io.conclave.net.wire.PendingBody;
 import io.conclave.net.wire.Response;
 import io.conclave.net.wire.StreamedBody;
 import io.netty.channel.Channel;
@@ -49,6 +54,9 @@ final class PekkoExchanges implements Exchanges {
 
   private final RequestHandler handler;
   private final Channel channel;
+  private final ClientConnection client;
+  private final ClientRequest account;
+  private final Optional<Slots> streams;
   private final ClientGone clientGone = new ClientGone();
 
   /**
@@ -58,14 +66,23 @@ final class PekkoExchanges implements Exchanges {
   private Optional<HttpRequest> template = Optional.empty();
 
   private String templateHost = "";
+  private Optional<Slots.Slot> streamSlot = Optional.empty();
 
-  PekkoExchanges(RequestHandler handler, Channel channel) {
+  /**
+   * @param streams the limit on requests, if this serves an HTTP/2 stream
+   */
+  PekkoExchanges(
+      RequestHandler handler, Channel channel, ClientConnection client, Optional<Slots> streams) {
     this.handler = handler;
     this.channel = channel;
+    this.client = client;
+    this.streams = streams;
+    this.account = new ClientRequest(client);
   }
 
   @Override
   public void clientGone() {
+    streamSlot.ifPresent(Slots.Slot::close);
     clientGone.notifyDisconnected();
   }
 
@@ -77,19 +94,57 @@ final class PekkoExchanges implements Exchanges {
       return;
     }
     HttpRequest request = request(head, body, exchange);
-    CompletionStage<HttpResponse> pending = handle(request, target.get());
+    account.begin(head.method(), target.get().path(), head.target().length() + body.length);
+    if (streams.isPresent()) {
+      streamSlot = Optional.of(streams.get().open(account.sender(), exchange::cut));
+      account.setSlot(streamSlot.get());
+    }
+    boolean isAdmitted =
+        client.isAdmitted() && (streamSlot.isEmpty() || streamSlot.get().isAdmitted());
+    CompletionStage<HttpResponse> pending =
+        isAdmitted || ProbeRequests.includes(head.method(), target.get().pathText())
+            ? handle(request, target.get())
+            : handleBeyondLimit(request, target.get());
     if (pending instanceof CompletableFuture<HttpResponse> done
         && done.state() == CompletableFuture.State.SUCCESS) {
-      exchange.respond(new ResponseAdapter(done.resultNow()));
+      exchange.respond(new CountedResponse(done.resultNow()));
     } else {
       pending.whenComplete(
           (response, failure) -> {
             clientGone.clearCallback();
             exchange.respond(
-                new ResponseAdapter(
+                new CountedResponse(
                     failure == null ? response : Responses.failed(request, failure)));
           });
     }
+  }
+
+  /**
+   * Finds out who sent the request, and responds with 503 unless that client may use the reserve.
+   */
+  private CompletionStage<HttpResponse> handleBeyondLimit(
+      HttpRequest request, RequestTarget target) {
+    return client
+        .tracking()
+        .users()
+        .identify(request)
+        .handleAsync(
+            (identified, failure) ->
+                refusal(account.sender())
+                    .map(PekkoExchanges::refused)
+                    .orElseGet(() -> handle(request, target)),
+            channel.eventLoop())
+        .thenCompose(response -> response);
+  }
+
+  private Optional<String> refusal(Client sender) {
+    return client
+        .refusal(sender)
+        .or(() -> streamSlot.filter(slot -> !slot.admit(sender)).map(Slots.Slot::refusal));
+  }
+
+  private static CompletionStage<HttpResponse> refused(String why) {
+    return Responses.now(Responses.of(503, Responses.TEXT, why + "\n").addHeader(CLOSE));
   }
 
   private CompletionStage<HttpResponse> handle(HttpRequest request, RequestTarget target) {
@@ -104,10 +159,13 @@ final class PekkoExchanges implements Exchanges {
     if (template.isEmpty() || !templateHost.equals(head.host())) {
       templateHost = head.host();
       HttpRequest get = HttpRequest.create().addHeader(RawHeader.create("Host", templateHost));
+      ClientAddress address = ClientAddress.ofHttp(channel);
+      client.setCertificate(address.commonName());
       template =
           Optional.of(
-              ClientAddress.ofHttp(channel)
+              address
                   .attachTo(get)
+                  .addAttribute(ClientRequest.KEY, account)
                   .addAttribute(ClientGone.KEY, clientGone)
                   .addAttribute(RequestHandler.EVENT_LOOP, channel.eventLoop()));
     }
@@ -125,7 +183,7 @@ final class PekkoExchanges implements Exchanges {
     }
     return exchange.bodyBytes() == 0
         ? request
-        : request.addAttribute(RequestBodies.PENDING_BODY, exchange);
+        : request.addAttribute(RequestBodies.PENDING_BODY, new CountedBody(exchange, account));
   }
 
   private static HttpMethod method(String name) {
@@ -133,8 +191,62 @@ final class PekkoExchanges implements Exchanges {
     return known != null ? known : org.apache.pekko.http.scaladsl.model.HttpMethod.custom(name);
   }
 
+  /** A request body that counts for its client as it arrives. */
+  private record CountedBody(PendingBody body, ClientRequest account) implements PendingBody {
+    @Override
+    public long bodyBytes() {
+      return body.bodyBytes();
+    }
+
+    @Override
+    public void read(Exchange.BodyReader reader) {
+      body.read(
+          new Exchange.BodyReader() {
+            @Override
+            public boolean add(byte[] bytes, int from, int count) {
+              account.countReceivedBytes(count);
+              return reader.add(bytes, from, count);
+            }
+
+            @Override
+            public void end() {
+              reader.end();
+            }
+
+            @Override
+            public void broken() {
+              reader.broken();
+            }
+          });
+    }
+  }
+
+  /** A response that counts for its client, and ends the request's account. */
+  private final class CountedResponse extends ResponseAdapter {
+    CountedResponse(HttpResponse response) {
+      super(response);
+    }
+
+    @Override
+    public void onWritten(int bytes) {
+      account.countSentBytes(bytes);
+    }
+
+    @Override
+    public void onFinished() {
+      super.onFinished();
+      account.end(status());
+    }
+  }
+
   /** Adapts a route's response to the interface through which the connection sends it. */
-  record ResponseAdapter(HttpResponse response) implements Response {
+  static class ResponseAdapter implements Response {
+    private final HttpResponse response;
+
+    ResponseAdapter(HttpResponse response) {
+      this.response = response;
+    }
+
     @Override
     public int status() {
       return response.status().intValue();

@@ -118,6 +118,7 @@ final class Http2ResponseWriter {
       int count = Math.min(rest.remaining(), ResponseWriter.PIECE_BYTES_MAX);
       ByteBuf piece = Unpooled.wrappedBuffer(rest.slice(rest.position(), count));
       rest.position(rest.position() + count);
+      response.get().onWritten(count);
       write(piece, streamed.isEmpty() && !rest.hasRemaining());
     } else if (streamed.isPresent() && streamed.get().state() == StreamedBody.State.BROKEN) {
       exchange.cut(); // also frees a pending write, whose memory may be needed

@@ -36,6 +36,9 @@ public interface Response {
    */
   default void onBlocked(int bytes, Runnable cut) {}
 
+  /** Called for each part of the body that is passed to the connection. */
+  default void onWritten(int bytes) {}
+
   /** Called when the kernel has accepted the last byte, or the response will never be sent. */
   void onFinished();
 

@@ -196,6 +196,9 @@ final class ResponseWriter {
   }
 
   private ByteBuf take(ByteBuf piece, int count) {
+    if (response.isPresent()) {
+      response.get().onWritten(count);
+    }
     int end = rest.limit();
     piece.writeBytes(rest.limit(rest.position() + count));
     rest.limit(end);

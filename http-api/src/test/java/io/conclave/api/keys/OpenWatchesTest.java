@@ -15,12 +15,13 @@ import io.conclave.keyspace.command.KeyEvent;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.key.Ttl;
 import io.conclave.keyspace.state.KeySpace;
+import io.conclave.net.clients.ClientRequest;
+import io.conclave.net.clients.ClientTable;
 import io.conclave.raft.core.Stamp;
 import io.conclave.reading.ReadThreads;
 import io.conclave.watch.EventLog;
 import io.conclave.watch.WatchFeed;
 import io.conclave.watch.WatchQuery;
-import io.conclave.watch.WatchSettings;
 import io.conclave.watch.WatchStats;
 import io.conclave.watch.WatcherHub;
 import java.util.List;
@@ -31,6 +32,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.util.ByteString;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
@@ -62,10 +64,17 @@ final class OpenWatchesTest {
   private final Published<WatchStats> stats = new Published<>(WatchStats.NONE);
   private final EventLog log = new EventLog(EVENTS_MAX, 40 << 20);
   private final ActorRef<WatcherHub.Command> hub =
-      KIT.spawn(WatcherHub.create(new WatchSettings(100, EVENTS_MAX), tree::get, stats::set, log));
+      KIT.spawn(WatcherHub.create(tree::get, stats::set, log));
   private final WatchFeed feed = new WatchFeed(hub, log);
   private final OpenWatches watches =
-      new OpenWatches(hub.narrow(), stats::get, EVENTS_MAX, TEXT_BYTES_MAX, new ReadThreads(2));
+      new OpenWatches(
+          hub.narrow(),
+          stats::get,
+          new ClientTable(System::nanoTime),
+          100,
+          EVENTS_MAX,
+          TEXT_BYTES_MAX,
+          new ReadThreads(2));
   private final AtomicBoolean allowed = new AtomicBoolean(true);
 
   @AfterAll
@@ -203,7 +212,10 @@ final class OpenWatchesTest {
 
   private Opened request(String key, long waitIndex) {
     var query = new WatchQuery(KeyPath.of(key), false, false, true, waitIndex);
-    return watches.open(query, INDEXES, allowed::get, KIT.scheduler()).toCompletableFuture().join();
+    return watches
+        .open(ClientRequest.of(HttpRequest.create()), query, INDEXES, allowed::get, KIT.scheduler())
+        .toCompletableFuture()
+        .join();
   }
 
   private void set(String key, int valueBytes) {

@@ -107,7 +107,8 @@ final class Http2Test {
       assertEquals("503", client.put("/v2/keys/a").status()); // its stream stays open
       try (var second = new Http2Client(server.clientPort());
           var beyond = new Http2Client(server.clientPort())) {
-        assertThrows(EOFException.class, () -> beyond.readUntil(() -> false));
+        assertEquals("503", beyond.get("/version").status());
+        assertEquals("200", beyond.get("/livez").status());
         assertEquals("200", second.get("/livez").status());
       }
     }

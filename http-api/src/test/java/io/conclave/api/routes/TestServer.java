@@ -20,6 +20,8 @@ import io.conclave.member.MemberAccess;
 import io.conclave.member.MemberView;
 import io.conclave.member.Publications;
 import io.conclave.metrics.Metrics;
+import io.conclave.net.clients.ClientReport;
+import io.conclave.net.clients.ClientTracking;
 import io.conclave.net.http.HttpServer;
 import io.conclave.net.http.HttpSettings;
 import io.conclave.net.http.OtherProtocol;
@@ -29,7 +31,6 @@ import io.conclave.raft.core.Role;
 import io.conclave.watch.EventLog;
 import io.conclave.watch.WatchFeed;
 import io.conclave.watch.WatchRequest;
-import io.conclave.watch.WatchSettings;
 import io.conclave.watch.WatchStats;
 import io.conclave.watch.WatcherHub;
 import java.io.IOException;
@@ -79,10 +80,7 @@ public final class TestServer implements AutoCloseable {
             KeySpace.initial(KeySpace.HISTORY_MAX_DEFAULT));
     var stats = new Published<>(WatchStats.NONE);
     var eventLog = new EventLog(100_000, config.getBytes("conclave.http.watch-bytes-max"));
-    var hub =
-        kit.spawn(
-            WatcherHub.create(
-                WatchSettings.from(config), published.tree()::get, stats::set, eventLog));
+    var hub = kit.spawn(WatcherHub.create(published.tree()::get, stats::set, eventLog));
     gateways =
         new MemberGateways(
             published,
@@ -116,9 +114,12 @@ public final class TestServer implements AutoCloseable {
                 nanoTime),
             nanoTime);
     var handlers = new RootHandlers(kit.system(), settings, gateways, apis);
-    client = start(settings, clientPort, handlers.clients(), apis.grpc());
-    monitoring = start(settings, 0, handlers.monitoring(), Optional.empty());
-    peer = start(settings, peerPort, handlers.peers(), Optional.empty());
+    client = start(settings, clientPort, handlers.clients(), apis.grpc(), apis.tracking());
+    monitoring =
+        start(settings, 0, handlers.monitoring(), Optional.empty(), ClientTracking.withoutUsers());
+    peer =
+        start(
+            settings, peerPort, handlers.peers(), Optional.empty(), ClientTracking.withoutUsers());
     kit.spawn(
         ApplyingMember.create(
             access,
@@ -196,6 +197,10 @@ public final class TestServer implements AutoCloseable {
     return levels;
   }
 
+  public ClientReport clients() {
+    return apis.clients.report();
+  }
+
   public HttpServer client() {
     return client;
   }
@@ -267,7 +272,11 @@ public final class TestServer implements AutoCloseable {
   }
 
   private HttpServer start(
-      HttpSettings settings, int port, RequestHandler handler, Optional<OtherProtocol> other) {
+      HttpSettings settings,
+      int port,
+      RequestHandler handler,
+      Optional<OtherProtocol> other,
+      ClientTracking tracking) {
     return HttpServer.start(
             kit.system(),
             settings,
@@ -275,6 +284,7 @@ public final class TestServer implements AutoCloseable {
                 new HttpServer.Service(
                     List.of(URI.create("http://127.0.0.1:" + port)), handler, other)),
             Optional.empty(),
+            tracking,
             nanoTime)
         .toCompletableFuture()
         .join();

@@ -7,6 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.metrics.GrpcMetrics;
+import io.conclave.net.clients.ClientConnection;
+import io.conclave.net.clients.ClientTable;
+import io.conclave.net.clients.ClientTracking;
+import io.conclave.net.clients.Limit;
 import io.conclave.net.grpc.Status.Code;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.transport.EventLoops;
@@ -21,6 +25,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import io.netty.handler.codec.http2.Http2Settings;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -65,13 +70,20 @@ final class StreamedCallTest {
     server =
         new GrpcServer(
             new Counting(),
+            new ClientTable(System::nanoTime).newLimit(Limit.CALLS, GrpcServer.CALLS_MAX),
             new GrpcServer.Limits(1 << 20, ReadLimits.VALUES_MAX),
             new TransferBudget(1 << 20, minute, System::nanoTime),
             new LongResponses(answers, () -> KeySpace.initial(1), 1 << 20, new ReadThreads(2)),
             new CallCounters(new GrpcMetrics(new PrometheusRegistry()), false),
             hasLeader::get);
     var limits = new Http2Limits(Http2Limits.STREAMS_MAX, minute, minute, Duration.ofMinutes(10));
-    var setup = new Http2Setup(limits, connections, Optional::empty, () -> true);
+    var setup =
+        new Http2Setup(
+            limits,
+            connections,
+            new ClientConnection(ClientTracking.withoutUsers(), InetAddress.getLoopbackAddress()),
+            Optional::empty,
+            () -> true);
     Channel listener =
         loops
             .listen(

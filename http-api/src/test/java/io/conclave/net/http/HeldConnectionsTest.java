@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.net.clients.ClientConnection;
+import io.conclave.net.clients.ClientTracking;
 import io.conclave.net.wire.Connections;
 import io.conclave.net.wire.Http2Limits;
 import io.conclave.net.wire.Http2Setup;
@@ -20,6 +22,7 @@ import io.netty.handler.codec.http2.Http2CodecUtil;
 import io.netty.handler.codec.http2.Http2Flags;
 import io.netty.handler.codec.http2.Http2FrameTypes;
 import io.netty.handler.codec.http2.Http2Headers;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -49,7 +52,14 @@ final class HeldConnectionsTest {
     client.freezeTime();
     connections.addHttp2(client);
     var limits = new Http2Limits(1, TIMEOUT, TIMEOUT, TIMEOUT);
-    held.accept(client, new Http2Setup(limits, connections, Optional::empty, () -> true));
+    held.accept(
+        client,
+        new Http2Setup(
+            limits,
+            connections,
+            new ClientConnection(ClientTracking.withoutUsers(), InetAddress.getLoopbackAddress()),
+            Optional::empty,
+            () -> true));
     for (String part : sent) {
       client.writeInbound(Unpooled.copiedBuffer(part, US_ASCII));
     }

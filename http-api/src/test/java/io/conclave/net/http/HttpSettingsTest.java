@@ -17,7 +17,7 @@ final class HttpSettingsTest {
   @ValueSource(ints = {8, 9, 100, 1000, 2303, 2304, 2305, 20_000, 20_255})
   void connectionsAndRefusalsFillWhatDescriptorsAllow(int descriptors) {
     HttpSettings settings = WANTED.within(descriptors);
-    int unused = descriptors - settings.connectionsMax() - settings.refusedMax();
+    int unused = descriptors - settings.connectionsMax() - settings.spareConnections();
     assertEquals(0, unused, 1, settings::toString);
     assertEquals(WANTED.formBytesMax(), settings.formBytesMax());
   }
@@ -25,8 +25,9 @@ final class HttpSettingsTest {
   @Test
   void enoughDescriptorsChangeNothing() {
     assertEquals(20_000, WANTED.connectionsMax());
-    assertEquals(256, WANTED.refusedMax());
-    assertEquals(WANTED, WANTED.within(20_256));
+    assertEquals(2500, WANTED.spareConnections());
+    assertEquals(WANTED, WANTED.within(22_500));
+    assertEquals(20_000, WANTED.within(20_256).connectionsMax());
     assertEquals(WANTED, WANTED.within(Integer.MAX_VALUE));
   }
 

@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.net.clients.ClientConnection;
+import io.conclave.net.clients.ClientTracking;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
@@ -15,6 +17,7 @@ import io.netty.handler.codec.http2.Http2CodecUtil;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2Flags;
 import io.netty.handler.codec.http2.Http2FrameTypes;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
@@ -49,7 +52,13 @@ final class Http2MemoryTest {
     var limits = new Http2Limits(Http2Limits.STREAMS_MAX, MINUTE, MINUTE, MINUTE);
     var shared = new Connections(budget, 1024, false);
     Http2ServerConnection.serve(
-        channel, new Http2Setup(limits, shared, () -> Optional.of(new Waiting()), () -> true));
+        channel,
+        new Http2Setup(
+            limits,
+            shared,
+            new ClientConnection(ClientTracking.withoutUsers(), InetAddress.getLoopbackAddress()),
+            () -> Optional.of(new Waiting()),
+            () -> true));
     channel.writeInbound(Http2CodecUtil.connectionPrefaceBuf());
     send(Http2FrameTypes.SETTINGS, 0, 0, Unpooled.EMPTY_BUFFER);
   }

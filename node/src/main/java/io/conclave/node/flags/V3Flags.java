@@ -49,8 +49,8 @@ public final class V3Flags {
     if (values.isGiven(slow)
         && !values.text(slow).isEmpty()
         && values.duration(slow).isPositive()) {
-      long millis = Math.clamp(values.duration(slow).toMillis(), 1, Duration.ofDays(1).toMillis());
-      settings.put("conclave.http.slow-request", Duration.ofMillis(millis));
+      long nanos = Math.min(values.duration(slow).toNanos(), Duration.ofDays(1).toNanos());
+      settings.put("conclave.http.slow-request", nanos + " ns");
     }
     if (values.isGiven(Flag.ENABLE_GRPC_GATEWAY)) {
       settings.put("conclave.http.gateway", values.isOn(Flag.ENABLE_GRPC_GATEWAY));

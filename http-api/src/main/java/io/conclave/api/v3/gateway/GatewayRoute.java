@@ -4,7 +4,9 @@ import io.conclave.api.EtcdVersion;
 import io.conclave.base.Bytes;
 import io.conclave.json.JsonBytes;
 import io.conclave.metrics.GrpcMetrics;
+import io.conclave.net.clients.ClientRequest;
 import io.conclave.net.grpc.CallCounters;
+import io.conclave.net.grpc.CallTraits;
 import io.conclave.net.grpc.Calls;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.EtcdError;
@@ -38,7 +40,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
-import org.apache.pekko.http.javadsl.model.HttpHeader;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 
@@ -129,14 +130,20 @@ public final class GatewayRoute {
     if (request.getHeader("X-Forwarded-For").isPresent()) {
       client = client.withoutName();
     }
-    String token =
-        request
-            .getHeader(Header.METADATA_TOKEN.title())
-            .or(() -> request.getHeader(Header.AUTHORIZATION.title()))
-            .or(() -> request.getHeader(Header.METADATA_AUTHORIZATION.title()))
-            .map(HttpHeader::value)
-            .orElse("");
-    return new Credentials(token, client, ClientGone.of(request));
+    String token = token(request);
+    ClientRequest account = ClientRequest.of(request);
+    account.setToken(token);
+    return new Credentials(token, client, account.sender(), ClientGone.of(request));
+  }
+
+  /** Returns the token of a request, or "" if it has none. */
+  public static String token(HttpRequest request) {
+    return request
+        .getHeader(Header.METADATA_TOKEN.title())
+        .or(() -> request.getHeader(Header.AUTHORIZATION.title()))
+        .or(() -> request.getHeader(Header.METADATA_AUTHORIZATION.title()))
+        .map(header -> Credentials.tokenOf(header.value()))
+        .orElse("");
   }
 
   private static boolean needsLeader(HttpRequest request) {
@@ -157,6 +164,11 @@ public final class GatewayRoute {
     }
     if (body.get().length() > JSON_GROWTH * requestBytesMax) {
       return tooLarge();
+    }
+    if (CallTraits.waits(call)) {
+      ClientRequest account = ClientRequest.of(request);
+      account.setToken(token(request));
+      account.markWaiting();
     }
     ReadLimits reading = limits.forRequest();
     boolean awaitsReply = false;
@@ -188,6 +200,7 @@ public final class GatewayRoute {
   }
 
   private CompletionStage<Reply> handleCounted(Rpc<?, ?> call, Message request, HttpRequest http) {
+    ClientRequest.of(http).setKeys(CallTraits.keys(request));
     GrpcMetrics.Method method = counters.of(call);
     long start = method.started();
     method.received();

@@ -1,6 +1,7 @@
 package io.conclave.api.v3.gateway;
 
 import io.conclave.base.Bytes;
+import io.conclave.net.clients.ClientRequest;
 import io.conclave.net.grpc.MalformedMessage;
 import io.conclave.net.grpc.MessageJson;
 import io.conclave.net.grpc.Rpc;
@@ -112,6 +113,9 @@ final class GatewaySocket implements WebSocket.Endpoint {
       request = request.removeHeader(name).addHeader(RawHeader.create(name, bearer.group(1)));
       head = head.addHeader(RawHeader.create(Header.WEBSOCKET_PROTOCOL.title(), "Bearer"));
     }
+    ClientRequest account = ClientRequest.of(request);
+    account.setToken(GatewayRoute.token(request));
+    account.markWaiting();
     var socket =
         new WebSocket(new GatewaySocket(call, request, gateway, json), budget, messageBytesMax);
     return Responses.streamed(head, ContentTypes.NO_CONTENT_TYPE, socket);
@@ -137,6 +141,7 @@ final class GatewaySocket implements WebSocket.Endpoint {
     if (readerGone) {
       return Optional.empty();
     }
+    ClientRequest.of(request).sender().countRequest(message.length());
     if (!called) {
       called = true;
       gateway
