@@ -74,6 +74,7 @@ public final class CommandCodec {
   private static final int REPORT_STATE = 24;
   private static final int FETCH_STATE = 25;
   private static final int SET_QUOTA = 26;
+  private static final int REVOKE_UNUSED = 27;
 
   /** Flags of {@link #WITH_CALLER}. */
   private static final int SLASH = 1;
@@ -150,12 +151,10 @@ public final class CommandCodec {
           begin(CommandVersion.LEASE, GRANT, 0).writeLong(lease).writeVarint(seconds).finish();
       case Command.Revoke(long lease) ->
           begin(CommandVersion.LEASE, REVOKE, 0).writeLong(lease).finish();
-      case Command.KeepAlive(List<Long> leases) -> {
-        BinaryWriter out = begin(CommandVersion.LEASE, KEEP_ALIVE, Long.BYTES * leases.size());
-        out.writeVarint(leases.size());
-        leases.forEach(out::writeLong);
-        yield out.finish();
-      }
+      case Command.KeepAlive(List<Long> leases) ->
+          encodeLeases(CommandVersion.LEASE, KEEP_ALIVE, leases);
+      case Command.RevokeUnused(List<Long> leases) ->
+          encodeLeases(CommandVersion.REVOKE_UNUSED, REVOKE_UNUSED, leases);
       case Command.RaiseVersion(int version) ->
           begin(version, RAISE_VERSION, 0).writeByte(version).finish();
       case Command.ExpireLeases(LeaseClock clock) -> {
@@ -187,6 +186,13 @@ public final class CommandCodec {
       case Command.Compact(long revision) ->
           begin(CommandVersion.LEASE, COMPACT, 0).writeVarint(revision).finish();
     };
+  }
+
+  private static Bytes encodeLeases(CommandVersion version, int kind, List<Long> leases) {
+    BinaryWriter out = begin(version, kind, Long.BYTES * leases.size());
+    out.writeVarint(leases.size());
+    leases.forEach(out::writeLong);
+    return out.finish();
   }
 
   private static Bytes encodeWithCaller(Command.WithCaller withCaller) {
@@ -301,7 +307,8 @@ public final class CommandCodec {
     int kind = command.length() > 1 ? command.at(1) : 0;
     return (kind >= SET && kind <= COMPARE_AND_DELETE)
         || (kind >= CHANGE_AUTH && kind <= REVOKE)
-        || kind == SET_QUOTA;
+        || kind == SET_QUOTA
+        || kind == REVOKE_UNUSED;
   }
 
   private static int versionOf(Bytes command) {
@@ -360,6 +367,8 @@ public final class CommandCodec {
       case OPERATE -> new Command.Operate(OperationCodec.read(in));
       case GRANT -> new Command.Grant(in.readLong(), in.readNatural());
       case REVOKE -> new Command.Revoke(in.readLong());
+      case REVOKE_UNUSED ->
+          new Command.RevokeUnused(in.readList(Long.BYTES, BinaryReader::readLong));
       case KEEP_ALIVE -> new Command.KeepAlive(in.readList(Long.BYTES, BinaryReader::readLong));
       case RAISE_VERSION -> new Command.RaiseVersion(in.readByte());
       case EXPIRE_LEASES -> new Command.ExpireLeases(StoredParts.readLeaseClock(in));

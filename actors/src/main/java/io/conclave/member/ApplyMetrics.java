@@ -50,6 +50,7 @@ final class ApplyMetrics implements AppliedTree.Observer {
       case Outcome.Operated operated -> operations.count(operated.result());
       case Outcome.Renewed renewed when isLeader() ->
           metrics.v3.leasesRenewed.add(renewed.seconds().stream().filter(ttl -> ttl > 0).count());
+      case Outcome.Pruned pruned -> countRevoked(pruned.leases());
       case Outcome.Done done -> countLeaseChange(command);
       default -> {}
     }
@@ -63,12 +64,14 @@ final class ApplyMetrics implements AppliedTree.Observer {
         metrics.v3.leasesGranted.increment();
         metrics.v3.leaseTtls.observe(grant.seconds());
       }
-      case Command.Revoke revoke -> {
-        expectedLeases--;
-        metrics.v3.leasesRevoked.increment();
-      }
+      case Command.Revoke revoke -> countRevoked(1);
       default -> {}
     }
+  }
+
+  private void countRevoked(int leases) {
+    expectedLeases -= leases;
+    metrics.v3.leasesRevoked.add(leases);
   }
 
   @Override

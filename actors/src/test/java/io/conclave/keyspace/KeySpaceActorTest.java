@@ -294,6 +294,7 @@ final class KeySpaceActorTest {
           case Outcome.Renewed renewed -> "renewed " + renewed.seconds();
           case Outcome.AuthChanged(var result) -> "auth " + result;
           case Outcome.OverQuota over -> "over quota";
+          case Outcome.Pruned pruned -> "pruned";
           case Outcome.Forbidden() -> "forbidden";
         };
     told.add(position + " " + what);

@@ -126,6 +126,13 @@ public sealed interface Command {
   /** Ends a lease, and deletes its keys. */
   record Revoke(long lease) implements Command {}
 
+  /** Ends those of the leases that have no keys when the command is applied. */
+  record RevokeUnused(List<Long> leases) implements Command {
+    public RevokeUnused {
+      leases = List.copyOf(leases);
+    }
+  }
+
   /** Renews leases. It batches all renewals that arrived while the previous batch was in flight. */
   record KeepAlive(List<Long> leases) implements Command {
     /** The most leases that members put into one entry: some milliseconds of work to apply. */

@@ -45,7 +45,9 @@ public enum CommandVersion {
   /** All members serve what etcd 3.6 and 3.7 added. */
   ETCD_3_7(10),
   /** {@link Command.SetQuota}. */
-  PREFIX_QUOTA(11);
+  PREFIX_QUOTA(11),
+  /** {@link Command.RevokeUnused}. */
+  REVOKE_UNUSED(11);
 
   /** The first command version that has this command or rule. */
   public final int number;

@@ -45,6 +45,9 @@ public sealed interface Outcome {
     }
   }
 
+  /** A {@link Command.RevokeUnused} has ended this many leases. */
+  record Pruned(int leases, long revision) implements Outcome {}
+
   /** The reason why a v3 command was rejected; nothing changed. */
   enum Rejected implements Outcome {
     /** A put should keep the value or lease of a key that does not exist. */

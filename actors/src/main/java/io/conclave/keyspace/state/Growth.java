@@ -69,6 +69,7 @@ final class Growth {
       case Command.Operate(KeyOperation operation) -> of(operation);
       case Command.Grant grant -> countsLeases ? HeapBytes.LEASE_BYTES : 0;
       case Command.Revoke revoke -> 0;
+      case Command.RevokeUnused revoke -> 0;
       case Command.KeepAlive renewal -> 0;
       case Command.Delete delete -> 0;
       case Command.CompareAndDelete delete -> 0;

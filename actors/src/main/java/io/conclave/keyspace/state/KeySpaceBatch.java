@@ -74,6 +74,7 @@ public final class KeySpaceBatch {
         case Outcome.Rejected rejected -> 0;
         case Outcome.OverQuota over -> 0;
         case Outcome.Done done -> eventBytes();
+        case Outcome.Pruned pruned -> 0;
         case Outcome.Renewed renewed -> Long.BYTES * (long) renewed.seconds().size();
         case Outcome.Operated operated -> eventBytes() + operated.result().bytes();
       };
@@ -155,6 +156,7 @@ public final class KeySpaceBatch {
               .apply(operation);
       case Command.Grant grant -> writes.grant(grant);
       case Command.Revoke(long lease) -> writes.revoke(lease);
+      case Command.RevokeUnused(List<Long> leases) -> writes.revokeUnused(leases);
       case Command.KeepAlive(List<Long> leases) -> writes.renew(leases);
       case Command.ExpireLeases(LeaseClock clock) -> writes.expireLeases(clock);
       case Command.SetQuota(Bytes prefix, long limitBytes) -> writes.setQuota(prefix, limitBytes);

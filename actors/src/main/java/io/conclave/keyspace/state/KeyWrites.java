@@ -402,6 +402,17 @@ final class KeyWrites {
     return new Outcome.Done(revision());
   }
 
+  Outcome revokeUnused(List<Long> ids) {
+    int before = leases.size();
+    for (long id : ids) {
+      Lease lease = leases.findOrNull(id);
+      if (lease != null && lease.span().isEmpty()) {
+        end(lease);
+      }
+    }
+    return new Outcome.Pruned(before - leases.size(), revision());
+  }
+
   private void end(Lease lease) {
     long at = index + 1;
     if (lease.isLarge() && version >= CommandVersion.UNLIMITED.number) {

@@ -45,6 +45,7 @@ record Rights(AuthState auth, Leases leases, Directory root, int commandVersion)
               allowChange(caller, lease)
                   && (commandVersion < CommandVersion.STRICT_RIGHTS.number
                       || AccessRule.allowsLeases(auth, caller));
+          case Command.RevokeUnused revoke -> AccessRule.isRoot(auth, caller);
           case Command.KeepAlive renewal -> true;
           case Command.Compact compact ->
               commandVersion < CommandVersion.STRICT_RIGHTS.number

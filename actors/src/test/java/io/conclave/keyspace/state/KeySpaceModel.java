@@ -50,6 +50,7 @@ final class KeySpaceModel {
       case Command.Operate c -> throw new AssertionError(c);
       case Command.Grant c -> throw new AssertionError(c);
       case Command.Revoke c -> throw new AssertionError(c);
+      case Command.RevokeUnused c -> throw new AssertionError(c);
       case Command.ExpireLeases c -> throw new AssertionError(c);
       case Command.RaiseVersion c -> throw new AssertionError(c);
       case Command.KeepAlive c -> throw new AssertionError(c);

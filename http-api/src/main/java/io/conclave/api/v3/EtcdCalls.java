@@ -5,6 +5,7 @@ import io.conclave.api.v3.response.ResponseValues;
 import io.conclave.net.grpc.Calls;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.EtcdError;
+import io.conclave.net.grpc.LeasePruneRequest;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Reply;
 import io.conclave.net.grpc.Rpc;
@@ -57,6 +58,7 @@ public record EtcdCalls(
     return switch (call.service()) {
       case KV -> values.loaded(keys.handle(call, request, from));
       case LEASE -> leases.handle(call, request, from);
+      case CLEANUP -> leases.prune((LeasePruneRequest) request, from);
       case LOCK -> locks.handle(call, request, from);
       case ELECTION -> values.loaded(elections.handle(call, request, from));
       case BROWSE -> browse.handle(call, request, from);

@@ -21,6 +21,8 @@ import io.conclave.net.grpc.LeaseGrantRequest;
 import io.conclave.net.grpc.LeaseGrantResponse;
 import io.conclave.net.grpc.LeaseLeasesRequest;
 import io.conclave.net.grpc.LeaseLeasesResponse;
+import io.conclave.net.grpc.LeasePruneRequest;
+import io.conclave.net.grpc.LeasePruneResponse;
 import io.conclave.net.grpc.LeaseRevokeRequest;
 import io.conclave.net.grpc.LeaseRevokeResponse;
 import io.conclave.net.grpc.LeaseService;
@@ -29,6 +31,7 @@ import io.conclave.net.grpc.LeaseTimeToLiveRequest;
 import io.conclave.net.grpc.LeaseTimeToLiveResponse;
 import io.conclave.net.grpc.LongReply;
 import io.conclave.net.grpc.Message;
+import io.conclave.net.grpc.PrunedLease;
 import io.conclave.net.grpc.Reply;
 import io.conclave.net.grpc.ResponseHeader;
 import io.conclave.net.grpc.Rpc;
@@ -119,6 +122,25 @@ public final class LeaseCalls implements Calls {
         outcome -> {
           from.sender().countLeaseGrant();
           return Reply.of(new LeaseGrantResponse().header(at(outcome)).id(id).ttl(seconds));
+        });
+  }
+
+  /** Revokes those of the given leases that have no keys. */
+  CompletionStage<Reply> prune(LeasePruneRequest request, Credentials from) {
+    if (request.leases().size() > Command.KeepAlive.LEASES_MAX) {
+      return Reply.now(
+          EtcdError.REFUSED_PLAIN.reply(
+              "too many leases: send at most " + Command.KeepAlive.LEASES_MAX + " in one request"));
+    }
+    return writes.write(
+        from,
+        new Command.RevokeUnused(request.leases().stream().map(PrunedLease::id).toList()),
+        outcome -> {
+          var pruned = (Outcome.Pruned) outcome;
+          return Reply.of(
+              new LeasePruneResponse()
+                  .header(header.at(pruned.revision()))
+                  .revoked(pruned.leases()));
         });
   }
 

@@ -62,6 +62,7 @@ final class V3AuthorizationTest {
       Lease/LeaseKeepAlive       rights  {'ID':7}
       Lease/LeaseTimeToLive      rights  {'ID':7,'keys':true}
       Lease/LeaseLeases          user    {}
+      Cleanup/LeasePrune         rights  {'leases':[{'ID':7}]}
       Cluster/MemberAdd          rights  {'peerURLs':['http://127.0.0.1:1']}
       Cluster/MemberRemove       rights  {'ID':1}
       Cluster/MemberUpdate       rights  {'ID':1,'peerURLs':['http://127.0.0.1:1']}

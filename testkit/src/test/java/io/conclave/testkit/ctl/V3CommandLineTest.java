@@ -24,6 +24,8 @@ import io.conclave.testkit.process.MemberProcess;
 import io.conclave.testkit.process.ProcessCluster;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.io.PipedInputStream;
+import java.io.PipedOutputStream;
 import java.nio.channels.Channels;
 import java.nio.channels.Pipe;
 import java.nio.charset.StandardCharsets;
@@ -280,6 +282,28 @@ class V3CommandLineTest {
       assertEquals(printed(""), run("get background/ --prefix"));
     } finally {
       job.destroyForcibly();
+    }
+  }
+
+  @Test
+  void pruneSparesALeaseThatGetsAKeyAfterItWasShown() throws Exception {
+    try (var store = ConclaveCluster.builder().start();
+        var answer = new PipedOutputStream()) {
+      String at = "ETCDCTL_ENDPOINTS=" + store.member(0).clientEndpoint();
+      run("lease grant 900", at);
+      String late = run("lease grant 900", at).out().split(" ")[1];
+      assertEquals(1, run("lease prune", at).status());
+      assertTrue(run("lease prune --dry-run --yes", at).out().contains(late));
+      try (var prune =
+          new Running(variables(at), new PipedInputStream(answer), words("lease prune"))) {
+        prune.awaitOutput("found 2 leases without keys");
+        run("put late v --lease " + late, at);
+        answer.write(new byte[] {'y', '\n'});
+        answer.flush();
+        prune.awaitOutput("revoked 1 leases\nskipped 1 ");
+      }
+      assertEquals(printed("found 0 leases without keys\n"), run("lease prune", at));
+      assertEquals(printed("v\n"), run("get late", at));
     }
   }
 

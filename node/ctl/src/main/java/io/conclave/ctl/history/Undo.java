@@ -17,7 +17,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /** Puts keys back as they were: makes a plan, shows it, asks, and carries it out. */
 public final class Undo {
-  private static final int ANSWER_BYTES_MAX = 100;
+
   private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(5);
 
   private final Store store;
@@ -105,7 +105,7 @@ public final class Undo {
         console.out().println("No other key differs; nothing was written.");
       } else if (planned.isEmpty()) {
         throw new StoreFailure("the plan leaves out all changed keys; nothing was written");
-      } else if (request.consent == Consent.YES || isConfirmed()) {
+      } else if (request.consent == Consent.YES || console.confirms("Apply this plan?")) {
         carryOut(plan, planned, report);
       } else {
         throw new StoreFailure(
@@ -214,21 +214,6 @@ public final class Undo {
               ChangeListing.time(change, LocalZone.forOutput()).map(", at "::concat).orElse(""),
               report.command("--to " + (change.revision() - 1)));
     }
-  }
-
-  private boolean isConfirmed() throws IOException {
-    console.out().print("Apply this plan? [y/N] ");
-    console.out().flush();
-    StringBuilder answer = new StringBuilder();
-    int next = console.in().read();
-    while (next >= 0 && next != '\n' && answer.length() < ANSWER_BYTES_MAX) {
-      answer.append((char) next);
-      next = console.in().read();
-    }
-    if (next != '\n' || System.console() == null) {
-      console.out().println();
-    }
-    return List.of("y", "yes").contains(answer.toString().strip().toLowerCase(Locale.ROOT));
   }
 
   private void carryOut(UndoPlan plan, List<Step> planned, UndoReport report) throws StoreFailure {

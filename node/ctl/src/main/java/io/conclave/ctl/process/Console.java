@@ -10,6 +10,8 @@ import java.io.PrintStream;
 import java.lang.ProcessBuilder.Redirect;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -30,6 +32,8 @@ public record Console(
     boolean isEtcd37) {
   /** Maximum size of a value read from standard input. No key can hold that much. */
   private static final int INPUT_BYTES_MAX = 64 << 20;
+
+  private static final int ANSWER_BYTES_MAX = 100;
 
   public Console(InputStream in, PrintStream out, PrintStream err, Map<String, String> variables) {
     this(in, out, err, variables, false);
@@ -113,6 +117,22 @@ public record Console(
   /** Returns this console with an empty standard input. */
   public Console withoutInput() {
     return new Console(InputStream.nullInputStream(), out, err, variables, isEtcd37);
+  }
+
+  /** Asks a question, and returns whether the answer is yes. */
+  public boolean confirms(String question) throws IOException {
+    out.print(question + " [y/N] ");
+    out.flush();
+    StringBuilder answer = new StringBuilder();
+    int next = in.read();
+    while (next >= 0 && next != '\n' && answer.length() < ANSWER_BYTES_MAX) {
+      answer.append((char) next);
+      next = in.read();
+    }
+    if (next != '\n' || System.console() == null) {
+      out.println();
+    }
+    return List.of("y", "yes").contains(answer.toString().strip().toLowerCase(Locale.ROOT));
   }
 
   /** Prompts for one line of input without echoing it, and returns it stripped of whitespace. */

@@ -35,7 +35,8 @@ import picocli.CommandLine.Parameters;
       LeaseCommands.Revoke.class,
       LeaseCommands.TimeToLive.class,
       LeaseCommands.All.class,
-      LeaseCommands.KeepAlive.class
+      LeaseCommands.KeepAlive.class,
+      LeasePrune.class
     })
 public final class LeaseCommands {
   private static long id(List<String> arguments, String ifMissing) throws Failure {
@@ -65,6 +66,11 @@ public final class LeaseCommands {
             fields.run();
           });
     }
+  }
+
+  static String describe(long id, long granted, long remaining) {
+    return "lease %s granted with TTL(%ds), remaining(%ds)"
+        .formatted(Printer.leaseId(id), granted, remaining);
   }
 
   /** Prints the response of a grant or a renewal. */
@@ -188,11 +194,7 @@ public final class LeaseCommands {
         printer.line("lease " + Printer.leaseId(id) + " already expired");
         return;
       }
-      printer
-          .out()
-          .print(
-              "lease %s granted with TTL(%ds), remaining(%ds)"
-                  .formatted(Printer.leaseId(id), granted, ttl));
+      printer.out().print(describe(id, granted, ttl));
       printer.out().print(withKeys ? ", attached keys([" : "");
       for (int i = 0; i < keys.size(); i++) {
         printer.out().print(i == 0 ? "" : " ");
