@@ -15,4 +15,9 @@ public record KnownStatus(MemberStatus status, Duration age) {
   public boolean isCurrent() {
     return age.compareTo(CURRENT_FOR) <= 0;
   }
+
+  /** Returns a copy without any client's name or address. */
+  public KnownStatus anonymous() {
+    return new KnownStatus(status.withClients(status.clients().map(ClientSummary::anonymous)), age);
+  }
 }

@@ -13,12 +13,26 @@ import java.util.OptionalLong;
  * @param version the version of Conclave that the member runs
  * @param figures the member's measurements; one that is unknown is absent
  * @param peerLag if the member leads, the number of log entries that each member lacks
+ * @param clients absent for members up to 1.2.0
  */
 public record MemberStatus(
-    Role role, String version, Map<Figure, Long> figures, Map<MemberId, Long> peerLag) {
+    Role role,
+    String version,
+    Map<Figure, Long> figures,
+    Map<MemberId, Long> peerLag,
+    Optional<ClientSummary> clients) {
   public MemberStatus {
     figures = Map.copyOf(figures);
     peerLag = Map.copyOf(peerLag);
+  }
+
+  public MemberStatus(
+      Role role, String version, Map<Figure, Long> figures, Map<MemberId, Long> peerLag) {
+    this(role, version, figures, peerLag, Optional.empty());
+  }
+
+  public MemberStatus withClients(Optional<ClientSummary> summary) {
+    return new MemberStatus(role, version, figures, peerLag, summary);
   }
 
   /** The member's role in Raft, as operators see it. */

@@ -26,6 +26,7 @@ public final class StatusBoard {
   private final Map<MemberId, Arrival> arrivals = new ConcurrentHashMap<>();
   private final boolean clusterIsOn;
   private volatile Set<MemberId> olderVersions = Set.of();
+  private volatile Optional<Supplier<ClientSummary>> ownClients = Optional.empty();
 
   private record Arrival(MemberStatus status, long atNanos) {}
 
@@ -65,8 +66,14 @@ public final class StatusBoard {
     return raft.view().get().self();
   }
 
-  MemberStatus measureOwn() {
-    return own.get();
+  /** Sets the source of the local member's clients, which exists only once the APIs do. */
+  public void readClientsFrom(Supplier<ClientSummary> source) {
+    ownClients = Optional.of(source);
+  }
+
+  /** Measures the local member. Unlike {@link #of}, this takes the time to include its clients. */
+  public MemberStatus measureOwn() {
+    return own.get().withClients(ownClients.map(Supplier::get));
   }
 
   /** Records which nodes of Pekko Cluster lack the role of status publishers. */

@@ -1,6 +1,7 @@
 package io.conclave.cluster;
 
 import io.conclave.base.Bytes;
+import io.conclave.base.MalformedData;
 import io.conclave.cluster.MemberStatus.Figure;
 import io.conclave.raft.core.MemberId;
 import java.io.ByteArrayInputStream;
@@ -40,6 +41,10 @@ final class StatusCodec {
         out.writeLong(peer.value());
         out.writeLong(status.peerLag().get(peer));
       }
+      int left = StatusTable.STATUS_BYTES_MAX - out.size();
+      if (status.clients().isPresent() && left >= ClientSummaryCodec.FRAME_BYTES) {
+        out.write(ClientSummaryCodec.encode(status.clients().get(), left).unsafeArray());
+      }
     } catch (IOException impossible) {
       throw new UncheckedIOException(impossible);
     }
@@ -62,8 +67,12 @@ final class StatusCodec {
       for (int left = in.readUnsignedByte(); left > 0; left--) {
         peerLag.put(new MemberId(in.readLong()), in.readLong());
       }
-      return Optional.of(new MemberStatus(role, version, figures, peerLag));
-    } catch (IOException malformed) {
+      Optional<ClientSummary> clients =
+          in.available() == 0
+              ? Optional.empty()
+              : Optional.of(ClientSummaryCodec.decode(Bytes.adopt(in.readAllBytes())));
+      return Optional.of(new MemberStatus(role, version, figures, peerLag, clients));
+    } catch (IOException | MalformedData malformed) {
       return Optional.empty();
     }
   }

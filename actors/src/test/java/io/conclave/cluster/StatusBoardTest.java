@@ -1,6 +1,7 @@
 package io.conclave.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.base.Bytes;
 import io.conclave.cluster.MemberStatus.Figure;
@@ -15,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -85,5 +87,24 @@ final class StatusBoardTest {
                 .toList()),
         Stamp.ZERO);
     return batch.seal();
+  }
+
+  @Test
+  void theLargestClientsTravelInAStatusThatOlderMembersAccept() {
+    List<ClientUse> clients =
+        IntStream.range(0, 1000)
+            .mapToObj(i -> ClientUse.of("app", "10.0.0." + i, column -> column.key().length() + i))
+            .toList();
+    var near = List.of(new ClientSummary.NearLimit("calls", "app@10.0.0.0", 90, 95, true));
+    Bytes bytes =
+        StatusCodec.encode(STATUS.withClients(Optional.of(new ClientSummary(1000, near, clients))));
+    assertTrue(bytes.length() <= StatusTable.STATUS_BYTES_MAX);
+    assertTrue(bytes.startsWith(StatusCodec.encode(STATUS)));
+    board.update(table.with(PEER, bytes));
+    ClientSummary arrived = board.of(PEER).orElseThrow().status().clients().orElseThrow();
+    assertTrue(arrived.largest().size() > 20);
+    assertEquals(
+        new ClientSummary(1000, near, clients.subList(0, arrived.largest().size())), arrived);
+    assertEquals(Optional.empty(), StatusCodec.decode(bytes.slice(0, bytes.length() - 1)));
   }
 }

@@ -34,6 +34,12 @@ public record Diagnosis(
   /** The path at which a member serves its diagnosis, also with v2 off. */
   public static final String PATH = "/v2/stats/cluster";
 
+  /** The path at which root gets the same with all names, and with the table of clients. */
+  public static final String ROOT_PATH = "/admin/cluster";
+
+  /** The JSON field with the findings about prefixes, which no member's status contains. */
+  public static final String PREFIX_FINDINGS = "prefixFindings";
+
   /** The reason why a member that was added as a voter serves no client yet. */
   public static final String AWAITS_PROMOTION =
       "starting: the member gets its vote when it keeps up with the leader";
@@ -262,6 +268,9 @@ public record Diagnosis(
               .formatted(name));
     }
     findings.addAll(StorageFindings.of(name, status));
+    status.clients().stream()
+        .flatMap(clients -> clients.nearLimits().stream())
+        .forEach(near -> findings.add(ClientFindings.finding(name, near)));
     checkData(name, status, findings);
     long seconds = status.get(Figure.CERTIFICATE_SECONDS).orElse(Long.MAX_VALUE);
     if (seconds < 0) {

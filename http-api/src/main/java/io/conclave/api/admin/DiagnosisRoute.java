@@ -4,11 +4,13 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import io.conclave.api.MemberGateways;
 import io.conclave.auth.AnonymousAccess;
 import io.conclave.auth.AuthState;
+import io.conclave.cluster.ClientSummary;
 import io.conclave.cluster.KnownStatus;
 import io.conclave.cluster.MemberStatus;
 import io.conclave.cluster.MemberStatus.Figure;
 import io.conclave.cluster.StatusBoard;
 import io.conclave.diagnosis.AccessWarning;
+import io.conclave.diagnosis.ClusterClients;
 import io.conclave.diagnosis.Diagnosis;
 import io.conclave.diagnosis.MemberReport;
 import io.conclave.keyspace.command.Lookup;
@@ -28,25 +30,31 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.apache.pekko.http.javadsl.model.HttpHeader;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 import org.apache.pekko.util.ByteString;
 
 /**
  * Serves {@code GET /v2/stats/cluster}: the {@link Diagnosis} of the cluster, and the status of
  * each member from the {@link StatusBoard}. It sends no request to another member.
+ *
+ * <p>That path needs no password, so it names no client or prefix while authentication is on. Root
+ * gets these, and the table of clients, at {@code GET /admin/cluster}.
  */
 public final class DiagnosisRoute {
   private static final long VALID_NANOS = Duration.ofMillis(250).toNanos();
 
+  private static final List<HttpHeader> NO_STORE =
+      List.of(RawHeader.create("Cache-Control", "no-store"));
   private static final int TOP_LEVEL_KEYS_MAX = 100_000;
 
   private final MemberGateways gateways;
   private final StatusBoard statuses;
   private final V3Settings settings;
 
-  private CompletableFuture<ByteString> newest = new CompletableFuture<>();
-  private AuthState authOfNewest = AuthState.NONE;
-  private long validUntil = System.nanoTime();
+  private final Document forAnybody = new Document(false);
+  private final Document forRoot = new Document(true);
 
   public DiagnosisRoute(MemberGateways gateways, StatusBoard statuses, V3Settings settings) {
     this.settings = settings;
@@ -55,32 +63,50 @@ public final class DiagnosisRoute {
   }
 
   public CompletionStage<HttpResponse> respond() {
-    return diagnosis().thenApply(json -> Responses.of(200, Responses.JSON, json));
+    return forAnybody.json().thenApply(json -> Responses.of(200, Responses.JSON, json));
+  }
+
+  /** The caller must have checked that the request comes from root. */
+  public CompletionStage<HttpResponse> respondToRoot() {
+    return forRoot.json().thenApply(json -> Responses.of(200, Responses.JSON, json, NO_STORE));
   }
 
   /**
-   * Returns the diagnosis as JSON. Requests in quick succession share one result, unless the users
-   * have changed: {@code auth enable} asks for its own effect.
+   * The diagnosis as JSON. Requests in quick succession share one result, unless the users have
+   * changed: {@code auth enable} asks for its own effect.
    */
-  private synchronized CompletionStage<ByteString> diagnosis() {
-    AuthState auth = gateways.published().tree().get().auth();
-    if (System.nanoTime() - validUntil >= 0 || auth != authOfNewest) {
-      authOfNewest = auth;
-      // Measuring the local status makes system calls, which must not block an event loop.
-      newest =
-          CompletableFuture.supplyAsync(
-              () -> JsonDocument.of(this::writeCluster), Thread::startVirtualThread);
-      validUntil = System.nanoTime() + VALID_NANOS;
+  private final class Document {
+    private final boolean isForRoot;
+    private CompletableFuture<ByteString> newest = new CompletableFuture<>();
+    private AuthState authOfNewest = AuthState.NONE;
+    private long validUntil = System.nanoTime();
+
+    Document(boolean isForRoot) {
+      this.isForRoot = isForRoot;
     }
-    return newest;
+
+    synchronized CompletionStage<ByteString> json() {
+      AuthState auth = gateways.published().tree().get().auth();
+      if (System.nanoTime() - validUntil >= 0 || auth != authOfNewest) {
+        authOfNewest = auth;
+        // Measuring the local status makes system calls, which must not block an event loop.
+        newest =
+            CompletableFuture.supplyAsync(
+                () -> JsonDocument.of(json -> writeCluster(json, isForRoot)),
+                Thread::startVirtualThread);
+        validUntil = System.nanoTime() + VALID_NANOS;
+      }
+      return newest;
+    }
   }
 
-  private void writeCluster(JsonGenerator json) throws IOException {
+  private void writeCluster(JsonGenerator json, boolean isForRoot) throws IOException {
     MemberView view = gateways.published().view().get();
     KeySpace tree = gateways.published().tree().get();
     Set<MemberId> reachable = gateways.published().reachable().get();
     List<ClusterMember> members = tree.members();
     Optional<String> anonymousAccess = AnonymousAccess.warning(tree.auth());
+    boolean mayName = isForRoot || !tree.auth().isEnabled();
     List<MemberReport> reports =
         members.stream()
             .map(
@@ -90,13 +116,19 @@ public final class DiagnosisRoute {
                         tree.membership().isLearner(one.id()),
                         one.id().equals(view.self()),
                         reachable.contains(one.id()),
+                        mayName,
                         anonymousAccess))
             .toList();
-    Diagnosis diagnosis = Diagnosis.of(reports);
+    List<String> prefixFindings = List.of();
+    Diagnosis diagnosis = Diagnosis.of(reports).with(List.of(), prefixFindings);
     json.writeStringField("state", diagnosis.stateName());
     json.writeStringField("headline", diagnosis.headline());
     JsonDocument.writeStrings(json, "findings", diagnosis.findings());
     JsonDocument.writeStrings(json, "notes", diagnosis.notes());
+    JsonDocument.writeStrings(json, Diagnosis.PREFIX_FINDINGS, prefixFindings);
+    if (isForRoot) {
+      ClusterClients.of(reports).writeTo(json);
+    }
     if (anonymousAccess.isPresent()) {
       json.writeStringField(AccessWarning.FIELD, anonymousAccess.get());
     }
@@ -122,8 +154,13 @@ public final class DiagnosisRoute {
       boolean isLearner,
       boolean isSelf,
       boolean isReachable,
+      boolean mayName,
       Optional<String> anonymousAccess) {
-    Optional<KnownStatus> status = statuses.of(member.id());
+    Optional<KnownStatus> named =
+        isSelf
+            ? Optional.of(new KnownStatus(statuses.measureOwn(), Duration.ZERO))
+            : statuses.of(member.id());
+    Optional<KnownStatus> status = mayName ? named : named.map(KnownStatus::anonymous);
     return new MemberReport(
         member.id().toString(),
         isSelf ? gateways.name() : member.name(),
@@ -177,11 +214,29 @@ public final class DiagnosisRoute {
     for (Figure figure : Figure.values()) {
       writeIfKnown(json, figure.key(), status.get(figure));
     }
+    if (status.clients().isPresent()) {
+      writeClients(json, status.clients().get());
+    }
     json.writeObjectFieldStart("peerLag");
     for (Map.Entry<MemberId, Long> lag : status.peerLag().entrySet()) {
       json.writeNumberField(lag.getKey().toString(), lag.getValue());
     }
     json.writeEndObject();
+  }
+
+  private static void writeClients(JsonGenerator json, ClientSummary clients) throws IOException {
+    json.writeNumberField("clientCount", clients.count());
+    json.writeArrayFieldStart("nearLimits");
+    for (ClientSummary.NearLimit near : clients.nearLimits()) {
+      json.writeStartObject();
+      json.writeStringField("limit", near.limit());
+      json.writeStringField("client", near.client());
+      json.writeNumberField("heldPercent", near.heldPercent());
+      json.writeNumberField("usedPercent", near.usedPercent());
+      json.writeBooleanField("wasRefused", near.wasRefused());
+      json.writeEndObject();
+    }
+    json.writeEndArray();
   }
 
   private static void writeIfKnown(JsonGenerator json, String name, OptionalLong value)

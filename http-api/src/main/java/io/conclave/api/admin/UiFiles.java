@@ -43,6 +43,7 @@ public final class UiFiles {
           "leases.js",
           "locks.js",
           "cluster.js",
+          "clients.js",
           "charts.js");
 
   private static final List<HttpHeader> HEADERS =

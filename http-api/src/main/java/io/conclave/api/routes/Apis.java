@@ -47,6 +47,7 @@ import io.conclave.api.v3.gateway.GatewayRoute;
 import io.conclave.api.v3.response.ReplyHeader;
 import io.conclave.api.v3.response.ResponseValues;
 import io.conclave.cluster.StatusBoard;
+import io.conclave.diagnosis.ClientFindings;
 import io.conclave.metrics.Metrics;
 import io.conclave.metrics.RecentRates;
 import io.conclave.net.clients.ClientTable;
@@ -167,7 +168,8 @@ public final class Apis {
     this.backup = new BackupRoute(system, gateways, access);
     this.servesV2 = settings.access().v2();
     this.servesUi = settings.ui();
-    this.diagnosis = new DiagnosisRoute(gateways, statuses, settings.v3Api());
+    statuses.readClientsFrom(() -> ClientFindings.summarize(clients.report()));
+this.diagnosis = new DiagnosisRoute(gateways, statuses, settings.v3Api());
     ReplyHeader header = new ReplyHeader(gateways);
     var executor = system.executionContext();
     boolean isStatusPublic = servesV2 && !settings.v3Api().etcd3Conventions();

@@ -21,7 +21,7 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
 record AwaitedPromotion(Publications published, RequestHandler direct, RequestHandler gated)
     implements RequestHandler {
   private static final Set<String> PATHS =
-      Set.of(Probes.HEALTH, "/metrics", "/v2/members", Diagnosis.PATH);
+      Set.of(Probes.HEALTH, "/metrics", "/v2/members", Diagnosis.PATH, Diagnosis.ROOT_PATH);
 
   @Override
   public CompletionStage<HttpResponse> handle(HttpRequest request, RequestTarget target) {

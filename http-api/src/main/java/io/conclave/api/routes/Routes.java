@@ -216,6 +216,7 @@ final class Routes extends HandlerDirectives {
         livezAndReadyz(guarded(apis.probes)),
         apis.servesUi ? ui() : reject(),
         apis.servesV2 ? reject() : below("admin", below("members", members(Routes::withV2Path))),
+        at("admin/cluster", onlyGet(guarded((request, target) -> apis.diagnosis.respondToRoot()))),
         at("debug/vars", onlyGet(guarded(apis.metrics::vars))),
         at(
             "config/local/log",

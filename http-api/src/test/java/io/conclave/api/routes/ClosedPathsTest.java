@@ -66,6 +66,7 @@ final class ClosedPathsTest {
         "/metrics",
         "/ui",
         "/v2/stats/cluster",
+        "/admin/cluster",
         "/admin/members/leader"
       })
   void monitoringAndAdministrationStayOpen(String target) throws IOException {

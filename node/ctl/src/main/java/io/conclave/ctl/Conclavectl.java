@@ -6,6 +6,7 @@ import io.conclave.client.DnsCache;
 import io.conclave.ctl.connection.TlsWarmUp;
 import io.conclave.ctl.operator.Backups;
 import io.conclave.ctl.operator.BugReport;
+import io.conclave.ctl.operator.Clients;
 import io.conclave.ctl.operator.Compare;
 import io.conclave.ctl.operator.Doctor;
 import io.conclave.ctl.operator.Import;
@@ -190,6 +191,7 @@ public final class Conclavectl {
       case LOCK -> new Lock(arguments, console).run();
       case DISCOVERY_NEW -> new MemberCommands(arguments, console).newDiscovery();
       case TOP -> new Top(arguments, console).run();
+      case CLIENT_LIST -> Clients.run(arguments, console);
       case DOCTOR -> new Doctor(arguments, console).run();
       case DEBUG_REPORT -> new BugReport(arguments, console).run();
       case COMPLETION -> {

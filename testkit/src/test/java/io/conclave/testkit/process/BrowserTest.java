@@ -281,6 +281,8 @@ final class BrowserTest {
       awaitText("keys", "team/");
       assertEquals("team/", texts(".entry > .mono"));
       assertEquals("/team/a", texts("#changes .mono"));
+      open("clients");
+      awaitText("problem", "Log in as root to see the clients.");
       open("locks");
       awaitText("locks", "No lock is held.");
       open("/secret");
@@ -295,6 +297,21 @@ final class BrowserTest {
       assertEquals("/team/b", texts("#revisions .mono"));
       browser.click(".undo");
       awaitText("undo", "--user=root", "--by=root");
+      String name = "<img src=x>\u202e";
+      send(
+          "PUT",
+          "/v2/auth/users/%3Cimg%20src=x%3E%E2%80%AE",
+          APP_USER.replace("user\":\"app", "user\":\"" + name),
+          ROOT);
+      String login = Base64.getEncoder().encodeToString((name + ":secret").getBytes(UTF_8));
+      send("GET", "/v2/keys/team/a", "", new WireHeader("Authorization", "Basic " + login));
+      open("clients");
+      awaitText("clients", "127.0.0.1", "<img src=x>\\\\xe2\\\\x80\\\\xae");
+      assertEquals("0", browser.ask("document.images.length"));
+      browser.photograph(PICTURES.resolve("ui-clients.png"));
+      browser.click("#logout");
+      awaitText("problem", "Log in as root to see the clients.");
+      assertEquals("", texts("#clients"));
     } finally {
       send("DELETE", "/v2/auth/enable", "", ROOT);
     }

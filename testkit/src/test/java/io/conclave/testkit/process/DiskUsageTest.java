@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Tests {@code conclavectl du} and {@code quota}, and what {@code doctor} says about a store that
+ * Tests {@code conclavectl du}, {@code quota} and {@code clients}, and what {@code doctor} says about a store that
  * is nearly full.
  */
 @Tag("slow")
@@ -137,6 +137,19 @@ class DiskUsageTest {
         labels("du", "--user=ann:pw", "--depth=2"));
     assertTrue(ctl(5, "doctor").contains("the largest prefix is unknown"));
     assertTrue(ctl(5, ROOT, "doctor").contains(finding));
+    assertOnlyRootSeesClients();
+  }
+
+  private void assertOnlyRootSeesClients() {
+    String odd = "odd \033[2J:pw";
+    ctl(0, ROOT, "user", "add", odd);
+    ctl(0, ROOT, "user", "grant", "odd \033[2J", "--roles=pods");
+    ctl(0, "--username=" + odd, "get", "/registry/pods/web");
+    String table = ctl(0, ROOT, "clients");
+    assertTrue(table.contains("\nodd\\x20\\x1b[2J@127.0.0.1 "), table);
+    assertTrue(ctl(0, ROOT, "clients", "-w", "json").contains("{\"name\":\"ann\","));
+    assertTrue(ctl(4, "clients").contains("only root"));
+    assertTrue(ctl(4, "--user=ann:pw", "clients").contains("only root"));
   }
 
   /** Returns the last column of the rows. */

@@ -12,9 +12,10 @@ let password = '';
 export let session = null;
 
 export class Failure extends Error {
-  constructor(message, code) {
+  constructor(message, code, status) {
     super(message[0].toUpperCase() + message.slice(1).replace(/\.?$/, '.'));
     this.code = code;
+    this.status = status;
   }
 }
 
@@ -29,7 +30,7 @@ export async function get(path, authorization) {
   }
   if (response.ok) return JSON.parse(text);
   const {message, code} = text.startsWith('{') ? JSON.parse(text) : {message: text.trim()};
-  throw new Failure((message || `status ${response.status}`).replace(/^etcdserver: /, ''), code);
+  throw new Failure((message || `status ${response.status}`).replace(/^etcdserver: /, ''), code, response.status);
 }
 
 export async function refreshSession() {
@@ -67,6 +68,24 @@ export async function read(call, request, mayRetry = true) {
     }
     throw failure.code === PERMISSION_DENIED ? new Failure('this user may not read this', PERMISSION_DENIED) : failure;
   }
+}
+
+/** The session that has turned out not to be root's. */
+let refusedSession;
+
+/** Reads the cluster's state with the table of clients, and with the names that only root may see. */
+export async function readAsRoot() {
+  const used = session;
+  const refusal = new Failure('log in as root to see the clients', PERMISSION_DENIED);
+  if (used === refusedSession && password) throw refusal;
+  const cluster = await get('/admin/cluster', password).catch(async failure => {
+    if (failure.status !== 401) throw failure;
+    refusedSession = used;
+    if (!session.enabled) await refreshSession();
+    throw refusal;
+  });
+  if (used.user !== session.user) throw refusal;
+  return cluster;
 }
 
 export const isRefusal = failure => failure.code === PERMISSION_DENIED;

@@ -1,7 +1,8 @@
 // The verdict above every view, and the view "Cluster": the members, and this member's charts.
 
 import {address} from './address.js';
-import {get} from './api.js';
+import {get, readAsRoot, session} from './api.js';
+import {visible} from './bytes.js';
 import {charts} from './charts.js';
 import {$, card, dim, h, table, update} from './dom.js';
 import {count, size, time} from './format.js';
@@ -13,8 +14,14 @@ let respondedAt = Date.now();
 const isMissing = member => ['silent', 'never started'].includes(member.role);
 const byName = cluster => cluster.members.toSorted((one, other) => one.name.localeCompare(other.name, 'en', {numeric: true}));
 
+/** With authentication on, only the findings for root name clients and prefixes. */
+async function diagnosis() {
+  const open = await get(STATUS);
+  return session?.user && open.findings.length ? readAsRoot().catch(() => open) : open;
+}
+
 export async function showVerdict() {
-  const cluster = await get(STATUS).catch(failure => failure);
+  const cluster = await diagnosis().catch(failure => failure);
   if (cluster instanceof Error) {
     $('health').className = 'down';
     update($('health'), h('h2', {id: 'headline'}, `This member has not reported its state since ${time(respondedAt)}.`),
@@ -27,7 +34,7 @@ export async function showVerdict() {
     member.name || member.id, member.role !== 'follower' && ` (${member.role})`));
   $('health').className = cluster.state === 'down' ? 'down' : cluster.state === 'healthy' && !cluster.anonymousAccess ? 'healthy' : 'risk';
   update($('health'), h('h2', {id: 'headline'}, cluster.headline), h('div', {class: 'chips'}, chips), usage(cluster),
-    findings.length > 0 && h('ul', {id: 'findings'}, findings.map(text => h('li', {}, text))));
+    findings.length > 0 && h('ul', {id: 'findings'}, findings.map(text => h('li', {}, visible(text)))));
   update($('self'), `${cluster.members.find(member => member.id === cluster.self)?.name ?? ''} · term ${cluster.term}`);
 }
 
@@ -48,7 +55,7 @@ function usage({members}) {
 export async function clusterView() {
   const [cluster, rates] = await Promise.all([get(STATUS), get('/ui/rates')]);
   const columns = [['Name'], ['Role'], ['Behind', 'number'], ['Version'], ['Disk free', 'number'], ['Memory', 'number'],
-    ['Status age', 'number'], ['Clients', 'mono'], ['Id', 'mono dim']];
+    ['Status age', 'number'], ['Client URLs', 'mono'], ['Id', 'mono dim']];
   return [
     card('members', 'Members', null, table(columns, byName(cluster).map(member => row(member, member.id === cluster.self)))),
     h('h2', {}, 'Rates and latencies ', dim('of this member')),

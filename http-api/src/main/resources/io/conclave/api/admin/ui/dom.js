@@ -50,9 +50,9 @@ export const facts = pairs => h('dl', {}, pairs.filter(Boolean).map(([name, valu
 export const card = (id, title, tools, ...body) =>
   h('section', {id, class: 'card'}, h('div', {class: 'head'}, h('h2', {}, title), tools), body);
 
-/** Columns are pairs of a title and a class. */
+/** A column has a title, a class, and optionally an element that replaces the title in the heading. */
 export const table = (columns, rows) => h('table', {},
-  h('thead', {}, h('tr', {}, columns.map(([title, kind]) => h('th', {class: kind}, title)))),
+  h('thead', {}, h('tr', {}, columns.map(([title, kind, heading]) => h('th', {class: kind}, heading ?? title)))),
   h('tbody', {}, rows.map(cells => h('tr', {}, cells.map((cell, at) =>
     h('td', {class: columns[at][1], 'data-name': at && columns[at][0] || undefined}, cell))))));
 

@@ -4,6 +4,7 @@ import {address, currentPlace} from './address.js';
 import {isRefusal, logIn, logOut, read, refreshSession, session} from './api.js';
 import {fromTyped, printable} from './bytes.js';
 import {changesView, showFilters, typedFilters} from './changes.js';
+import {clientsView} from './clients.js';
 import {clusterView, showVerdict} from './cluster.js';
 import {$, h, update} from './dom.js';
 import {keysView} from './keys.js';
@@ -24,6 +25,7 @@ const VIEWS = new Map([
   ['sizes', {title: 'Sizes', load: sizesView, hasPrefix: true}],
   ['leases', {title: 'Leases', load: leasesView}],
   ['locks', {title: 'Locks', load: locksView}],
+  ['clients', {title: 'Clients', load: clientsView}],
   ['cluster', {title: 'Cluster', load: clusterView}]]);
 
 let latestLoad = 0;
@@ -112,6 +114,7 @@ function userChanged() {
   hideSecret();
   update($('view'));
   show();
+  showVerdict();
 }
 
 async function watchVerdict() {

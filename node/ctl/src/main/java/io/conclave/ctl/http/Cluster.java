@@ -21,6 +21,7 @@ import io.conclave.net.http.MemberUrl;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -150,6 +151,11 @@ public final class Cluster {
     transport.settings.debug().ifPresent(log -> log.println(line));
   }
 
+  /** Returns the endpoint that has responded last. */
+  public String preferredUrl() {
+    return endpoints.inOrder().getFirst().toString();
+  }
+
   public String list(String separator) {
     return String.join(separator, endpoints.texts());
   }
@@ -233,6 +239,17 @@ public final class Cluster {
   /** Sends a request to one URL only, and returns the response whatever its status. */
   public Response sendTo(String url, Request request) throws IOException, Failure {
     return transport.client(Endpoint.parse(url), transport.settings.dialTimeout()).send(request);
+  }
+
+  /**
+   * Like {@link #sendTo}, but allows the longer of the two timeouts, as a check of a password
+   * needs.
+   */
+  public Response sendPatientlyTo(String url, Request request) throws IOException, Failure {
+    Duration timeout =
+        Collections.max(
+            List.of(transport.settings.dialTimeout(), transport.settings.commandTimeout()));
+    return transport.client(Endpoint.parse(url), timeout).send(request);
   }
 
   /**

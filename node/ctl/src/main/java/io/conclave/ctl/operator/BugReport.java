@@ -56,7 +56,7 @@ public final class BugReport {
         new ZipOutputStream(Files.newOutputStream(file, StandardOpenOption.CREATE_NEW), UTF_8)) {
       add(zip, "here.txt", localInfo());
       add(zip, "doctor.txt", doctor());
-      for (MemberReport member : Reports.ofAll(cluster)) {
+      for (MemberReport member : Reports.ofAll(cluster).members()) {
         add(zip, member.id() + "/problems.txt", String.join("\n", member.contact().problems()));
         for (String path : member.contact().responded() ? PATHS : List.<String>of()) {
           add(zip, member.id() + path + ".txt", fetch(cluster, member.contact().url(), path));
@@ -70,7 +70,8 @@ public final class BugReport {
         .println(
             file
                 + " contains no keys, values or passwords, but it has the names and addresses of"
-                + " the members: review it before you send it. Also send the log of any member that"
+                + " the members, and of any client or prefix near a limit: review it before"
+                + " you send it. Also send the log of any member that"
                 + " has a problem.");
   }
 

@@ -91,8 +91,9 @@ public final class Doctor {
     if (listed.isEmpty()) {
       findings = failed.stream().map(endpoint -> endpoint.finding(CHECK_MEMBER)).toList();
     } else {
-      List<MemberReport> members = settledReports();
-      Diagnosis diagnosis = Diagnosis.of(members);
+      Survey survey = settledReports();
+      List<MemberReport> members = survey.members();
+      Diagnosis diagnosis = survey.diagnosis();
       if (members.stream()
           .flatMap(member -> member.current().stream())
           .anyMatch(StorageFindings::isFilledByKeys)) {
@@ -225,16 +226,16 @@ public final class Doctor {
    * Returns the members' reports. The peers of a member that has just stopped still count it as
    * reachable, so this asks again until they must have noticed.
    */
-  private List<MemberReport> settledReports() throws Failure {
+  private Survey settledReports() throws Failure {
     long deadline = System.nanoTime() + PEERS_NOTICE_WITHIN.toNanos();
     while (true) {
       boolean isLast = System.nanoTime() - deadline >= 0;
-      List<MemberReport> members = Reports.ofAll(cluster);
+      Survey survey = Reports.ofAll(cluster);
       if (isLast
-          || members.stream()
+          || survey.members().stream()
               .noneMatch(
                   one -> one.runs() && one.contact().failed() && one.contact().hasSilentUrl())) {
-        return members;
+        return survey;
       }
       Console.pause(RETRY_INTERVAL);
     }

@@ -30,8 +30,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
@@ -58,13 +61,16 @@ final class Reports {
   private Reports() {}
 
   /** Asks all members in parallel, so that the timeouts of unresponsive members do not add up. */
-  static List<MemberReport> ofAll(Cluster cluster) throws Failure {
+  static Survey ofAll(Cluster cluster) throws Failure {
+    Queue<String> refusals = new ConcurrentLinkedQueue<>();
     List<Json> members = MemberCommands.members(cluster);
     Reply[] replies = new Reply[members.size()];
     List<Thread> threads = new ArrayList<>();
     for (int i = 0; i < replies.length; i++) {
       int at = i;
-      threads.add(Thread.ofVirtual().start(() -> replies[at] = ask(members.get(at), cluster)));
+      threads.add(
+          Thread.ofVirtual()
+              .start(() -> replies[at] = ask(members.get(at), cluster, refusals::add)));
     }
     try {
       for (Thread thread : threads) {
@@ -74,26 +80,41 @@ final class Reports {
       throw new Failure(Failure.REFUSED, "interrupted");
     }
     boolean anyResponded = Stream.of(replies).anyMatch(reply -> reply.contact().responded());
-    return anyResponded ? merge(List.of(replies)) : throughEndpoint(List.of(replies), cluster);
+    List<Reply> all =
+        anyResponded ? List.of(replies) : throughEndpoint(List.of(replies), cluster, refusals::add);
+    List<Json> bodies = all.stream().map(Reply::cluster).toList();
+    List<Json> named = bodies.stream().filter(ReportedClients::areListed).toList();
+    // The members describe the same prefixes, but one that lags may know fewer.
+    List<String> prefixFindings =
+        (named.isEmpty() ? bodies : named)
+            .stream()
+                .map(body -> body.at(Diagnosis.PREFIX_FINDINGS).texts())
+                .max(Comparator.comparingInt(List::size))
+                .orElse(List.of());
+    return new Survey(
+        merge(all),
+        prefixFindings,
+        named.isEmpty() ? refusals.stream().findFirst() : Optional.empty());
   }
 
   /**
    * Asks the endpoint that has listed the members. A cluster whose advertised URLs are unusable
    * from this machine would otherwise appear to have lost its quorum.
    */
-  private static List<MemberReport> throughEndpoint(List<Reply> failed, Cluster cluster) {
+  private static List<Reply> throughEndpoint(
+      List<Reply> failed, Cluster cluster, Consumer<String> refused) {
     try {
-      Json body = Json.parse(cluster.send(Request.get(Diagnosis.PATH), true).body());
-      return merge(
-          failed.stream()
-              .map(one -> new Reply(one.id(), one.name(), one.contact(), body))
-              .toList());
+      Json open = Json.parse(cluster.send(Request.get(Diagnosis.PATH), true).body());
+      Json body = ReportedClients.fetch(cluster.preferredUrl(), open, cluster, refused);
+      return failed.stream()
+          .map(one -> new Reply(one.id(), one.name(), one.contact(), body))
+          .toList();
     } catch (IOException | Failure unavailable) {
-      return merge(failed);
+      return failed;
     }
   }
 
-  private static Reply ask(Json member, Cluster cluster) {
+  private static Reply ask(Json member, Cluster cluster, Consumer<String> refused) {
     String id = member.at("id").text();
     String name = member.at("name").text();
     List<String> problems = new ArrayList<>();
@@ -105,7 +126,10 @@ final class Reports {
         if (status == 200 || status == 404) {
           Json body = status == 200 ? Json.parse(response.body()) : Json.NONE;
           return new Reply(
-              id, name, new Contact(url, problems, clockAhead(response), tlsAdvice), body);
+              id,
+              name,
+              new Contact(url, problems, clockAhead(response), tlsAdvice),
+              ReportedClients.fetch(url, body, cluster, refused));
         }
         problems.add(url + " responds with " + status + ": " + response.body().utf8().strip());
         TlsAdvice.of(url, response).ifPresent(tlsAdvice::add);
@@ -184,9 +208,13 @@ final class Reports {
       gap = Optional.of(StatusGap.OLDER_VERSION);
     } else {
       status =
-          Stream.concat(own.about(own.id()), entries.stream())
-              .filter(Reports::hasStatus)
-              .map(Reports::status)
+          Stream.concat(Stream.of(own), replies.stream())
+              .flatMap(
+                  reply ->
+                      reply
+                          .about(own.id())
+                          .filter(Reports::hasStatus)
+                          .map(entry -> status(entry, reply.cluster())))
               .min(Comparator.comparing(KnownStatus::age));
       boolean isCurrent = status.filter(KnownStatus::isCurrent).isPresent();
       gap = isCurrent ? Optional.empty() : Optional.of(StatusGap.NOT_RECEIVED);
@@ -204,7 +232,7 @@ final class Reports {
     return entry.at("status").isObject();
   }
 
-  private static KnownStatus status(Json entry) {
+  private static KnownStatus status(Json entry, Json diagnosis) {
     Json status = entry.at("status");
     Map<MemberId, Long> peerLag = new HashMap<>();
     for (Map.Entry<String, Json> lag : status.at("peerLag").fields().entrySet()) {
@@ -214,7 +242,12 @@ final class Reports {
     }
     Role role = Role.of(status.at("role").text());
     return new KnownStatus(
-        new MemberStatus(role, entry.at("version").text(), figures(status), peerLag),
+        new MemberStatus(
+            role,
+            entry.at("version").text(),
+            figures(status),
+            peerLag,
+            ReportedClients.of(entry, diagnosis)),
         Duration.ofMillis(status.at("ageMillis").number()));
   }
 

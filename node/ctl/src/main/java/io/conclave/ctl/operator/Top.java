@@ -2,12 +2,14 @@ package io.conclave.ctl.operator;
 
 import io.conclave.cluster.MemberStatus;
 import io.conclave.cluster.MemberStatus.Figure;
+import io.conclave.ctl.history.TerminalText;
 import io.conclave.ctl.http.Cluster;
 import io.conclave.ctl.http.Cluster.ErrorFormat;
 import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.syntax.Arguments;
 import io.conclave.ctl.syntax.Option;
+import io.conclave.diagnosis.ClusterClients;
 import io.conclave.diagnosis.Diagnosis;
 import io.conclave.diagnosis.MemberReport;
 import io.conclave.signal.Signals;
@@ -28,6 +30,7 @@ import java.util.OptionalLong;
 public final class Top {
   private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(2);
   private static final int WIDTH = 80;
+  private static final int CLIENTS_MAX = 8;
   private static final String FORMAT = "%-12s %-9s %5s %6s %7s %7s %6s %6s %6s %4s%n";
   private static final String CLEAR = "\033[H\033[J";
   private static final String BOLD = "\033[1m";
@@ -70,7 +73,7 @@ public final class Top {
    */
   private void refreshLoop(Cluster cluster, long count) throws Failure {
     // The first sample is only the baseline for rates.
-    previous = byId(Reports.ofAll(cluster));
+    previous = byId(Reports.ofAll(cluster).members());
     for (long i = 0; (count == 0 || i < count) && !console.out().checkError(); i++) {
       Console.pause(REFRESH_INTERVAL);
       try {
@@ -95,8 +98,9 @@ public final class Top {
     }
   }
 
-  private void show(List<MemberReport> members) {
-    Diagnosis diagnosis = Diagnosis.of(members);
+  private void show(Survey survey) {
+    List<MemberReport> members = survey.members();
+    Diagnosis diagnosis = survey.diagnosis();
     OptionalLong term =
         members.stream().flatMapToLong(member -> member.current(Figure.TERM).stream()).max();
     String state = diagnosis.headline() + (term.isEmpty() ? "" : " Term " + whole(term) + ".");
@@ -114,6 +118,7 @@ public final class Top {
     for (MemberReport member : members) {
       line(line(member, members), member.contact().responded() ? "" : RED);
     }
+    showClients(survey);
     for (String finding : diagnosis.findings()) {
       line(finding, "");
     }
@@ -125,6 +130,28 @@ public final class Top {
         "");
     console.out().flush();
     previous = byId(members);
+  }
+
+  private void showClients(Survey survey) {
+    line("", "");
+    if (survey.clientsRefusal().isPresent()) {
+      line(survey.clientsRefusal().get(), "");
+      return;
+    }
+    ClusterClients clients = ClusterClients.of(survey.members());
+    List<String> lines =
+        Clients.lines(
+            clients.rows().stream().limit(CLIENTS_MAX).toList(),
+            terminal ? WIDTH : Integer.MAX_VALUE);
+    line(lines.getFirst(), BOLD);
+    lines.stream().skip(1).forEach(row -> line(row, ""));
+    if (clients.rows().size() > CLIENTS_MAX) {
+      line(
+          "'conclavectl clients' lists %d more.".formatted(clients.rows().size() - CLIENTS_MAX),
+          "");
+    }
+    clients.gaps().forEach(gap -> line("note: " + gap, ""));
+    line("", "");
   }
 
   /** Formats a size against its limit, for the member that is closest to that limit. */
@@ -148,7 +175,7 @@ public final class Top {
 
   /** Prints a line. On a terminal it is truncated, so that an update does not wrap and scroll. */
   private void line(String text, String style) {
-    String line = text.strip();
+    String line = TerminalText.line(text.strip());
     if (terminal && line.length() > WIDTH) {
       line = line.substring(0, WIDTH - 1) + "…";
     }

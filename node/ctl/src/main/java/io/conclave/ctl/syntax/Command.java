@@ -84,6 +84,7 @@ public enum Command {
   CLUSTER_HEALTH("cluster-health", "", "check the health of all members", FOREVER),
   DISCOVERY_NEW("discovery new", "", "create and print a discovery URL for a new cluster", SIZE),
   TOP("top", "", "show the activity of all members, updated continuously", COUNT),
+  CLIENT_LIST("clients", "", "list the clients of all members, and what each uses"),
   DOCTOR("doctor", "", "diagnose problems of the cluster and suggest remedies"),
   MEMBER_LIST("member list", "", "print all members"),
   MEMBER_ADD("member add", "NAME URL", "add a member, and print the settings to start it with"),

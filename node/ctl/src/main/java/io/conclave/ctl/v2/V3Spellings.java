@@ -29,7 +29,8 @@ final class V3Spellings {
    */
   static List<String> translate(List<String> words, String command, Console console) {
     boolean readsVariables =
-        console.variable("ETCDCTL_API").equals("3") || List.of("doctor", "top").contains(command);
+        console.variable("ETCDCTL_API").equals("3")
+            || List.of("doctor", "top", "clients").contains(command);
     List<String> result = new ArrayList<>();
     String password = readsVariables ? console.variable("ETCDCTL_PASSWORD") : "";
     for (String flag : readsVariables ? FLAGS.keySet() : List.<String>of()) {
@@ -51,6 +52,8 @@ final class V3Spellings {
       String value = flag.length > 1 ? flag[1] : words.get(++at);
       if (flag[0].equals("password")) {
         password = value;
+      } else if (command.equals("clients") && List.of("w", "write-out").contains(flag[0])) {
+        result.addAll(List.of(Option.OUTPUT.dashed(), value));
       } else {
         result.addAll(
             List.of(
