@@ -3,7 +3,6 @@ package io.conclave.cluster;
 import io.conclave.cluster.MemberStatus.Figure;
 import io.conclave.cluster.MemberStatus.Role;
 import io.conclave.keyspace.VersionPolicy;
-import io.conclave.keyspace.key.HeapBytes;
 import io.conclave.member.MemberView;
 import io.conclave.member.Publications;
 import io.conclave.member.recovery.Wait;
@@ -65,7 +64,7 @@ public final class StatusSampler implements Supplier<MemberStatus> {
     ifKnown.accept(Figure.KEY_BYTES_MAX, metrics.treeLimitBytes.current().min());
     ifKnown.accept(Figure.DATA_BYTES, metrics.dataBytes.current().min());
     figures.put(Figure.LEASES, (long) raft.tree().get().leaseCount());
-    figures.put(Figure.LEASE_BYTES, raft.tree().get().leaseCount() * (long) HeapBytes.LEASE_BYTES);
+    figures.put(Figure.LEASE_BYTES, raft.tree().get().leaseBytes());
     ifKnown.accept(Figure.QUOTA_BYTES, metrics.quotaBytes.current().min());
     ifKnown.accept(Figure.NO_SPACE, metrics.noSpace.current().min());
     ifKnown.accept(Figure.DAMAGED_VALUES, metrics.damagedValues.current().min());

@@ -12,6 +12,7 @@ import io.conclave.cluster.StatusBoard;
 import io.conclave.diagnosis.AccessWarning;
 import io.conclave.diagnosis.ClusterClients;
 import io.conclave.diagnosis.Diagnosis;
+import io.conclave.diagnosis.FullPrefixes;
 import io.conclave.diagnosis.MemberReport;
 import io.conclave.keyspace.command.Lookup;
 import io.conclave.keyspace.key.KeyPath;
@@ -119,7 +120,8 @@ public final class DiagnosisRoute {
                         mayName,
                         anonymousAccess))
             .toList();
-    List<String> prefixFindings = List.of();
+    long now = gateways.published().now().get().at(System.nanoTime()).clusterTime();
+    List<String> prefixFindings = FullPrefixes.findings(tree, now, mayName);
     Diagnosis diagnosis = Diagnosis.of(reports).with(List.of(), prefixFindings);
     json.writeStringField("state", diagnosis.stateName());
     json.writeStringField("headline", diagnosis.headline());

@@ -169,7 +169,7 @@ public final class Apis {
     this.servesV2 = settings.access().v2();
     this.servesUi = settings.ui();
     statuses.readClientsFrom(() -> ClientFindings.summarize(clients.report()));
-this.diagnosis = new DiagnosisRoute(gateways, statuses, settings.v3Api());
+    this.diagnosis = new DiagnosisRoute(gateways, statuses, settings.v3Api());
     ReplyHeader header = new ReplyHeader(gateways);
     var executor = system.executionContext();
     boolean isStatusPublic = servesV2 && !settings.v3Api().etcd3Conventions();

@@ -26,8 +26,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Tests {@code conclavectl du}, {@code quota} and {@code clients}, and what {@code doctor} says about a store that
- * is nearly full.
+ * Tests {@code conclavectl du}, {@code quota} and {@code clients}, and what {@code doctor} says
+ * about a store that is nearly full.
  */
 @Tag("slow")
 class DiskUsageTest {
@@ -138,6 +138,12 @@ class DiskUsageTest {
     assertTrue(ctl(5, "doctor").contains("the largest prefix is unknown"));
     assertTrue(ctl(5, ROOT, "doctor").contains(finding));
     assertOnlyRootSeesClients();
+
+    ctl(0, ROOT, "quota", "set", "/registry/pods/", "55000");
+    String full = "the prefix /registry/pods/ uses";
+    Polling.await(() -> "the full prefix", () -> ctl(5, ROOT, "doctor").contains(full));
+    Polling.await(() -> "its count", () -> ctl(5, "doctor").contains("1 prefix is full"));
+    assertFalse(ctl(5, "doctor").contains("/registry/"));
   }
 
   private void assertOnlyRootSeesClients() {

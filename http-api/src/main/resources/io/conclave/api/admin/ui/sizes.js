@@ -16,7 +16,7 @@ export async function sizesView({prefix}) {
     const name = fromBase64(child.prefix);
     return [
       child.is_key ? keyLink(name) : h('a', {class: 'mono', href: address({view: 'sizes', prefix: name})}, h('b', {}, keyText(name))),
-      h('meter', {value: bytesOf(child), max: bytesOf(total) || 1}),
+      h('meter', {value: bytesOf(child), max: bytesOf(total) + Number(lease_bytes ?? 0) || 1}),
       count(child.keys), size(child.live_bytes), size(child.history_bytes), count(child.recent_writes)];
   });
   const columns = [['Prefix'], [''], ['Keys', 'number'], ['Live', 'number'], ['History', 'number'], ['Recent writes', 'number']];

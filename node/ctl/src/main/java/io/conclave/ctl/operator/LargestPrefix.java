@@ -17,7 +17,7 @@ import java.util.Optional;
  * holds more than half of its parent, so it finds {@code /registry/events/} rather than {@code /}.
  *
  * @param bytes its live data
- * @param totalBytes the live data of all keys that the user may read
+ * @param totalBytes the live data of all keys and leases that the user may read
  */
 record LargestPrefix(Bytes prefix, boolean isKey, long keys, long bytes, long totalBytes) {
   private static final int DEPTH_MAX = 16;
@@ -65,7 +65,7 @@ record LargestPrefix(Bytes prefix, boolean isKey, long keys, long bytes, long to
               child.isKey(),
               child.keys(),
               child.liveBytes(),
-              found.map(LargestPrefix::totalBytes).orElse(parentBytes));
+              found.map(LargestPrefix::totalBytes).orElse(parentBytes + response.leaseBytes()));
       // Nearly all keys begin with a slash, so any prefix below it says more.
       boolean saysMore = parent.isEmpty() || parent.equals(SLASH) && !next.isKey;
       if (!saysMore && 2 * next.bytes <= parentBytes) {
