@@ -2,6 +2,7 @@ package io.conclave.reading;
 
 import io.conclave.collection.BlockingIterator;
 import io.conclave.collection.LazyList;
+import io.conclave.net.clients.ClientId;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
@@ -10,19 +11,20 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
  * The pools on which one member runs reads that are too long for an event loop. Each kind of read
  * has its own pool, so that it cannot delay the others. The threads are platform threads, because a
  * virtual thread that reads a file occupies one of the few carriers. They start on demand and end
- * when idle. Each queued task belongs to a request, and those are limited.
+ * when idle. Each queued task belongs to a request, and those are limited. Within a pool, clients
+ * take {@link Turns}.
  */
 public final class ReadThreads {
-  private final List<ThreadPoolExecutor> pools;
+  private static final int SPARE_THREADS_MAX = 4;
+
+  private final List<FairPool> pools;
+  private final ClientId client;
 
   /** A kind of read, with its number of threads for each processor and their limit. */
   public enum Pool {
@@ -53,38 +55,41 @@ public final class ReadThreads {
 
   public ReadThreads(int processors) {
     // Even on one processor, one user's long read must leave a thread for the others.
-    pools =
-        Arrays.stream(Pool.values()).map(pool -> create(pool, Math.max(2, processors))).toList();
+    this(
+        Arrays.stream(Pool.values()).map(pool -> create(pool, Math.max(2, processors))).toList(),
+        ClientId.OTHERS);
   }
 
-  private static ThreadPoolExecutor create(Pool kind, int processors) {
+  private ReadThreads(List<FairPool> pools, ClientId client) {
+    this.pools = pools;
+    this.client = client;
+  }
+
+  /** Returns the same pools for the reads of one client. All other reads share their turns. */
+  public ReadThreads of(ClientId reader) {
+    return new ReadThreads(pools, reader);
+  }
+
+  private static FairPool create(Pool kind, int processors) {
     int count = Math.min(kind.limit, kind.perProcessor * processors);
     String name = "read-" + kind.name().toLowerCase(Locale.ROOT).replace('_', '-') + "-";
-    var pool =
-        new ThreadPoolExecutor(
-            count,
-            count,
-            30,
-            TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(),
-            Thread.ofPlatform().daemon().name(name, 1).factory());
-    pool.allowCoreThreadTimeOut(true);
-    return pool;
+    // A pool of one thread runs reads of which only one fits in memory.
+    return new FairPool(name, count, count == 1 ? 0 : Math.min(count, SPARE_THREADS_MAX));
   }
 
   @SuppressWarnings("EnumOrdinal") // The list is built from values().
   public Executor pool(Pool kind) {
-    return pools.get(kind.ordinal());
+    return read -> pools.get(kind.ordinal()).execute(new Turns.Turn(client, read));
   }
 
   /**
    * Ends each thread as soon as it is idle. A late task still runs, so its request gets a response.
    */
   public void release() {
-    pools.forEach(pool -> pool.setKeepAliveTime(1, TimeUnit.NANOSECONDS));
+    pools.forEach(FairPool::release);
   }
 
-  /** Returns the list such that a virtual thread leaves its blocking steps to {@link Pool#SCAN}. */
+  /** Returns the list such that a virtual thread leaves its long steps to the pools. */
   public <T> List<T> offCarriers(List<T> list) {
     return list instanceof LazyList<T>
         ? new LazyList<>(list.size(), () -> offCarriers(list.iterator()))
@@ -103,8 +108,8 @@ public final class ReadThreads {
 
       @Override
       public T next() {
-        return steps.nextMayBlock() && Thread.currentThread().isVirtual()
-            ? await(steps::next, Pool.SCAN)
+        return steps.nextIsLong() && Thread.currentThread().isVirtual()
+            ? await(steps::next, steps.nextMayBlock() ? Pool.SCAN : Pool.KEYS)
             : steps.next();
       }
     };

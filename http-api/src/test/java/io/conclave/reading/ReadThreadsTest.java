@@ -3,6 +3,7 @@ package io.conclave.reading;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.net.clients.ClientId;
 import io.conclave.reading.ReadThreads.Pool;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -15,7 +16,7 @@ final class ReadThreadsTest {
   private final ReadThreads threads = new ReadThreads(6);
 
   @Test
-  void busyScansDelayNeitherShortReadsNorAnotherMember() throws InterruptedException {
+  void busyScansDelayNeitherShortReadsNorAnotherClientOrMember() throws InterruptedException {
     var end = new CompletableFuture<Void>();
     var running = new CountDownLatch(12);
     for (int i = 0; i < 20; i++) {
@@ -29,6 +30,7 @@ final class ReadThreadsTest {
     }
     try {
       running.await();
+      assertEquals("list", threads.of(new ClientId("ann", "::1")).await(() -> "list", Pool.SCAN));
       assertEquals("short", threads.await(() -> "short", Pool.VALUES));
       assertEquals("other", new ReadThreads(1).await(() -> "other", Pool.SCAN));
     } finally {

@@ -81,8 +81,13 @@ final class SortedKeys implements BlockingIterator<KeyValue> {
   }
 
   @Override
+  public boolean nextIsLong() {
+    return !portion.hasNext();
+  }
+
+  @Override
   public boolean nextMayBlock() {
-    return !portion.hasNext() && range.target() == SortTarget.VALUE && root.largeValueBytes() > 0;
+    return nextIsLong() && range.target() == SortTarget.VALUE && root.largeValueBytes() > 0;
   }
 
   @Override

@@ -18,6 +18,7 @@ import io.conclave.member.MemberAccess;
 import io.conclave.member.MemberReply;
 import io.conclave.member.MemberView;
 import io.conclave.metrics.Metrics;
+import io.conclave.net.clients.ClientId;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.wire.TransferBudget.Reservation;
 import io.conclave.raft.core.LogPosition;
@@ -148,7 +149,7 @@ public final class KeyGateway {
    * much to read. The result has its values in the heap, unless it is a long listing.
    */
   public <A> CompletionStage<A> read(
-      KeySpace tree, KeyRequest.Get get, Function<Lookup, A> toResponse) {
+      ClientId client, KeySpace tree, KeyRequest.Get get, Function<Lookup, A> toResponse) {
     if (tree.isPlaceholder()) {
       return values.respond(refused(MemberAccess.STARTING), toResponse);
     }
@@ -166,7 +167,7 @@ public final class KeyGateway {
                 values.respond(
                     System.nanoTime() - deadlineNanos < 0 ? read(tree, get) : tooLate(),
                     toResponse),
-            threads.pool(Pool.KEYS))
+            threads.of(client).pool(Pool.KEYS))
         .thenCompose(response -> response);
   }
 

@@ -189,7 +189,7 @@ public final class V1Route implements RequestHandler {
       Access allowed,
       HttpRequest request) {
     return switch (method) {
-      case HEAD, GET -> read(key, lists, allowed);
+      case HEAD, GET -> read(key, lists, allowed, request);
       case POST, PUT -> set(key, given, allowed, request);
       case DELETE -> write(new Command.Delete(key, false, false), allowed, request);
     };
@@ -198,7 +198,8 @@ public final class V1Route implements RequestHandler {
   /**
    * @param lists whether the root may be listed too, which only {@code /v1/get} allows
    */
-  private CompletionStage<HttpResponse> read(KeyPath key, boolean lists, Access allowed) {
+  private CompletionStage<HttpResponse> read(
+      KeyPath key, boolean lists, Access allowed, HttpRequest request) {
     KeySpace tree = keys.newest();
     if (!access.allowsGet(allowed, tree, key)) {
       return Responses.now(responses.error(AccessControl.REFUSED));
@@ -207,6 +208,7 @@ public final class V1Route implements RequestHandler {
       return Responses.now(Responses.notFound());
     }
     return keys.read(
+        ClientRequest.of(request).sender().id(),
         tree,
         new KeyRequest.Get(key, false, true, false),
         found ->

@@ -161,9 +161,12 @@ public final class KeysRoute implements RequestHandler {
       case KeyRequest.Get get when get.quorum() ->
           metrics.metered(
               QUORUM_GET,
-              () -> keys.linearizable().thenCompose(reply -> confirmed(reply, get, allowed)));
+              () ->
+                  keys.linearizable()
+                      .thenCompose(reply -> confirmed(httpRequest, reply, get, allowed)));
       case KeyRequest.Get get ->
-          metrics.metered(method.name(), () -> read(keys.newest(), get, allowed, keys.raft()));
+          metrics.metered(
+              method.name(), () -> read(httpRequest, keys.newest(), get, allowed, keys.raft()));
       case KeyRequest.Write(Command command, boolean recursive) ->
           metrics.metered(
               method.name(),
@@ -187,9 +190,10 @@ public final class KeysRoute implements RequestHandler {
   }
 
   private CompletionStage<HttpResponse> confirmed(
-      MemberReply<KeySpace> reply, KeyRequest.Get get, Access allowed) {
+      HttpRequest httpRequest, MemberReply<KeySpace> reply, KeyRequest.Get get, Access allowed) {
     return switch (reply) {
-      case MemberReply.Done(var tree, LogPosition applied) -> read(tree, get, allowed, applied);
+      case MemberReply.Done(var tree, LogPosition applied) ->
+          read(httpRequest, tree, get, allowed, applied);
       case MemberReply.Failed(Failure why) -> Responses.now(failed(why.cause()));
     };
   }
@@ -199,11 +203,16 @@ public final class KeysRoute implements RequestHandler {
    * first check.
    */
   private CompletionStage<HttpResponse> read(
-      KeySpace tree, KeyRequest.Get get, Access allowed, LogPosition raft) {
+      HttpRequest httpRequest,
+      KeySpace tree,
+      KeyRequest.Get get,
+      Access allowed,
+      LogPosition raft) {
     if (!access.allowsGet(allowed, tree, get.key())) {
       return Responses.now(responses.error(AccessControl.REFUSED));
     }
     return keys.read(
+        ClientRequest.of(httpRequest).sender().id(),
         tree,
         get,
         found ->

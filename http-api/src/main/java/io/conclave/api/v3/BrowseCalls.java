@@ -83,7 +83,7 @@ public final class BrowseCalls {
     this.reads = new Reads(keys, access);
     this.budget = budget;
     this.header = header;
-    this.threads = new ScanThreads(keys.threads().pool(Pool.BROWSE));
+    this.threads = new ScanThreads(keys.threads(), Pool.BROWSE);
   }
 
   CompletionStage<Reply> handle(Rpc<?, ?> call, Message request, Credentials from) {
@@ -93,7 +93,7 @@ public final class BrowseCalls {
         permission(request),
         (tree, caller, readable) ->
             keys.readOn(
-                threads.of(caller, readable),
+                threads.of(from.sender().id(), caller, readable),
                 () -> new Listing(tree, caller, readable).reply((BrowseService.Request) request),
                 why -> new Reply.Failed(EtcdError.of(why))));
   }

@@ -74,7 +74,7 @@ public final class HistoryCalls {
     this.budget = budget;
     this.header = header;
     this.settings = settings;
-    this.threads = new ScanThreads(keys.threads().pool(Pool.HISTORY));
+    this.threads = new ScanThreads(keys.threads(), Pool.HISTORY);
     this.usage = new UsageCalls(keys, reads, budget, header);
   }
 
@@ -93,7 +93,7 @@ public final class HistoryCalls {
         false,
         Permission.ANY_USER,
         (tree, caller, readable) ->
-            readOn(threads.of(caller, readable), () -> revisionAt(tree, time)));
+            readOn(threads.of(from.sender().id(), caller, readable), () -> revisionAt(tree, time)));
   }
 
   private CompletionStage<Reply> list(ChangeListRequest request, Credentials from) {
@@ -116,7 +116,7 @@ public final class HistoryCalls {
         request.attributes() ? root : forKeys,
         (tree, caller, readable) ->
             readOn(
-                threads.of(caller, readable),
+                threads.of(from.sender().id(), caller, readable),
                 () -> changes(tree, query(request, range, readable), request)));
   }
 

@@ -146,10 +146,11 @@ public final class KeyCalls implements Calls {
     NavigableMap<Long, List<KeyRange>> past = PastReads.ranges(operation);
     if (past.isEmpty()) {
       return scheduler.current(
+          from,
           tree,
           operation,
           confirmed,
-          () -> readReply(tree.read(operation), () -> ResultSize.sortBytes(tree, operation)));
+          () -> readReply(from, tree.read(operation), () -> ResultSize.sortBytes(tree, operation)));
     }
     if (past.lastKey() > tree.revision()) {
       return Reply.now(EtcdError.FUTURE_REVISION.reply());
@@ -158,7 +159,7 @@ public final class KeyCalls implements Calls {
       return Reply.now(EtcdError.COMPACTED.reply());
     }
     return scheduler.past(
-        tree, operation, past, trees -> runWithPast(from, tree, operation, trees));
+        from, tree, operation, past, trees -> runWithPast(from, tree, operation, trees));
   }
 
   private CompletionStage<Reply> runWithPast(
@@ -173,6 +174,7 @@ public final class KeyCalls implements Calls {
     Outcome outcome = tree.read(present);
     return Reply.now(
         readReply(
+            from,
             outcome instanceof Outcome.Operated operated
                 ? operated.withResult(withPast.apply(operated.result()))
                 : outcome,
@@ -184,12 +186,12 @@ public final class KeyCalls implements Calls {
    *
    * @param lazyBytes the heap that the lazy parts of the result need while they are sent
    */
-  private Reply readReply(Outcome outcome, LongSupplier lazyBytes) {
+  private Reply readReply(Credentials from, Outcome outcome, LongSupplier lazyBytes) {
     if (!(outcome instanceof Outcome.Operated operated)) {
       return new Reply.Failed(EtcdError.of((Outcome.Rejected) outcome));
     }
     keys.countRead(operated.result());
-    return memory.afterRead(operated.result(), response(operated), lazyBytes);
+    return memory.afterRead(operated.result(), response(from, operated), lazyBytes);
   }
 
   /**
@@ -213,19 +215,22 @@ public final class KeyCalls implements Calls {
                     new Command.Operate(operation),
                     outcome ->
                         scheduler.afterWrite(
+                            from,
                             sorts,
                             () ->
                                 new Reply.Done(
-                                    written((Outcome.Operated) outcome, complete), reservation)),
+                                    written(from, (Outcome.Operated) outcome, complete),
+                                    reservation)),
                     status -> Reply.now(new Reply.Failed(status)))
                 .thenCompose(reply -> reply));
   }
 
-  private Message written(Outcome.Operated done, UnaryOperator<KeyResult> complete) {
-    return response(done.withResult(complete.apply(done.result().resolved())));
+  private Message written(
+      Credentials from, Outcome.Operated done, UnaryOperator<KeyResult> complete) {
+    return response(from, done.withResult(complete.apply(done.result().resolved())));
   }
 
-  private Message response(Outcome.Operated outcome) {
-    return KeyMessages.of(outcome, header.at(outcome.revision()), keys.threads());
+  private Message response(Credentials from, Outcome.Operated outcome) {
+    return KeyMessages.of(outcome, header.at(outcome.revision()), scheduler.threads(from));
   }
 }

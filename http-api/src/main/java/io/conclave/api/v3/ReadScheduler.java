@@ -7,8 +7,10 @@ import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.state.ComparedValues;
 import io.conclave.keyspace.state.ReadView;
 import io.conclave.keyspace.state.ResultSize;
+import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.Reply;
+import io.conclave.reading.ReadThreads;
 import io.conclave.reading.ReadThreads.Pool;
 import java.util.List;
 import java.util.Map;
@@ -34,12 +36,16 @@ final class ReadScheduler {
    * @param confirmed whether the cluster has confirmed {@code tree}
    */
   CompletionStage<Reply> current(
-      ReadView tree, KeyOperation operation, boolean confirmed, Supplier<Reply> read) {
+      Credentials from,
+      ReadView tree,
+      KeyOperation operation,
+      boolean confirmed,
+      Supplier<Reply> read) {
     long quick = KeyGateway.quickBytesMax(confirmed);
     boolean mayBlock = ComparedValues.mayRead(tree, operation);
     return !mayBlock && ResultSize.scannedBytes(tree, operation, quick) <= quick
         ? Reply.now(read.get())
-        : runOn(mayBlock ? Pool.SCAN : Pool.KEYS, () -> Reply.now(read.get()));
+        : runOn(from, mayBlock ? Pool.SCAN : Pool.KEYS, () -> Reply.now(read.get()));
   }
 
   /**
@@ -47,6 +53,7 @@ final class ReadScheduler {
    * not wait for trees that are being built, and a light tree does not wait for heavy ones.
    */
   CompletionStage<Reply> past(
+      Credentials from,
       ReadView tree,
       KeyOperation operation,
       Map<Long, List<KeyRange>> past,
@@ -55,30 +62,37 @@ final class ReadScheduler {
         && range.target() != KeyOperation.SortTarget.VALUE) {
       OldKeys cached = old.cached(tree, range.revision(), List.of(range.keys())).orElse(null);
       if (cached != null) {
-        return runOn(Pool.KEYS, () -> read.apply(Map.of(range.revision(), cached)));
+        return runOn(from, Pool.KEYS, () -> read.apply(Map.of(range.revision(), cached)));
       }
     }
     // The light attempt is discarded, so that a waiting request holds no memory.
     Supplier<CompletionStage<Reply>> heavy =
         () -> old.heavy(tree, past).map(read).orElseGet(() -> Reply.now(OldTrees.TOO_LARGE));
     return runOn(
+        from,
         Pool.OLD,
-        () -> old.light(tree, past).map(read).orElseGet(() -> runOn(Pool.OLD_LARGE, heavy)));
+        () -> old.light(tree, past).map(read).orElseGet(() -> runOn(from, Pool.OLD_LARGE, heavy)));
   }
 
   /**
    * Builds the reply to an applied write, however late that is. Sorting its result by value may
    * read the disk, and the caller may still be on its event loop if the write was quick.
    */
-  CompletionStage<Reply> afterWrite(boolean maySort, Supplier<Reply> reply) {
+  CompletionStage<Reply> afterWrite(Credentials from, boolean maySort, Supplier<Reply> reply) {
     return maySort
-        ? CompletableFuture.supplyAsync(reply, keys.threads().pool(Pool.SCAN))
+        ? CompletableFuture.supplyAsync(reply, threads(from).pool(Pool.SCAN))
         : Reply.now(reply.get());
   }
 
-  private CompletionStage<Reply> runOn(Pool pool, Supplier<CompletionStage<Reply>> read) {
+  /** Returns the threads on which the sender of a call takes its turns. */
+  ReadThreads threads(Credentials from) {
+    return keys.threads().of(from.sender().id());
+  }
+
+  private CompletionStage<Reply> runOn(
+      Credentials from, Pool pool, Supplier<CompletionStage<Reply>> read) {
     return keys.readOn(
-            keys.threads().pool(pool), read, why -> Reply.now(new Reply.Failed(EtcdError.of(why))))
+            threads(from).pool(pool), read, why -> Reply.now(new Reply.Failed(EtcdError.of(why))))
         .thenCompose(reply -> reply);
   }
 }

@@ -3,6 +3,8 @@ package io.conclave.api.v3;
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.key.KeyRanges;
+import io.conclave.net.clients.ClientId;
+import io.conclave.reading.ReadThreads;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -14,20 +16,23 @@ import java.util.concurrent.Executor;
  * the pool at a time. Thread-safe.
  */
 final class ScanThreads {
-  private final Executor pool;
+  private final ReadThreads threads;
+  private final ReadThreads.Pool kind;
 
   /** The last scan of each restricted caller that has unfinished scans. */
   private final Map<Caller, CompletableFuture<Void>> lastScans = new ConcurrentHashMap<>();
 
-  ScanThreads(Executor pool) {
-    this.pool = pool;
+  ScanThreads(ReadThreads threads, ReadThreads.Pool kind) {
+    this.threads = threads;
+    this.kind = kind;
   }
 
-  Executor of(Caller caller, KeyRanges readable) {
-    return readable.encloses(KeyRange.ALL) ? pool : scan -> runInTurn(caller, scan);
+  Executor of(ClientId client, Caller caller, KeyRanges readable) {
+    Executor pool = threads.of(client).pool(kind);
+    return readable.encloses(KeyRange.ALL) ? pool : scan -> runInTurn(pool, caller, scan);
   }
 
-  private void runInTurn(Caller caller, Runnable scan) {
+  private void runInTurn(Executor pool, Caller caller, Runnable scan) {
     CompletableFuture<Void> queued =
         lastScans.compute(
             caller,

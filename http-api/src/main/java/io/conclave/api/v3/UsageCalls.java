@@ -53,8 +53,8 @@ final class UsageCalls {
     this.reads = reads;
     this.budget = budget;
     this.header = header;
-    this.liveScans = new ScanThreads(keys.threads().pool(Pool.USAGE));
-    this.historyScans = new ScanThreads(keys.threads().pool(Pool.HISTORY_USAGE));
+    this.liveScans = new ScanThreads(keys.threads(), Pool.USAGE);
+    this.historyScans = new ScanThreads(keys.threads(), Pool.HISTORY_USAGE);
   }
 
   CompletionStage<Reply> handle(UsageGetRequest request, Credentials from) {
@@ -69,7 +69,7 @@ final class UsageCalls {
         (tree, caller, readable) -> {
           Supplier<Reply> read = () -> usage(tree, query(request, readable));
           ScanThreads threads = request.liveOnly() ? liveScans : historyScans;
-          return keys.readOn(threads.of(caller, readable), read, tooLate);
+          return keys.readOn(threads.of(from.sender().id(), caller, readable), read, tooLate);
         });
   }
 

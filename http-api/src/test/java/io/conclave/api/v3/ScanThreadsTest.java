@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.key.KeyRanges;
+import io.conclave.net.clients.ClientId;
 import io.conclave.reading.ReadThreads;
 import io.conclave.reading.ReadThreads.Pool;
 import java.util.List;
@@ -15,10 +16,11 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 final class ScanThreadsTest {
-  private final ScanThreads threads = new ScanThreads(new ReadThreads(2).pool(Pool.BROWSE));
+  private final ScanThreads threads = new ScanThreads(new ReadThreads(2), Pool.BROWSE);
 
   private Executor of(String user) {
-    return threads.of(new Caller.Known(Bytes.utf8(user), Bytes.EMPTY), KeyRanges.of(List.of()));
+    return threads.of(
+        ClientId.OTHERS, new Caller.Known(Bytes.utf8(user), Bytes.EMPTY), KeyRanges.of(List.of()));
   }
 
   @Test
