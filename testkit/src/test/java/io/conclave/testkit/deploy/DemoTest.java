@@ -29,12 +29,20 @@ final class DemoTest {
 
   private static final Map<String, List<Program>> NEEDED =
       Map.of(
-          "tls", List.of(Program.ANY_OPENSSL, Program.ETCDCTL),
-          "restore-from-bucket", List.of(Program.MINIO, Program.GPG, Program.GPG_AGENT),
-          "move-from-etcd", List.of(Program.ETCD),
-          "move-kubernetes", List.of(Program.KUBE_APISERVER, Program.ETCD, Program.ETCDCTL),
-          "undo-kubernetes", List.of(Program.KUBE_APISERVER),
-          "from-v2-to-v3", List.of(Program.PATRONI));
+          "tls",
+          List.of(Program.ANY_OPENSSL, Program.ETCDCTL),
+          "restore-from-bucket",
+          List.of(Program.MINIO, Program.GPG, Program.GPG_AGENT),
+          "move-from-etcd",
+          List.of(Program.ETCD),
+          "move-kubernetes",
+          List.of(Program.KUBE_APISERVER, Program.ETCD, Program.ETCDCTL),
+          "undo-kubernetes",
+          List.of(Program.KUBE_APISERVER),
+          "flood-kubernetes",
+          List.of(Program.KUBE_APISERVER),
+          "from-v2-to-v3",
+          List.of(Program.PATRONI));
 
   /** The ports that deploy/members.sh uses for five members, which are 100 apart. */
   private static final int PORTS = 402;
@@ -79,6 +87,13 @@ final class DemoTest {
   @Needs(Program.CURL)
   void wipedMembersReplaceThemselves() throws Exception {
     whatADemoClaimsHolds("wipe-members");
+  }
+
+  @Test
+  @Tag("nightly")
+  @Needs(Program.CURL)
+  void podsAreCreatedDuringAFloodOfEvents() throws Exception {
+    whatADemoClaimsHolds("flood-kubernetes");
   }
 
   @Test
