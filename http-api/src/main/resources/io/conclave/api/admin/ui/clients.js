@@ -25,7 +25,8 @@ export async function clientsView({sort}) {
     [visible(client.address), visible(client.name) || dim('none'), visible(client.member), ...FIGURES.map(([field, , format]) => format(client[field]))]);
   const columns = [['Address', 'mono'], ['User or certificate', 'mono'], ['Member'], ...FIGURES.map(([field, title]) =>
     [title, 'number', h('a', {href: address({view: 'clients', sort: field})}, title, field === sort && ' ↓')])];
-  return card('clients', 'Clients', isSorted && button('Largest share first', {view: 'clients'}), table(columns, rows),
-    clients.length > ROWS_MAX && note(`These are the first ${ROWS_MAX} of ${count(clients.length)}. conclavectl clients lists the others.`),
-    clientGaps.map(gap => note('Note: ' + visible(gap))));
+  return card('clients', 'Clients', isSorted && button('Largest share first', {view: 'clients'}),
+    clientGaps.map(gap => note('Note: ' + visible(gap))),
+    table(columns, rows),
+    clients.length > ROWS_MAX && note(`These are the first ${ROWS_MAX} of ${count(clients.length)}. conclavectl clients lists the others.`));
 }
