@@ -107,7 +107,9 @@ public final class DiagnosisRoute {
     Set<MemberId> reachable = gateways.published().reachable().get();
     List<ClusterMember> members = tree.members();
     Optional<String> anonymousAccess = AnonymousAccess.warning(tree.auth());
-    boolean mayName = isForRoot || !tree.auth().isEnabled();
+    // A member that has not caught up may not know that authentication is on.
+    boolean mayName =
+        isForRoot || gateways.published().caughtUp().isDone() && !tree.auth().isEnabled();
     List<MemberReport> reports =
         members.stream()
             .map(

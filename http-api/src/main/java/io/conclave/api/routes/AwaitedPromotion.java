@@ -21,15 +21,16 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
 record AwaitedPromotion(Publications published, RequestHandler direct, RequestHandler gated)
     implements RequestHandler {
   private static final Set<String> PATHS =
-      Set.of(Probes.HEALTH, "/metrics", "/v2/members", Diagnosis.PATH, Diagnosis.ROOT_PATH);
+      Set.of(Probes.HEALTH, "/metrics", "/v2/members", Diagnosis.PATH);
 
   @Override
   public CompletionStage<HttpResponse> handle(HttpRequest request, RequestTarget target) {
     if (!published.awaitsPromotion().get() || !request.method().equals(HttpMethods.GET)) {
       return gated.handle(request, target);
     }
-    // Scripts wait for this path, so it must fail, and doctor needs the reason from it.
-    if (target.pathText().equals("/version")) {
+    // Scripts wait for /version, so it must fail, and doctor needs the reason from it.
+    // The member may not know the users yet, so it cannot tell who is root.
+    if (target.pathText().equals("/version") || target.pathText().equals(Diagnosis.ROOT_PATH)) {
       return Responses.now(Responses.plainError(503, Diagnosis.AWAITS_PROMOTION + "\n"));
     }
     return (PATHS.contains(target.pathText()) ? direct : gated).handle(request, target);

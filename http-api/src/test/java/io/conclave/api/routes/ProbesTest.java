@@ -149,6 +149,7 @@ final class ProbesTest {
       assertEquals("200 ok\n", get(port, "/livez"));
       assertTrue(get(port, "/health?serializable=true").startsWith("200"));
       assertTrue(get(port, "/v2/stats/cluster").contains("stop no other member"));
+      assertEquals(503, WireConnection.ask(port, "GET", "/admin/cluster").status());
     }
   }
 

@@ -1,6 +1,7 @@
 package io.conclave.api.routes;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.api.admin.UiFiles;
@@ -43,5 +44,37 @@ final class UiRoutesTest {
       assertEquals(403, response.status());
       assertTrue(response.text().contains("--host-whitelist"), response.text());
     }
+  }
+
+  @Test
+  void withAuthenticationOnlyRootLearnsWhoIsNearALimit() throws IOException {
+    try (TestServer server = TestServer.start("conclave.http.connections-max = 1");
+        WireConnection wire = WireConnection.to(server.clientPort())) {
+      String named = "the client 127.0.0.1 holds";
+      assertTrue(exchange(wire, "GET /v2/stats/cluster", "").contains(named));
+      exchange(wire, "PUT /v2/auth/users/root", "{\"user\":\"root\",\"password\":\"pw\"}");
+      exchange(wire, "PUT /v2/auth/enable", "");
+
+      String forRoot =
+          WireConnection.ask(
+                  server.clientPort(), "GET", "/admin/cluster", "Authorization: Basic cm9vdDpwdw==")
+              .text();
+      assertTrue(forRoot.contains("127.0.0.1 holds"), forRoot);
+      assertTrue(exchange(wire, "GET /admin/cluster", "").contains("Insufficient credentials"));
+      String open = exchange(wire, "GET /v2/stats/cluster", "");
+      assertTrue(open.contains("a client holds"), open);
+      assertFalse(open.replace("://127.0.0.1", "").contains("127.0.0.1"), open);
+    }
+  }
+
+  private static String exchange(WireConnection wire, String request, String body)
+      throws IOException {
+    wire.send(
+        request
+            + " HTTP/1.1\r\nHost: test\r\nContent-Length: "
+            + body.length()
+            + "\r\n\r\n"
+            + body);
+    return wire.readResponse("GET").text();
   }
 }
