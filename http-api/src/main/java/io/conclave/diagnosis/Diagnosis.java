@@ -71,7 +71,7 @@ public record Diagnosis(
   public Diagnosis {
     findings = List.copyOf(findings);
     if (verdict.state == State.HEALTHY && !findings.isEmpty()) {
-      verdict = Verdict.NEEDS_ATTENTION;
+      verdict = verdict == Verdict.OPEN ? Verdict.OPEN_WITH_FINDINGS : Verdict.NEEDS_ATTENTION;
     }
   }
 

@@ -6,6 +6,7 @@ import io.conclave.diagnosis.Diagnosis.State;
 public enum Verdict {
   HEALTHY("Healthy", State.HEALTHY),
   OPEN("Open to anonymous clients", State.HEALTHY),
+  OPEN_WITH_FINDINGS(OPEN.text, State.NEEDS_ATTENTION),
   NEEDS_ATTENTION("Needs attention", State.NEEDS_ATTENTION),
   AT_RISK("At risk", State.AT_RISK),
   NO_LEADER("No leader", State.DOWN),
