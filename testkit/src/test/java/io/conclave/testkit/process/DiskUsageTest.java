@@ -78,7 +78,8 @@ class DiskUsageTest {
     assertTrue(ctl(1, "quota", "del", "/q/").contains("has no quota"));
     ctl(0, "put", "/q/b", "v".repeat(200));
     ctl(0, "lease", "grant", "600");
-    assertEquals("(in addition, 1 lease)", labels("du").getLast());
+    assertEquals(
+        List.of("total", "(not in the total: 1 lease)"), labels("du").reversed().subList(0, 2));
   }
 
   private String body(WireRequest request) throws IOException {

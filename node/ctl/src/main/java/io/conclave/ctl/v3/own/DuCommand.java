@@ -98,7 +98,6 @@ public final class DuCommand extends V3Command {
     String writes = "WRITES/" + response.recentSeconds() / 60 + "MIN";
     printer.line(ROW.formatted("KEYS", "LIVE", "HISTORY", writes, "PREFIX"));
     printChildren(printer, all, "");
-    printer.line(row(figure -> figure.applyAsLong(all.usage), "total"));
     if (response.leases() > 0) {
       printer.line(
           ROW.formatted(
@@ -106,8 +105,9 @@ public final class DuCommand extends V3Command {
               Table.size(response.leaseBytes()),
               "-",
               "-",
-              "(in addition, " + TerminalText.count(response.leases(), "lease") + ")"));
+              "(not in the total: " + TerminalText.count(response.leases(), "lease") + ")"));
     }
+    printer.line(row(figure -> figure.applyAsLong(all.usage), "total"));
     if (!quotas.isEmpty()) {
       printer.line("");
       QuotaReport.lines(quotas).forEach(printer::line);
