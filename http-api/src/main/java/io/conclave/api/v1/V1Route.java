@@ -265,15 +265,15 @@ public final class V1Route implements RequestHandler {
     return access
         .propose(
             request, allowed, command, proposal -> keys.write(proposal, ClientGone.of(request)))
-        .thenApply(reply -> written(command, reply));
+        .thenApply(reply -> written(request, command, reply));
   }
 
-  private HttpResponse written(Command command, MemberReply<Outcome> reply) {
+  private HttpResponse written(HttpRequest request, Command command, MemberReply<Outcome> reply) {
     return switch (reply) {
       case MemberReply.Done(Outcome.Changed(KeyEvent event), LogPosition position) ->
           responses.event(event);
       case MemberReply.Done(Outcome.Refused(V2Error error), LogPosition position) ->
-          refused(command, error);
+          refused(request, command, error);
       case MemberReply.Done(Outcome.Forbidden(), LogPosition position) ->
           responses.error(AccessControl.REFUSED);
       case MemberReply.Done(Outcome other, LogPosition position) ->
@@ -286,11 +286,12 @@ public final class V1Route implements RequestHandler {
    * Translates a v2 error. A command that needs an existing file gets 404, even if a directory is
    * there instead.
    */
-  private HttpResponse refused(Command command, V2Error error) {
+  private HttpResponse refused(HttpRequest request, Command command, V2Error error) {
     if (error.code() == V2Error.Code.COMPARE_FAILED) {
       return responses.compareFailed(error);
     }
     if (error.code() == V2Error.Code.QUOTA_EXCEEDED) {
+      ClientRequest.of(request).sender().countQuotaRefusal();
       return responses.error(error);
     }
     if (!(command instanceof Command.Set set)) {

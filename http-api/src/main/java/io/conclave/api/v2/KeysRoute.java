@@ -177,7 +177,7 @@ public final class KeysRoute implements RequestHandler {
                           allowed,
                           command,
                           proposal -> keys.write(proposal, ClientGone.of(httpRequest)))
-                      .thenApply(this::written));
+                      .thenApply(reply -> written(httpRequest, reply)));
     };
   }
 
@@ -222,12 +222,16 @@ public final class KeysRoute implements RequestHandler {
             });
   }
 
-  private HttpResponse written(MemberReply<Outcome> reply) {
+  private HttpResponse written(HttpRequest request, MemberReply<Outcome> reply) {
     return switch (reply) {
       case MemberReply.Done(Outcome.Changed(KeyEvent event), LogPosition position) ->
           responses.written(event, position);
-      case MemberReply.Done(Outcome.Refused(V2Error error), LogPosition position) ->
-          responses.error(error);
+      case MemberReply.Done(Outcome.Refused(V2Error error), LogPosition position) -> {
+        if (error.code() == V2Error.Code.QUOTA_EXCEEDED) {
+          ClientRequest.of(request).sender().countQuotaRefusal();
+        }
+        yield responses.error(error);
+      }
       case MemberReply.Done(Outcome.Forbidden(), LogPosition position) ->
           responses.error(AccessControl.REFUSED);
       case MemberReply.Done(Outcome other, LogPosition position) ->

@@ -57,8 +57,10 @@ final class Writes {
                 switch (reply) {
                   case MemberReply.Done(Outcome.Rejected why, LogPosition position) ->
                       failed.apply(EtcdError.of(why));
-                  case MemberReply.Done(Outcome.OverQuota over, LogPosition position) ->
-                      failed.apply(EtcdError.OVER_QUOTA.status(over.quota().refusalMessage()));
+                  case MemberReply.Done(Outcome.OverQuota over, LogPosition position) -> {
+                    from.sender().countQuotaRefusal();
+                    yield failed.apply(EtcdError.OVER_QUOTA.status(over.quota().refusalMessage()));
+                  }
                   case MemberReply.Done(Outcome.Forbidden forbidden, LogPosition position) ->
                       failed.apply(write.denial);
                   case MemberReply.Done(Outcome outcome, LogPosition position) ->

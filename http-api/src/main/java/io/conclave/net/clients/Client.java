@@ -95,6 +95,11 @@ public final class Client {
     }
   }
 
+  /** Counts a write that the quota of a prefix has refused. */
+  public void countQuotaRefusal() {
+    refusals.increment();
+  }
+
   void countRefusal(Limit limit, long nowNanos) {
     refusals.increment();
     refusedNanos.set(limit.ordinal(), nowNanos | 1);

@@ -66,6 +66,9 @@ class DiskUsageTest {
     // This write does not fit the store either.
     assertTrue(ctl(1, "put", "/q/b", "v".repeat(600_000)).contains(refusal));
     assertEquals("", ctl(0, "alarm", "list"));
+    Polling.await(
+        () -> "the refusals of the client",
+        () -> ctl(0, "clients", "-w", "json").contains("\"refusals\":4"));
 
     assertTrue(ctl(0, "du", "/q/").endsWith(ctl(0, "quota", "list")));
     JsonNode usage = new ObjectMapper().readTree(ctl(0, "du", "/q/", "-w", "json"));
