@@ -2,6 +2,7 @@ package io.conclave.testkit.recovery;
 
 import static io.conclave.base.Require.require;
 
+import io.conclave.member.peer.Lineage;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
 import io.conclave.raft.core.Membership.Change;
@@ -46,6 +47,7 @@ final class SplitHistory {
     write("/early");
     List<Volume> copies = machines.volumes.stream().map(Volume::copy).toList();
     machines.skewMillis.clear();
+    machines.run(1); // a leader reads its clock at a tick
     for (int i = 0; i < 2 * MemberRun.SNAPSHOT_ENTRIES; i++) {
       machines.write("/displaces-the-early-entries");
     }
@@ -76,7 +78,16 @@ final class SplitHistory {
         majority().forEach(this::replace);
         majority().forEach(place -> exchange(place, copies.get(place)));
       }
-      case OLD_COPIES -> majority().forEach(place -> exchange(place, copies.get(place)));
+      case OLD_COPIES -> {
+        majority().forEach(place -> exchange(place, copies.get(place)));
+        if (plan.restarted().has(0)) {
+          // A snapshot under load records nothing, so a restart forgets the times of earlier
+          // writes.
+          Volume first = machines.volumes.getFirst();
+          first.pins = first.pins.withLineage(new Lineage(first.pins.lineage().starts()));
+          machines.kill(0);
+        }
+      }
       case VOLUME_SNAPSHOTS -> {
         Map<Integer, Volume> snapshots = new TreeMap<>();
         for (int place = plan.size() - 1; place >= 0; place--) {
