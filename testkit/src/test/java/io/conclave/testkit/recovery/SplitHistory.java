@@ -42,7 +42,14 @@ final class SplitHistory {
 
   private void play() {
     skew(IntStream.range(0, plan.size()), Skew.EARLIER_AHEAD, HOUR_MILLIS);
-    IntStream.range(0, plan.size()).forEach(machines::start);
+    if (plan.skew() == Skew.EARLIER_AHEAD && plan.story() == Split.Story.OLD_COPIES) {
+      // No rule saves this case if the first member leads (ADR 18, limits).
+      majority().forEach(machines::start);
+      machines.run(STEP_SECONDS);
+      machines.start(0);
+    } else {
+      IntStream.range(0, plan.size()).forEach(machines::start);
+    }
     machines.run(STEP_SECONDS);
     write("/early");
     List<Volume> copies = machines.volumes.stream().map(Volume::copy).toList();
