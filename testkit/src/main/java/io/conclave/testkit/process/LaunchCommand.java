@@ -66,27 +66,37 @@ public record LaunchCommand(List<String> words, String scheme) {
    * are not passed to a substituted program.
    */
   public static LaunchCommand member(List<String> jvmFlags) throws IOException {
-    List<String> options = new ArrayList<>();
-    options.add("-Xms32m"); // a test may choose a maximum below the usual minimum
-    options.add("-Xmx256m");
-    options.addAll(quickStart());
-    options.addAll(jvmFlags);
     List<String> words = new ArrayList<>();
     String replacement = System.getProperty("conclave.command", "");
     String launcher = System.getProperty("conclave.launcher", "");
     if (!replacement.isBlank()) {
       words.addAll(List.of(replacement.strip().split(" +")));
     } else if (!launcher.isBlank()) {
-      words.addAll(List.of("env", "JAVA_OPTS=" + String.join(" ", options), launcher));
+      return member(Path.of(launcher), jvmFlags);
     } else {
       words.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
       words.addAll(launcherOptions());
-      words.addAll(options);
+      words.addAll(testOptions(jvmFlags));
       words.addAll(classPath());
       words.add("io.conclave.node.Main");
     }
     words.addAll(FLAGS);
     return new LaunchCommand(words);
+  }
+
+  /** Like {@link #member(List)}, for the {@code bin/conclave} of another build. */
+  public static LaunchCommand member(Path launcher, List<String> jvmFlags) {
+    return installed(launcher)
+        .under(List.of("env", "JAVA_OPTS=" + String.join(" ", testOptions(jvmFlags))));
+  }
+
+  private static List<String> testOptions(List<String> jvmFlags) {
+    List<String> options = new ArrayList<>();
+    options.add("-Xms32m"); // a test may choose a maximum below the usual minimum
+    options.add("-Xmx256m");
+    options.addAll(quickStart());
+    options.addAll(jvmFlags);
+    return options;
   }
 
   /**

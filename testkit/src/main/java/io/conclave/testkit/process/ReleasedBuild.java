@@ -30,7 +30,8 @@ public final class ReleasedBuild {
         .under(List.of("env", "JAVA_OPTS=-Xms32m -Xmx256m -XX:TieredStopAtLevel=1"));
   }
 
-  static Path launcher() throws IOException, InterruptedException {
+  /** Returns the launcher that {@link #member} runs. */
+  public static Path launcher() throws IOException, InterruptedException {
     String installed = System.getProperty("conclave.released", "");
     return installed.isBlank()
         ? cached("release-", "-Dconclave.aot.skip", "-pl", "node")

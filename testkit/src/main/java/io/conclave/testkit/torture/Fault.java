@@ -39,7 +39,25 @@ enum Fault {
   /** One member is killed, and starts on an empty directory without any operator's command. */
   WIPE,
   /** The leader is wiped as in {@link #WIPE}. */
-  LEADER_WIPE;
+  LEADER_WIPE,
+  /** Each sync of one member takes a fraction of a second longer. */
+  SLOW_SYNC,
+  /** The leader's syncs are slow. */
+  LEADER_SLOW_SYNC,
+  /** No sync of one member returns until the fault ends. */
+  HUNG_SYNC,
+  /** The leader's syncs hang. */
+  LEADER_HUNG_SYNC,
+  /** The syncs of some members are slow and then hang, and all members are killed meanwhile. */
+  SYNC_KILL_ALL;
+
+  /** Whether this fault belongs to the group {@code disk}, which not every machine can inject. */
+  boolean delaysSyncs() {
+    return switch (this) {
+      case SLOW_SYNC, LEADER_SLOW_SYNC, HUNG_SYNC, LEADER_HUNG_SYNC, SYNC_KILL_ALL -> true;
+      default -> false;
+    };
+  }
 
   /** Whether the members need {@code --auto-join} to recover from this fault. */
   boolean wipes() {
@@ -61,9 +79,21 @@ enum Fault {
           LEADER_REPLACE,
           PARTITION_REPLACE,
           WIPE,
-          LEADER_WIPE ->
+          LEADER_WIPE,
+          SYNC_KILL_ALL ->
           true;
-      case PAUSE, LEADER_PAUSE, PARTITION, LEADER_PARTITION, ONE_WAY, STALL, FORGET -> false;
+      case PAUSE,
+          LEADER_PAUSE,
+          PARTITION,
+          LEADER_PARTITION,
+          ONE_WAY,
+          STALL,
+          FORGET,
+          SLOW_SYNC,
+          LEADER_SLOW_SYNC,
+          HUNG_SYNC,
+          LEADER_HUNG_SYNC ->
+          false;
     };
   }
 
@@ -73,13 +103,20 @@ enum Fault {
   }
 
   /**
-   * Parses command line names; {@code all} means all faults.
+   * Parses command line names. {@code disk} means the faults that delay syncs, and {@code all} the
+   * others.
    *
    * @throws IllegalArgumentException if a name is unknown
    */
   static List<Fault> parse(List<String> words) {
     return words.stream()
-        .flatMap(word -> word.equals("all") ? Arrays.stream(values()) : Stream.of(parse(word)))
+        .flatMap(
+            word ->
+                switch (word) {
+                  case "all" -> Arrays.stream(values()).filter(fault -> !fault.delaysSyncs());
+                  case "disk" -> Arrays.stream(values()).filter(Fault::delaysSyncs);
+                  default -> Stream.of(parse(word));
+                })
         .distinct()
         .toList();
   }
@@ -95,6 +132,6 @@ enum Fault {
         .orElseThrow(
             () ->
                 new IllegalArgumentException(
-                    "--fault takes all, " + words() + "; not '" + word + "'"));
+                    "--fault takes all, disk, " + words() + "; not '" + word + "'"));
   }
 }

@@ -1,8 +1,10 @@
 package io.conclave.testkit.torture;
 
 import io.conclave.testkit.process.ProcessCluster;
+import io.conclave.testkit.process.SyncDelay;
 import io.conclave.testkit.torture.PeerRelay.Link;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumMap;
@@ -48,6 +50,11 @@ final class FaultInjector {
       case REPLACE, LEADER_REPLACE, PARTITION_REPLACE -> replace(fault);
       case WIPE -> wipe(fault, randomMember());
       case LEADER_WIPE -> wipe(fault, leader());
+      case SLOW_SYNC -> delaySyncs(fault, randomMember(), slowSync());
+      case LEADER_SLOW_SYNC -> delaySyncs(fault, leader(), slowSync());
+      case HUNG_SYNC -> delaySyncs(fault, randomMember(), SyncDelay.FOREVER);
+      case LEADER_HUNG_SYNC -> delaySyncs(fault, leader(), SyncDelay.FOREVER);
+      case SYNC_KILL_ALL -> killAllDuringSyncs();
     };
   }
 
@@ -69,6 +76,37 @@ final class FaultInjector {
       }
     }
     return describe(fault, victims);
+  }
+
+  private Duration slowSync() {
+    return Duration.ofMillis(random.nextInt(100, 600));
+  }
+
+  private String delaySyncs(Fault fault, int member, Duration delay)
+      throws InterruptedException, TimeoutException {
+    cluster.delaySyncs(member, delay);
+    return describe(fault, List.of(member))
+        + (delay.equals(SyncDelay.FOREVER) ? "" : " by " + delay.toMillis() + " ms");
+  }
+
+  /**
+   * Makes a minority lose the entries that wait behind a sync, although it may have applied them.
+   * Half of the time one more member is slow, so that commits can depend on a delayed sync too.
+   */
+  private String killAllDuringSyncs() throws IOException, InterruptedException, TimeoutException {
+    List<Integer> order = shuffled();
+    List<Integer> hung = order.subList(0, (cluster.size() - 1) / 2);
+    List<Integer> slow = order.subList(0, hung.size() + random.nextInt(2));
+    for (int member : slow) {
+      cluster.delaySyncs(member, slowSync());
+    }
+    Thread.sleep(random.nextInt(500, 3_000));
+    for (int member : hung) {
+      cluster.delaySyncs(member, SyncDelay.FOREVER);
+    }
+    Thread.sleep(random.nextInt(1_000));
+    cluster.requireAlive();
+    return kill(Fault.SYNC_KILL_ALL, shuffled()) + " during syncs of" + names(slow);
   }
 
   private String wipe(Fault fault, int member) throws InterruptedException, TimeoutException {

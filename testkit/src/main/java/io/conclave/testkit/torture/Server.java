@@ -9,18 +9,25 @@ import java.util.List;
 enum Server {
   CONCLAVE {
     @Override
-    LaunchCommand command(int member, List<String> jvmFlags) throws IOException {
-      List<String> flags = new ArrayList<>(jvmFlags);
+    LaunchCommand command(int member, TorturePlan plan) throws IOException {
+      List<String> flags = new ArrayList<>(plan.jvmFlags());
       flags.add(
           "-Dpekko.remote.artery.advanced.tcp.outbound-client-hostname="
               + PeerRelay.addressOf(member));
-      return LaunchCommand.member(flags);
+      if (plan.previous().isEmpty()) {
+        return LaunchCommand.member(flags);
+      }
+      // Without the hold, founding or a replacement would raise the version beyond the older
+      // members'.
+      return member % 2 == 1
+          ? LaunchCommand.member(plan.previous().get(), flags)
+          : LaunchCommand.member(flags).under(List.of("env", "ETCD_HOLD_VERSION=true"));
     }
   },
   /** The etcd on the PATH, 3.4 or older; its links can't be cut, its processes can be killed. */
   ETCD {
     @Override
-    LaunchCommand command(int member, List<String> jvmFlags) {
+    LaunchCommand command(int member, TorturePlan plan) {
       return new LaunchCommand(
           List.of(
               "etcd",
@@ -35,5 +42,5 @@ enum Server {
   };
 
   /** Returns the command that starts the member with this number. */
-  abstract LaunchCommand command(int member, List<String> jvmFlags) throws IOException;
+  abstract LaunchCommand command(int member, TorturePlan plan) throws IOException;
 }

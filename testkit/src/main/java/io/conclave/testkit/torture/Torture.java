@@ -1,6 +1,7 @@
 package io.conclave.testkit.torture;
 
 import io.conclave.persistence.disk.DurableFiles;
+import io.conclave.testkit.process.SyncDelay;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,6 +39,7 @@ import picocli.CommandLine.Option;
       "",
       "Examples:",
       "  conclave-torture --seconds 60",
+      "  conclave-torture --fault all,disk --previous /opt/conclave/bin/conclave",
       "  conclave-torture --members 5 --fault kill,pause --seconds 600"
     })
 public final class Torture implements Callable<Integer> {
@@ -59,8 +61,16 @@ public final class Torture implements Callable<Integer> {
       description =
           "all, none, or some of kill, leader-kill, kill-all, stop, pause, leader-pause, partition,"
               + " leader-partition, one-way, stall, forget, replace, leader-replace,"
-              + " partition-replace, wipe, leader-wipe; with wipes, the members get --auto-join")
+              + " partition-replace, wipe, leader-wipe; with wipes, the members get --auto-join."
+              + " 'all' leaves out the faults that need a C compiler: disk, or some of slow-sync,"
+              + " leader-slow-sync, hung-sync, leader-hung-sync, sync-kill-all")
   private List<String> faults;
+
+  @Option(
+      names = "--previous",
+      paramLabel = "LAUNCHER",
+      description = "bin/conclave of the previous release, which every second member then runs")
+  private Optional<Path> previous;
 
   @Option(
       names = "--operator",
@@ -108,8 +118,7 @@ public final class Torture implements Callable<Integer> {
   @Option(
       names = "--jvm-flag",
       paramLabel = "FLAG",
-      description =
-          "JVM option for each member, such as -Dconclave.raft.snapshot.count=500; may be repeated")
+      description = "JVM option for each member, such as -Xmx512m; may be repeated")
   private List<String> jvmFlags = List.of();
 
   @Option(
@@ -186,7 +195,17 @@ public final class Torture implements Callable<Integer> {
         dataDirectory.isPresent()
             ? Files.createDirectories(dataDirectory.get())
             : Files.createTempDirectory("conclave-torture");
-    return measure.isPresent() ? measure(measure.get(), plan, home) : torture(plan, actions, home);
+    try {
+      return measure.isPresent()
+          ? measure(measure.get(), plan, home)
+          : torture(plan, actions, home);
+    } catch (SyncDelay.Unavailable e) {
+      System.err.println(e.getMessage());
+      if (dataDirectory.isEmpty()) {
+        DurableFiles.deleteTree(home);
+      }
+      return CommandLine.ExitCode.USAGE;
+    }
   }
 
   private int torture(TorturePlan plan, List<OperatorAction> actions, Path home)
@@ -277,6 +296,19 @@ public final class Torture implements Callable<Integer> {
       throw new IllegalArgumentException("--operator cannot be combined with --fault or --measure");
     }
     List<Fault> chosen = faults.equals(List.of("none")) ? List.of() : Fault.parse(faults);
+    if (measure.isPresent() && chosen.stream().anyMatch(Fault::delaysSyncs)) {
+      throw new IllegalArgumentException("--measure cannot be combined with faults of the disk");
+    }
+    if (previous.isPresent() && (measure.isPresent() || !operator.isEmpty())) {
+      throw new IllegalArgumentException(
+          "--previous cannot be combined with --operator or --measure");
+    }
+    if (previous
+        .filter(file -> !Files.isRegularFile(file) || !Files.isExecutable(file))
+        .isPresent()) {
+      throw new IllegalArgumentException(
+          "--previous must be the bin/conclave of a release, not " + previous.get());
+    }
     if (faults.contains("all") && (measure.isPresent() || !operator.isEmpty())) {
       chosen = List.of(); // These runs inject no faults, so their members keep the default flags.
     }
@@ -296,7 +328,8 @@ public final class Torture implements Callable<Integer> {
         faultsMin,
         acknowledgedMin,
         tls,
-        flags());
+        flags(),
+        previous.map(Path::toAbsolutePath));
   }
 
   private List<String> flags() {

@@ -7,6 +7,7 @@ import io.conclave.testkit.process.Certificates;
 import io.conclave.testkit.process.LaunchCommand;
 import io.conclave.testkit.process.MemberProcess;
 import io.conclave.testkit.process.ProcessCluster;
+import io.conclave.testkit.process.SyncDelay;
 import io.conclave.testkit.torture.PeerRelay.Link;
 import java.io.IOException;
 import java.net.URI;
@@ -32,6 +33,7 @@ import java.util.stream.IntStream;
 final class TortureCluster implements AutoCloseable {
   private static final Duration STATS_TIMEOUT = Duration.ofSeconds(1);
   private static final Duration JOIN_LIMIT = Duration.ofSeconds(120);
+  private static final Duration SYNC_LIMIT = Duration.ofSeconds(60);
   private static final int POLL_MILLIS = 50;
   private static final int TAIL_LINES = 8;
 
@@ -56,11 +58,16 @@ final class TortureCluster implements AutoCloseable {
 
   private final boolean autoJoin;
 
+  /** The delay of each member; empty if no fault of the plan delays syncs. */
+  private final List<SyncDelay> syncDelays;
+
   private TortureCluster(
       ProcessCluster processes,
       List<PeerRelay> relays,
       Optional<Certificates> certificates,
+      List<SyncDelay> syncDelays,
       boolean autoJoin) {
+    this.syncDelays = syncDelays;
     this.autoJoin = autoJoin;
     this.processes = processes;
     this.members = processes.members();
@@ -81,9 +88,18 @@ final class TortureCluster implements AutoCloseable {
       certificates = Optional.of(Certificates.generate(home.resolve("certificates")));
       certificates.get().use();
     }
+    List<SyncDelay> syncDelays = plan.delaysSyncs() ? SyncDelay.prepare(size, home) : List.of();
     List<LaunchCommand> commands = new ArrayList<>();
     for (int member = 0; member < size; member++) {
-      LaunchCommand command = server.command(member, plan.jvmFlags());
+      LaunchCommand command = server.command(member, plan);
+      if (plan.delaysSyncs()) {
+        // Snapshots must often become due while a journal lags.
+        String count = System.getenv().getOrDefault("ETCD_SNAPSHOT_COUNT", "200");
+        command =
+            command
+                .under(List.of("env", "ETCD_SNAPSHOT_COUNT=" + count))
+                .under(syncDelays.get(member).runner());
+      }
       commands.add(certificates.map(command::secured).orElse(command));
     }
     ProcessCluster processes = ProcessCluster.prepare(commands::get, size, home);
@@ -92,7 +108,7 @@ final class TortureCluster implements AutoCloseable {
       relays.add(PeerRelay.open(member.peerUrl(), size));
     }
     return new TortureCluster(
-        processes, relays, certificates, plan.faults().stream().anyMatch(Fault::wipes));
+        processes, relays, certificates, syncDelays, plan.faults().stream().anyMatch(Fault::wipes));
   }
 
   int size() {
@@ -208,6 +224,16 @@ final class TortureCluster implements AutoCloseable {
     members.get(member).pause();
   }
 
+  /** Delays a member's syncs, and returns once one of them waits. */
+  void delaySyncs(int member, Duration delay) throws InterruptedException, TimeoutException {
+    syncDelays.get(member).set(delay);
+    if (!syncDelays.get(member).awaitDelayedSync(SYNC_LIMIT)) {
+      throw new TimeoutException(
+          "the fault was not injected: %s made no sync in %d s"
+              .formatted(name(member), SYNC_LIMIT.toSeconds()));
+    }
+  }
+
   /** False also for a member that is being removed, because that may end at any moment. */
   boolean isRunning(int member) {
     return running[member] && !leaving.containsKey(member);
@@ -241,10 +267,11 @@ final class TortureCluster implements AutoCloseable {
   }
 
   /**
-   * Undoes all faults: links are open, paused members go on, ended ones are started, wiped ones
-   * vote, and planned replacements are completed.
+   * Undoes all faults: syncs are quick, links are open, paused members go on, ended ones are
+   * started, wiped ones vote, and planned replacements are completed.
    */
   void heal() throws IOException, InterruptedException, TimeoutException {
+    syncDelays.forEach(delay -> delay.set(Duration.ZERO));
     for (int member = 0; member < size(); member++) {
       for (int from = 0; from < size(); from++) {
         link(from, member, Link.OPEN);

@@ -1,8 +1,10 @@
 package io.conclave.testkit.torture;
 
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
@@ -17,6 +19,7 @@ import java.util.stream.Collectors;
  * @param acknowledgedMin minimum number of acknowledged operations for the run to pass
  * @param tls whether peer and client connections use mutual TLS
  * @param jvmFlags additional JVM flags for every member
+ * @param previous the launcher of another release, which every second member runs
  */
 record TorturePlan(
     int members,
@@ -27,7 +30,8 @@ record TorturePlan(
     int faultsMin,
     long acknowledgedMin,
     boolean tls,
-    List<String> jvmFlags) {
+    List<String> jvmFlags,
+    Optional<Path> previous) {
 
   /**
    * Checks all limits at once.
@@ -46,11 +50,39 @@ record TorturePlan(
     }
   }
 
+  /** Creates a plan whose members all run the same build. */
+  TorturePlan(
+      int members,
+      Duration length,
+      List<Fault> faults,
+      int rate,
+      long seed,
+      int faultsMin,
+      long acknowledgedMin,
+      boolean tls,
+      List<String> jvmFlags) {
+    this(
+        members,
+        length,
+        faults,
+        rate,
+        seed,
+        faultsMin,
+        acknowledgedMin,
+        tls,
+        jvmFlags,
+        Optional.empty());
+  }
+
+  boolean delaysSyncs() {
+    return faults.stream().anyMatch(Fault::delaysSyncs);
+  }
+
   /** Returns the command that makes the same random choices. */
   String command() {
     String words = faults.stream().map(Fault::word).collect(Collectors.joining(","));
     String choice = faults.isEmpty() ? "none" : words;
-    return "deploy/bin/conclave-torture --seed %d --members %d --seconds %d --rate %d --faults-min %d --acknowledged-min %d --fault %s%s%s"
+    return "deploy/bin/conclave-torture --seed %d --members %d --seconds %d --rate %d --faults-min %d --acknowledged-min %d --fault %s%s%s%s"
         .formatted(
             seed,
             members,
@@ -59,6 +91,7 @@ record TorturePlan(
             faultsMin,
             acknowledgedMin,
             choice,
+            previous.map(launcher -> " --previous " + launcher).orElse(""),
             tls ? " --tls" : "",
             jvmFlags.stream().map(flag -> " --jvm-flag=" + flag).collect(Collectors.joining()));
   }

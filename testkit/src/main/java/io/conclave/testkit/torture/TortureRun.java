@@ -55,7 +55,7 @@ final class TortureRun {
   /**
    * The faults that end no process, for use beside another fault and while members start. The
    * others do not suit: a stop waits for the member to exit, and members that are killed constantly
-   * never recover.
+   * never recover. A member that is down or cut off has no syncs to delay.
    */
   private final FaultDeck gentle;
 
@@ -84,7 +84,10 @@ final class TortureRun {
     this.faults = new FaultDeck(plan.faults(), random);
     this.gentle =
         new FaultDeck(
-            plan.faults().stream().filter(fault -> !fault.endsProcesses()).toList(), random);
+            plan.faults().stream()
+                .filter(fault -> !fault.endsProcesses() && !fault.delaysSyncs())
+                .toList(),
+            random);
   }
 
   /** Runs the test. Violations are returned, not thrown; if there are any, histories are saved. */
@@ -173,7 +176,11 @@ final class TortureRun {
       while (elapsed().compareTo(plan.length()) < 0 || injector.count() < plan.faultsMin()) {
         rest(200, 800);
         boolean any = recovered || random.nextInt(100) < START_AGAIN_PERCENT;
-        starting |= inject(any ? faults.next() : gentle.next(), "", injector);
+        Optional<Fault> fault = any ? faults.next() : gentle.next();
+        if (!recovered && fault.filter(Fault::delaysSyncs).isPresent()) {
+          recovery.await(); // The delay is meant for the syncs of writes, not for those of a start.
+        }
+        starting |= inject(fault, "", injector);
         if (random.nextInt(100) < SECOND_FAULT_PERCENT) {
           inject(gentle.next(), "with ", injector);
         }
@@ -204,7 +211,11 @@ final class TortureRun {
       return false;
     }
     report(before + injector.inject(fault.get()));
-    rest(200, 2_000);
+    if (fault.get().delaysSyncs() && !fault.get().endsProcesses()) {
+      rest(1_000, 15_000); // A leader needs about ten seconds to give up on a slow disk.
+    } else {
+      rest(200, 2_000);
+    }
     return fault.get().endsProcesses();
   }
 

@@ -22,8 +22,10 @@ final class FaultDeckTest {
   }
 
   @Test
-  void allLeavesOutNoKind() {
-    assertEquals(ALL, Fault.parse(List.of("all")));
+  void allLeavesOutOnlyTheKindsThatNeedACompiler() {
+    assertEquals(ALL, Fault.parse(List.of("all", "disk")));
+    assertEquals(
+        List.of(), Fault.parse(List.of("all")).stream().filter(Fault::delaysSyncs).toList());
   }
 
   @Test

@@ -10,14 +10,17 @@ import static io.conclave.testkit.torture.OperatorAction.RESTORE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.conclave.persistence.disk.DurableFiles;
+import io.conclave.programs.Needs;
+import io.conclave.programs.Program;
 import io.conclave.testkit.process.Certificates;
+import io.conclave.testkit.process.ReleasedBuild;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -64,6 +67,21 @@ class TortureTest {
   }
 
   @Test
+  @Tag("nightly")
+  @Needs(Program.CC)
+  void soDoesOneWithSlowAndHungDisks() throws Exception {
+    torture(plan("disk", Optional.empty()));
+  }
+
+  @Test
+  @Tag("nightly")
+  @Needs(Program.CC)
+  @Timeout(value = 20, unit = TimeUnit.MINUTES) // The release may have to be built first.
+  void soDoesOneThatIsMixedWithThePreviousRelease() throws Exception {
+    torture(plan("disk,leader-kill,stop", Optional.of(ReleasedBuild.launcher())));
+  }
+
+  @Test
   @ResourceLock(Certificates.DEFAULT_CONTEXT)
   void soDoesOneThatSpeaksTls() throws Exception {
     torture(faultsWithoutWipes(), 15, 1, 1, true);
@@ -88,9 +106,24 @@ class TortureTest {
         "kept in " + home + "; repeat this test with -Dconclave.seed=" + SEED);
   }
 
+  private static TorturePlan plan(String words, Optional<Path> previous) {
+    List<Fault> faults = Fault.parse(List.of(words.split(",")));
+    return new TorturePlan(
+        3,
+        Duration.ofSeconds(55),
+        faults,
+        200,
+        SEED,
+        2 * faults.size(),
+        ACKNOWLEDGED_MIN,
+        false,
+        List.of(),
+        previous);
+  }
+
   /** Wipes would give the members --auto-join. */
   private static String faultsWithoutWipes() {
-    return Stream.of(Fault.values())
+    return Fault.parse(List.of("all")).stream()
         .filter(fault -> !fault.wipes())
         .map(Fault::word)
         .collect(Collectors.joining(","));
@@ -99,8 +132,7 @@ class TortureTest {
   private static void torture(
       String faults, int seconds, int faultsMin, long acknowledgedMin, boolean tls)
       throws Exception {
-    Path home = Files.createTempDirectory(Path.of("target").toAbsolutePath(), "torture");
-    TorturePlan plan =
+    torture(
         new TorturePlan(
             3,
             Duration.ofSeconds(seconds),
@@ -110,7 +142,11 @@ class TortureTest {
             faultsMin,
             acknowledgedMin,
             tls,
-            List.of());
+            List.of()));
+  }
+
+  private static void torture(TorturePlan plan) throws Exception {
+    Path home = Files.createTempDirectory(Path.of("target").toAbsolutePath(), "torture");
     TortureRun.Outcome outcome = new TortureRun(plan, home, System.out::println).run();
     String where = "kept in " + home + "; run it again: " + plan.command();
     assertEquals(List.of(), outcome.violations(), where);
