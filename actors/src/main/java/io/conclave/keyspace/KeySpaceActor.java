@@ -57,8 +57,7 @@ public final class KeySpaceActor extends AbstractMatchingBehavior<KeySpaceActor.
   /**
    * Applies entries that continue the log. The reply is {@link Applied}.
    *
-   * @param entries entries that are committed and on this member's disk, each with its waiting
-   *     proposer, if any
+   * @param entries committed entries, each with its waiting proposer, if any
    */
   public record Apply(List<Attached<Proposer>> entries, ActorRef<Applied> replyTo)
       implements Command {}
@@ -231,7 +230,10 @@ public final class KeySpaceActor extends AbstractMatchingBehavior<KeySpaceActor.
     return this;
   }
 
-  /** A tree that differed from the majority's may have a higher store index than their snapshot. */
+  /**
+   * The published tree may have a higher store index than a snapshot, if it differed from the
+   * majority's, or was ahead of the journal when the actors restarted.
+   */
   private void withdrawTreeThatIsAhead() {
     if (Long.compareUnsigned(published.get().index(), applied.tree().index()) > 0) {
       published.set(applied.tree());

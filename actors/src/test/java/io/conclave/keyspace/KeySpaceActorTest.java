@@ -175,6 +175,27 @@ final class KeySpaceActorTest {
   }
 
   @Test
+  void aSnapshotBehindTheTreeOfTheLastStartRepeatsNoEvent() {
+    apply(set("/a", "1"));
+    KeySpace snapshot = published.get();
+    apply(set("/a", "2"));
+    hub.getAllReceived().forEach(hubWithOneWatch::run);
+
+    BehaviorTestKit<KeySpaceActor.Command> restarted =
+        start(KeySpace.initial(100), LogPosition.ORIGIN);
+    restarted.run(new KeySpaceActor.Replace(snapshot, new LogPosition(1, 1), member.getRef()));
+    index = 1;
+    restarted.run(
+        new KeySpaceActor.Apply(
+            List.of(new Attached<>(entry(set("/a", "2")), Optional.empty())), member.getRef()));
+    hub.getAllReceived().forEach(hubWithOneWatch::run);
+
+    assertEquals(1, watch.next().orElseThrow().index());
+    assertEquals(2, watch.next().orElseThrow().index());
+    assertTrue(watch.isFinished());
+  }
+
+  @Test
   void aReloadedTreeReplacesAPlaceholderWithAHigherIndex() {
     apply(set("/a", "1"));
     KeySpace right = published.get();

@@ -9,13 +9,19 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.KeySpaceActor;
 import io.conclave.keyspace.command.Outcome;
+import io.conclave.keyspace.key.KeyPath;
 import io.conclave.member.peer.PeerMessage.SnapshotOffer;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.ProposalTracker.Failure;
+import io.conclave.watch.WatchCursor;
+import io.conclave.watch.WatchQuery;
+import io.conclave.watch.WatchRequest;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.ActorSelection;
+import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
@@ -58,12 +64,12 @@ final class ClusterFaultTest {
   }
 
   @Test
-  void aLeaderWhoseDiskFailsEndsAndItsWriteIsNeverToldAsDone() {
+  void aLeaderWhoseDiskFailsEndsAndAcknowledgesOnlyWhatTheOthersHave() {
     try (LoopbackCluster cluster = new LoopbackCluster(3, "").start()) {
       LoopbackMember broken = cluster.leader();
       broken.disk.set(JournalDisk.Fault.WRITE_FAILS);
       CompletableFuture<MemberReply<Outcome>> lost = broken.propose(SingleMember.set("/a", "1"));
-      assertEquals(new MemberReply.Failed<>(new Failure.Stopped()), LoopbackMember.get(lost));
+      MemberReply<Outcome> reply = LoopbackMember.get(lost);
       await("its end", () -> broken.exits.equals(List.of(ExitCode.JOURNAL_FAILED)));
       broken.kill();
       LoopbackMember next = cluster.leader();
@@ -71,6 +77,11 @@ final class ClusterFaultTest {
       broken.start();
       cluster.awaitEverywhere("/b", "2");
       String outcome = next.read("/a");
+      if (reply instanceof MemberReply.Failed<Outcome> failed) {
+        assertEquals(new MemberReply.Failed<>(new Failure.Stopped()), failed);
+      } else {
+        assertEquals("1", outcome);
+      }
       cluster.awaitEverywhere("/a", outcome);
     }
   }
@@ -87,6 +98,45 @@ final class ClusterFaultTest {
       crashing.put("/b", "2");
       cluster.awaitEverywhere("/b", "2");
       assertEquals(List.of(), crashing.exits);
+    }
+  }
+
+  @Test
+  void actorsThatRestartAheadOfTheirJournalRepeatNoEvent() {
+    try (LoopbackCluster cluster = new LoopbackCluster(3, QUICK + LoopbackCluster.CALM).start()) {
+      LoopbackMember slow = cluster.follower();
+      slow.put("/before", "0");
+      long first = slow.tree().index() + 1;
+      var watch =
+          new WatchCursor(new WatchQuery(KeyPath.ROOT, true, false, true, first), 100, () -> true);
+      var classic = Adapter.toClassic(slow.system());
+      TestProbe<WatchRequest.Reply> replies = TestProbe.create(slow.system());
+      classic
+          .actorSelection("/user/watch")
+          .tell(new WatchRequest.Subscribe(watch, replies.getRef()), classic.deadLetters());
+      replies.receiveMessage(LoopbackMember.PATIENCE);
+
+      slow.disk.set(JournalDisk.Fault.HANGS);
+      slow.put("/a", "1");
+      slow.put("/a", "2");
+      assertEquals("2", slow.read("/a"));
+      slow.disk.set(JournalDisk.Fault.NONE);
+      classic
+          .actorSelection("/user/raft/journal")
+          .tell(org.apache.pekko.actor.PoisonPill.getInstance(), classic.deadLetters());
+      await("restart", () -> slow.disk.recoveries() == 2);
+      assertEquals("2", slow.value("/a"));
+      cluster.leader().put("/last", "3");
+
+      List<Long> indexes = new ArrayList<>();
+      await(
+          "three events",
+          () -> {
+            watch.next().ifPresent(event -> indexes.add(event.index()));
+            return indexes.size() == 3;
+          });
+      assertEquals(indexes.stream().distinct().sorted().toList(), indexes);
+      assertEquals("3", slow.value("/last"));
     }
   }
 

@@ -40,6 +40,8 @@ final class JournalDisk {
     WRITE_FAILS,
     /** The journal actor ends by a bug at every start. */
     CRASH_AT_START,
+    /** Commands get no reply, and nothing is written. */
+    HANGS,
     /** Recovery finds damage. */
     DAMAGED
   }
@@ -94,7 +96,7 @@ final class JournalDisk {
 
   private synchronized boolean strikes(Fault such) {
     boolean strikes = fault == such;
-    if (strikes && such != Fault.CRASH_AT_START) {
+    if (strikes && such != Fault.CRASH_AT_START && such != Fault.HANGS) {
       fault = Fault.NONE;
     }
     return strikes;
@@ -169,6 +171,9 @@ final class JournalDisk {
     }
 
     private void onCommand(Journal.Command command) {
+      if (disk.strikes(Fault.HANGS)) {
+        return;
+      }
       if (disk.strikes(Fault.CRASH)) {
         getContext().stop(getSelf());
         return;

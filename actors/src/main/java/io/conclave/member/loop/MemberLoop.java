@@ -565,6 +565,9 @@ public final class MemberLoop {
       port.drained(effects, core);
       stepped = false;
       effects.forEach(this::carryOut);
+      if (!snapshots.saveIfDurable()) {
+        step(new Input.SnapshotFailed());
+      }
     } while (stepped);
     requests.completeReads(applied);
   }
@@ -582,11 +585,7 @@ public final class MemberLoop {
       case Effect.MembershipChanged changed -> updatePeers();
       case Effect.ReadConfirmed confirmed -> requests.confirmed(confirmed);
       case Effect.ProposalRefused refused -> requests.refused(refused);
-      case Effect.TakeSnapshot() -> {
-        if (!snapshots.take(applied)) {
-          step(new Input.SnapshotFailed());
-        }
-      }
+      case Effect.TakeSnapshot() -> snapshots.take(applied);
       case Effect.InstallSnapshot(SnapshotMeta meta) -> install(meta);
       case Effect.OnBacklog task -> port.backlog(task);
       case Effect.DropSnapshot(SnapshotMeta meta) -> port.discard(meta);

@@ -31,6 +31,7 @@ final class MemberSnapshots {
   private final PeerDirectory directory;
   private final SpaceRecovery recovery = new SpaceRecovery();
   private final AtomicBoolean advanced = new AtomicBoolean();
+  private Optional<MemberLoop.Applied> held = Optional.empty();
   private Optional<SnapshotMeta> saving = Optional.empty();
 
   /** Whether the snapshot that a follower needs could not be read, so that a new one may help. */
@@ -53,21 +54,40 @@ final class MemberSnapshots {
     this.directory = directory;
   }
 
+  /** Holds this tree for {@link #saveIfDurable}. */
+  void take(MemberLoop.Applied now) {
+    require(!isBusy(), "can't take snapshot %s while another is being saved", now.position());
+    held = Optional.of(now);
+  }
+
   /**
-   * Starts saving this tree. Returns false if the log now begins after it, which makes it obsolete.
+   * Starts saving the held tree once the journal has reached it, because recovery refuses a
+   * snapshot beyond the journal. A newer tree would not do: under load, the newest one is always
+   * ahead.
+   *
+   * @return false if the log now begins after the held tree, which makes it obsolete
    */
-  boolean take(MemberLoop.Applied now) {
-    long index = now.position().index();
+  boolean saveIfDurable() {
+    if (held.isEmpty()) {
+      return true;
+    }
+    KeySpace tree = held.get().tree();
+    long index = held.get().position().index();
     Optional<SnapshotMeta> described = core.describeSnapshot(index);
-    described.ifPresent(
-        meta -> {
-          require(saving.isEmpty(), "can't save snapshot %s while another is being saved", meta);
-          saving = described;
-          port.save(
-              new MemberPort.Snapshot(
-                  meta, now.tree(), core.firstKept(index), () -> advanced.set(true)));
-        });
+    if (described.isEmpty()) {
+      held = Optional.empty();
+    } else if (index <= core.durableCommit()) {
+      held = Optional.empty();
+      saving = described;
+      port.save(
+          new MemberPort.Snapshot(
+              described.get(), tree, core.firstKept(index), () -> advanced.set(true)));
+    }
     return described.isPresent();
+  }
+
+  private boolean isBusy() {
+    return held.isPresent() || saving.isPresent();
   }
 
   /** Returns whether a save has made progress since the last call. */
@@ -87,7 +107,7 @@ final class MemberSnapshots {
 
   /** Whether to take a snapshot although none is due. Call it once in each heartbeat interval. */
   boolean isWanted(KeySpace tree) {
-    if (saving.isPresent() || --intervalsUntilCheck > 0) {
+    if (isBusy() || --intervalsUntilCheck > 0) {
       return false;
     }
     intervalsUntilCheck = CHECK_INTERVALS;

@@ -16,7 +16,7 @@ public sealed interface Effect {
 
   record Send(MemberId to, RaftMessage message) implements Effect {}
 
-  /** Apply these committed, locally durable entries, then step {@link Input.Applied}. */
+  /** Apply these committed entries, then step {@link Input.Applied}. */
   record Apply(List<LogEntry> entries) implements Effect {
     public Apply {
       entries = List.copyOf(entries);

@@ -106,6 +106,13 @@ public final class RaftCore {
     member.snapshots.flush();
     member.disk.next(member.hardState()).ifPresent(member::emit);
     release();
+    if (!member.snapshots.isInstalling()) {
+      applyCommitted();
+    }
+    return member.takeEffects();
+  }
+
+  private void applyCommitted() {
     RaftOptions.Batching limits = member.options.batching();
     List<LogEntry> next =
         member.log.nextToApply(limits.applyEntriesMax(), limits.persistBytesMax());
@@ -113,7 +120,6 @@ public final class RaftCore {
       member.snapshots.applying(next);
       member.emit(new Effect.Apply(next));
     }
-    return member.takeEffects();
   }
 
   private void onTick() {

@@ -12,7 +12,7 @@ import java.util.List;
  * The in-memory log since the last compaction, and the indexes that advance along it:
  *
  * <pre>
- *   before &lt;= applied &lt;= applying &lt;= min(commit, persisted)    persisted &lt;= handed &lt;= last
+ *   before &lt;= applied &lt;= applying &lt;= commit    persisted &lt;= handed &lt;= last
  * </pre>
  *
  * <i>handed</i> is the last index submitted to the journal, and <i>persisted</i> the last that it
@@ -261,11 +261,18 @@ final class RaftLog {
   }
 
   /**
-   * Returns the next committed and locally durable entries within the limits, and marks them as
-   * being applied.
+   * Returns the next committed entries within the limits, and marks them as being applied.
+   *
+   * <p>A majority has a committed entry on disk, so up to {@code windowEntries} commands go ahead
+   * of this member's journal. Other entries wait for it, so that the unsynced part has one term and
+   * one membership.
    */
   List<LogEntry> nextToApply(int windowEntries, int bytesMax) {
-    long to = Math.min(Math.min(commit, persisted), applied + windowEntries);
+    long limit = Math.min(commit, Math.min(applied, persisted) + windowEntries);
+    long to = Math.max(applying, Math.min(limit, persisted));
+    while (to < limit && entry(to + 1).payload() instanceof Payload.Command) {
+      to++;
+    }
     List<LogEntry> next = slice(applying + 1, to, windowEntries, bytesMax);
     applying += next.size();
     return next;
@@ -276,12 +283,13 @@ final class RaftLog {
     applied = Math.max(applied, index);
   }
 
-  /** Forgets entries up to {@code index}, all of them applied. */
+  /** Forgets entries up to {@code index}, all of them applied and durable. */
   void compactTo(long index) {
     if (index <= before.index()) {
       return;
     }
     require(index <= applied, "can't compact to %d, only %d are applied", index, applied);
+    require(index <= persisted, "can't compact to %d, only %d are durable", index, persisted);
     LogPosition newBefore = positionAt(index);
     stampBefore = stampAt(index);
     forget(entries.subList(0, (int) (index - before.index())));

@@ -59,7 +59,8 @@ public record RaftOptions(
    *     four times this, plus one message for each
    * @param uncommittedEntriesMax uncommitted entries at which a leader refuses proposals
    * @param uncommittedBytesMax uncommitted payload bytes at which a leader refuses proposals
-   * @param applyEntriesMax entries submitted to the key space and not yet applied
+   * @param applyEntriesMax entries submitted to the key space and not yet applied, or not yet in
+   *     the journal
    */
   public record Batching(
       int persistEntriesMax,

@@ -175,6 +175,20 @@ final class Replication {
       append(id, progress, log.get(), entries);
     }
     progress.compareWith(member.log);
+    sendCommit(id, progress);
+  }
+
+  /**
+   * Sends a commit index that the peer does not know yet. A heartbeat may commit only what the peer
+   * has acknowledged. An AppendEntries proves that the logs match, so it also commits the entries
+   * that the peer is still writing.
+   */
+  private void sendCommit(MemberId id, Progress progress) {
+    long committed = Math.min(member.log.commit(), progress.next() - 1);
+    if (progress.state() == Progress.State.REPLICATE
+        && committed > Math.max(progress.match(), progress.sentCommit())) {
+      probe(id, progress);
+    }
     if (knownCommit(progress) > progress.sentCommit()) {
       heartbeat(id, 0);
     }

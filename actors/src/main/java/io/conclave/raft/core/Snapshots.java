@@ -55,6 +55,11 @@ final class Snapshots {
     return newest;
   }
 
+  /** Whether the log already continues a received snapshot, while the tree is still the old one. */
+  boolean isInstalling() {
+    return installing.isPresent();
+  }
+
   long bootstrapHash() {
     return bootstrapHash;
   }

@@ -105,6 +105,24 @@ final class BacklogTest {
     assertEquals(List.of(), offers);
   }
 
+  /**
+   * The follower accepts only the start of a probe, whose rest is committed and compacted by then.
+   */
+  @Test
+  void theCommitIndexIsSentAfterAnEntryOfTheBacklog() {
+    step(new Input.StoreSize(1 << 30));
+    long number = toSlow.getLast().number();
+    core.step(
+        new Input.Propose(core.term(), new Proposal(new RequestId(SELF, 1, ++proposed), VALUE)));
+    hear(SLOW, new RaftMessage.AppendEntriesRejected(core.term(), number, new LogPosition(1, 1)));
+    AppendEntries probe = toSlow.getLast();
+    assertTrue(probe.commit() < probe.lastIndex());
+    write(30);
+    hear(SLOW, new AppendEntriesResponse(core.term(), probe.number(), probe.lastIndex() - 1));
+    assertEquals(core.commitIndex(), toSlow.getLast().commit());
+    assertEquals(List.of(), offers);
+  }
+
   private long offerSnapshot() {
     write(30);
     toSlow.clear();

@@ -61,15 +61,32 @@ final class RaftLogTest {
   }
 
   @Test
-  void appliesOnlyWhatIsBothCommittedAndPersisted() {
-    RaftLog log = log(1, 1);
-    log.append(entry(1, 3));
+  void appliesCommandsAheadOfTheJournalByAtMostTheWindow() {
+    RaftLog log = log(1);
+    from(2, 1, 1, 1).forEach(log::append);
+    log.commitTo(4);
+    assertEquals(from(1, 1, 1), log.nextToApply(2, 1000));
+    log.appliedTo(2);
+    assertEquals(from(3, 1), log.nextToApply(2, 1000));
+    log.appliedTo(3);
+    assertEquals(List.of(), log.nextToApply(2, 1000));
+    assertThrows(IllegalStateException.class, () -> log.compactTo(2));
+    log.handedTo(2);
+    log.persistedTo(2);
+    assertEquals(from(4, 1), log.nextToApply(2, 1000));
+  }
+
+  @Test
+  void theFirstEntryOfATermWaitsForTheJournal() {
+    RaftLog log = log(1);
+    var first = new LogEntry(at(2, 2), RequestId.NONE, Stamp.ZERO, new LogEntry.Payload.Empty());
+    log.append(first);
+    log.append(entry(2, 3));
     log.commitTo(3);
-    assertEquals(from(1, 1, 1), log.nextToApply(10, 1000));
-    assertEquals(List.of(), log.nextToApply(10, 1000));
-    log.handedTo(3);
-    log.persistedTo(3);
-    assertEquals(from(3, 1), log.nextToApply(10, 1000));
+    assertEquals(from(1, 1), log.nextToApply(10, 1000));
+    log.handedTo(2);
+    log.persistedTo(2);
+    assertEquals(List.of(first, entry(2, 3)), log.nextToApply(10, 1000));
   }
 
   @Test

@@ -7,6 +7,7 @@ package io.conclave.testkit.sim;
 public enum CountedEvent {
   PROCESS_KILLED("fault: process killed"),
   POWER_LOST("fault: power lost"),
+  POWER_LOST_WHILE_AHEAD("fault: power lost while ahead of the journal"),
   ALL_DOWN("fault: all down at once"),
   AMBUSHED("fault: struck at a chosen moment"),
   ISOLATED("fault: one member cut off"),
@@ -18,6 +19,7 @@ public enum CountedEvent {
   LINK_SLOW("fault: slow link"),
   DISK_STALLED("fault: slow disk"),
   JOURNAL_DISK_HUNG("fault: hanging journal disk"),
+  SYNCS_SLOW("fault: lasting slow syncs"),
   DATA_DISK_HUNG("fault: hanging data disk"),
   VOLUME_FILLED("fault: volumes filled by the store"),
   VALUE_FILE_DAMAGED("fault: damaged value file"),
@@ -39,6 +41,7 @@ public enum CountedEvent {
   VALUE_SYNC_FAILED("fault: failed sync of a value file"),
   ACTORS_RESTARTED("fault: actors restarted within their process"),
   WRITE_WAITED("write waited for room"),
+  APPLIED_AHEAD("applied ahead of the journal"),
   TORN_TAIL("torn tail"),
   RECOVERED_SNAPSHOT("recovered from a snapshot"),
   RECOVERED_OLDER_SNAPSHOT("recovered from the older snapshot"),

@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
@@ -86,6 +87,23 @@ final class ProgressChecker {
 
   void writeFor(int elections, List<SimHost> faulty) {
     writeUntil("time passes", after(elections), faulty);
+  }
+
+  /** Checks that nine of ten writes at a member take less than half the interval of the load. */
+  void expectQuickWrites(SimHost host, int elections) {
+    var sent = new AtomicInteger();
+    var quick = new AtomicInteger();
+    repeatUntil(
+        "time passes",
+        after(elections),
+        () -> {
+          long due = cluster.clock.nowMicros() + SteadyLoad.INTERVAL_MICROS / 2;
+          sent.incrementAndGet();
+          load.overwrite(host, () -> quick.addAndGet(cluster.clock.nowMicros() < due ? 1 : 0));
+        });
+    expect(
+        10 * quick.get() >= 9 * sent.get(),
+        "only %s of %s writes are quick at %s".formatted(quick, sent, host));
   }
 
   /** Checks that these members reach the others while the writes go on. */

@@ -19,6 +19,12 @@ import java.util.function.BooleanSupplier;
 final class ProgressRun {
   private static final int SEED_PERIOD = 80;
   private static final int FIRST_SEED = 30;
+
+  /**
+   * Slow syncs have a seed of their own in each period, because the ordinary seeds span only four.
+   */
+  private static final int SLOW_SYNCS_SEED = 71;
+
   private static final int ROUNDS = 2;
 
   /** The time in which the load writes every key, and more than the log holds. */
@@ -38,7 +44,8 @@ final class ProgressRun {
     REPEATED_SNAPSHOTS,
     FULL_VOLUMES,
     DAMAGED_VALUES,
-    HANGING_JOURNAL_DISK;
+    HANGING_JOURNAL_DISK,
+    SLOW_SYNCS;
 
     boolean isHang() {
       return this == HANGING_DATA_DISK || this == HANGING_JOURNAL_DISK;
@@ -56,7 +63,10 @@ final class ProgressRun {
   private final ProgressChecker progress;
 
   private ProgressRun(long seed) {
-    this.trial = Trial.values()[Math.floorMod(seed / SEED_PERIOD, Trial.values().length)];
+    this.trial =
+        Math.floorMod(seed, SEED_PERIOD) == SLOW_SYNCS_SEED
+            ? Trial.SLOW_SYNCS
+            : Trial.values()[Math.floorMod(seed / SEED_PERIOD, Trial.values().length)];
     this.random = new SplittableRandom(seed);
     this.cluster =
         new SimCluster(
@@ -69,7 +79,8 @@ final class ProgressRun {
    * Whether this seed stands for such a run. It takes no draw, which would alter the other runs.
    */
   static boolean takes(long seed) {
-    return Math.floorMod(seed, SEED_PERIOD) == FIRST_SEED;
+    int place = Math.floorMod(seed, SEED_PERIOD);
+    return place == FIRST_SEED || place == SLOW_SYNCS_SEED;
   }
 
   /** See {@link Simulation#run}. */
@@ -87,6 +98,8 @@ final class ProgressRun {
     for (int round = 0; round < ROUNDS; round++) {
       switch (trial) {
         case HANGING_DATA_DISK, HANGING_JOURNAL_DISK -> hangDisks();
+        case SLOW_SYNCS ->
+            slowSyncs(round == 0 ? leaderFirst().getLast() : leaderFirst().getFirst());
         case SLOW_LINK -> catchUpSlowly();
         case REPEATED_SNAPSHOTS -> repeatSnapshots();
         case FULL_VOLUMES -> fillAndEmpty();
@@ -122,6 +135,17 @@ final class ProgressRun {
       mayRestart(host);
     }
     progress.expectCatchUp(victims);
+  }
+
+  /** Each sync outlasts the interval of the writes, so the member's tree is always ahead. */
+  private void slowSyncs(SimHost host) {
+    host.count(CountedEvent.SYNCS_SLOW);
+    host.quality.slowSyncMicros = 3 * SteadyLoad.INTERVAL_MICROS / 2;
+    progress.expectQuickWrites(host, 3 * REFILL_ELECTIONS);
+    (random.nextBoolean() ? List.of(host) : cluster.memberHosts())
+        .forEach(each -> restart(each, true));
+    progress.expectAllServe();
+    host.quality.slowSyncMicros = 0;
   }
 
   private void catchUpSlowly() {

@@ -100,12 +100,15 @@ record RunPlan(
     long logBytes = random.nextLong(96 << 10, 160 << 10);
     long backlogBytes = trial == ProgressRun.Trial.REPEATED_SNAPSHOTS ? 0 : 1 << 20;
     Compaction compaction = new Compaction(1000, 0, 10, logBytes, logBytes, backlogBytes);
+    // Windows of a few entries would make a member wait for its slow disk.
+    Batching batching =
+        trial == ProgressRun.Trial.SLOW_SYNCS ? Batching.DEFAULT : batching(Kind.VALUES, random);
     return new RunPlan(
         Kind.VALUES,
         voters,
         0,
         voters,
-        new RaftOptions(timing, batching(Kind.VALUES, random), compaction, true),
+        new RaftOptions(timing, batching, compaction, true),
         pace(Kind.VALUES, timing, random),
         5,
         0,

@@ -49,6 +49,7 @@ final class SimCluster {
   final SimNetwork network;
   final SafetyChecker checker = new SafetyChecker();
   final PromiseChecker promises = new PromiseChecker();
+  final SyncChecker syncs = new SyncChecker();
   final StandbyChecker standbys = new StandbyChecker();
   final ReconfigurationChecker reconfigurations = new ReconfigurationChecker();
   final History history = new History();

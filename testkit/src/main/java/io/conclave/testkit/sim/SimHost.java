@@ -163,6 +163,9 @@ final class SimHost {
 
   void crash(boolean powerLost) {
     trace(powerLost ? "loses its power" : "dies");
+    if (powerLost && isUp() && member.isAhead()) {
+      count(CountedEvent.POWER_LOST_WHILE_AHEAD);
+    }
     stop();
     disk.crash(powerLost, cluster.random);
     if (cluster.plan.kind() == RunPlan.Kind.VALUES) {

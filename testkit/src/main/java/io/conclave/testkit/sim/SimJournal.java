@@ -29,6 +29,10 @@ final class SimJournal {
   /** The current latency and failure rates of a disk. */
   static final class Quality {
     long delayMicrosMax = 2000;
+
+    /** The time that each sync takes in addition to the random delay. */
+    long slowSyncMicros;
+
     double syncFailureRate;
     double saveFailureRate;
 
@@ -138,7 +142,9 @@ final class SimJournal {
   private void write(Waiting next) {
     disk.journal.write(nextSeq, EntryCodec.encode(next.event()));
     writing.add(new Writing(nextSeq++, next.event()));
-    life.after(random.nextLong(quality.delayMicrosMax), () -> synced(next.owner()));
+    life.after(
+        quality.slowSyncMicros + random.nextLong(quality.delayMicrosMax),
+        () -> synced(next.owner()));
   }
 
   private void synced(SimMember owner) {
@@ -158,7 +164,7 @@ final class SimJournal {
       adopt(restored.snapshot());
       tally.count(CountedEvent.SNAPSHOT_INSTALLED);
     }
-    owner.deliver(loop -> loop.persisted(done.seq()));
+    owner.synced(done.seq(), done.event());
   }
 
   private SimSnapshotFiles.File adopt(SnapshotMeta meta) {

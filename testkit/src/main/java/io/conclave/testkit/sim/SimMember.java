@@ -87,6 +87,7 @@ final class SimMember implements MemberPort {
     this.journal = new SimJournal(host.disk(), host.quality, life, random, cluster.tally);
     SimJournal.Recovered recovered = journal.recover(cluster.emptyTree());
     count(recovered.state());
+    cluster.syncs.synced(host.id, recovered.state().entries());
     Boot boot = new Boot(host.disk().begin(), random.nextLong());
     this.keySpace =
         new SimKeySpace(cluster.clock, life, random, host.applying, recovered.tree(), this);
@@ -268,6 +269,18 @@ final class SimMember implements MemberPort {
     }
   }
 
+  void synced(long seq, JournalEvent event) {
+    if (event instanceof JournalEvent.Appended appended) {
+      cluster.syncs.synced(host.id, appended.entries());
+    }
+    deliver(member -> member.persisted(seq));
+  }
+
+  /** Whether the published tree has entries that a power loss may take from the journal. */
+  boolean isAhead() {
+    return keySpace.position().index() > journal.lastSyncedIndex();
+  }
+
   /** Crashes the process after a failed write or sync. */
   void diskFailed() {
     host.crash(false);
@@ -287,6 +300,10 @@ final class SimMember implements MemberPort {
   }
 
   void published(KeySpace tree) {
+    if (isAhead()) {
+      host.count(CountedEvent.APPLIED_AHEAD);
+      cluster.targetedFaults.appliedAhead(host);
+    }
     if (cluster.plan.trial().isEmpty()) { // trials have no watchers
       cluster.changes.applied(tree);
       watches.publish(tree);
@@ -321,6 +338,7 @@ final class SimMember implements MemberPort {
   public void save(Snapshot snapshot) {
     host.values().ifPresent(unused -> ValueChecks.expectReadable(host, snapshot.tree()));
     expectSameTree(snapshot.position(), snapshot.tree());
+    cluster.syncs.saves(host.id, snapshot.position());
     journal.save(snapshot, host, this);
   }
 
@@ -421,6 +439,7 @@ final class SimMember implements MemberPort {
 
   @Override
   public void apply(List<Attached<Proposer>> entries) {
+    entries.forEach(attached -> cluster.syncs.applies(host.id, attached.entry()));
     keySpace.send(tree -> cluster.applied(host, tree, entries));
   }
 
@@ -439,6 +458,8 @@ final class SimMember implements MemberPort {
   public void send(MemberId to, RaftMessage message) {
     if (message instanceof RaftMessage.ReadIndexRequest) {
       readIndexRequests++;
+    } else if (message instanceof RaftMessage.AppendEntriesResponse response) {
+      expectDurable(response.matchIndex());
     }
     cluster.standbys.sends(host.id, to, message);
     directory.send(to, message);
@@ -464,6 +485,7 @@ final class SimMember implements MemberPort {
       default -> {}
     }
     reportAppended(core);
+    cluster.syncs.commits(core);
   }
 
   private void reportAppended(RaftCore core) {
@@ -475,6 +497,7 @@ final class SimMember implements MemberPort {
   @Override
   public void drained(List<Effect> effects, RaftCore core) {
     reportAppended(core);
+    cluster.syncs.commits(core);
     for (Effect effect : effects) {
       host.trace(effect);
       switch (effect) {

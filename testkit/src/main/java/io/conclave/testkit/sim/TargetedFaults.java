@@ -58,6 +58,14 @@ final class TargetedFaults {
     }
   }
 
+  /** May cut the power of a host whose tree is ahead of its journal. */
+  void appliedAhead(SimHost host) {
+    if (shouldInject(0.005)) {
+      cluster.clock.after(
+          0, () -> faults.crash(host, true, random.nextLong(cluster.plan.electionMicros())));
+    }
+  }
+
   private boolean shouldInject(double likelihood) {
     if (off || random.nextDouble() >= likelihood * cluster.plan.targetedFaultRate()) {
       return false;

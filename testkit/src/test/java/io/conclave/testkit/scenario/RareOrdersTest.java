@@ -167,13 +167,36 @@ final class RareOrdersTest {
   }
 
   @Test
-  void aCommittedEntryIsAppliedOnlyOnceItIsOnTheOwnDisk() {
+  void aLeaderAppliesACommittedCommandBeforeItsOwnSync() {
     long applied = leader.core().appliedIndex();
     leader.holdDisk(true);
     leader.propose("set a");
     cluster.stabilize();
-    assertEquals(applied + 1, leader.core().commitIndex());
-    assertEquals(applied, leader.core().appliedIndex());
+    assertEquals(applied + 1, leader.core().appliedIndex());
+    assertEquals(applied, leader.core().durableCommit());
+  }
+
+  @Test
+  void aFollowerAppliesACommandButNoRemovalBeforeItsOwnSync() {
+    long applied = follower.core().appliedIndex();
+    follower.holdDisk(true);
+    leader.propose("set a");
+    leader.change(new Membership.Change.Remove(follower.id()));
+    cluster.stabilize();
+    assertEquals(applied + 2, follower.core().commitIndex());
+    assertEquals(applied + 1, follower.core().appliedIndex());
+  }
+
+  @Test
+  void entriesAfterASnapshotWaitForItsTree() {
+    follower.holdDisk(true);
+    LogPosition covered = receiveSnapshot();
+    append(ONE, 2, covered, covered.index() + 1);
+    cluster.stabilize(List.of(follower.id()));
+    assertEquals(covered.index(), follower.core().appliedIndex());
+    follower.holdDisk(false);
+    cluster.stabilize(List.of(follower.id()));
+    assertEquals(covered.index() + 1, follower.core().appliedIndex());
   }
 
   @Test
