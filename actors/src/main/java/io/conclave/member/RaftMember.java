@@ -328,6 +328,13 @@ final class RaftMember implements MemberPort {
   }
 
   @Override
+  public void slowLeaderHandsOver(MemberId successor, String reason) {
+    LOG.atWarn()
+        .addKeyValue("successor", successor)
+        .log("this member hands over its leadership, because " + reason);
+  }
+
+  @Override
   public void compacting(CompactionPolicy.Due due) {
     compactions.proposed(due, nanos());
   }

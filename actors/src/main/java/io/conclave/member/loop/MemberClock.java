@@ -15,6 +15,7 @@ final class MemberClock {
   private final Clocks clocks;
   private final long tickNanos;
   private long lastTick;
+  private long missedTicks;
   private long reportedNanos;
 
   MemberClock(Clocks clocks, long tickNanos) {
@@ -66,8 +67,14 @@ final class MemberClock {
     if (now - lastTick < nanos) {
       return false;
     }
+    missedTicks = Math.max(0, (now - lastTick - tickNanos / 2) / tickNanos);
     lastTick = now;
     return true;
+  }
+
+  /** Returns how many ticks were left out before the one that was counted last. */
+  long missedTicks() {
+    return missedTicks;
   }
 
   /**

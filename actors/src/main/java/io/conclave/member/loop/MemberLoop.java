@@ -67,6 +67,9 @@ public final class MemberLoop {
   private final HistoryLimits history;
   private final MemberCompactions compactions;
   private final AlarmExchange alarms;
+  private final DelayWindows delays;
+  private final FitnessExchange fitness;
+  private final Succession succession;
   private final ClientWrites writes;
   private final PeerHandshakes handshakes;
   private final BulkIntake bulk = new BulkIntake();
@@ -171,6 +174,12 @@ public final class MemberLoop {
     this.leases = new LeaseRequests(requests, this::sendLeaseRequest, leaseTiming, clock.nanos());
     this.snapshots = new MemberSnapshots(port, core, directory);
     this.alarms = new AlarmExchange(directory, port);
+    this.delays = new DelayWindows(settings.core().timing(), intervals.tick(), clock.nanos());
+    this.fitness =
+        new FitnessExchange(
+            (to, report) -> directory.peer(to).ifPresent(peer -> peer.send(PeerLane.BULK, report)),
+            intervals.greeting());
+    this.succession = new Succession(core, fitness::isFit);
     this.writes =
         new ClientWrites(
             start.log(), start.tree(), start.restoreFlags(), start.pins().lineage().covered());
@@ -256,16 +265,39 @@ public final class MemberLoop {
   }
 
   /**
-   * Starts a leadership transfer. It ends at once if this member does not lead or is the only
-   * voter.
+   * Starts a leadership transfer. It ends at once if this member does not lead, is the only voter
+   * or is the target.
    */
   private void handOver(Request.HandOver transfer) {
     if (!leads() || core.membership().voters().equals(List.of(core.self()))) {
       transfer.ended().run();
       return;
     }
-    handOvers.add(transfer);
-    step(new Input.TransferLeadership(transfer.to()));
+    MemberId target =
+        transfer.to().isNone()
+            ? succession.fitSuccessor(core.commitIndex()).orElse(MemberId.NONE)
+            : transfer.to();
+    step(new Input.TransferLeadership(target));
+    if (target.equals(core.self())) {
+      succession.hold();
+      transfer.ended().run();
+    } else {
+      handOvers.add(transfer);
+    }
+  }
+
+  /** Reports this member's fitness, and hands over if it leads and has stayed slow. */
+  private void judgeDelays(long now) {
+    Optional<DelayWindows.Grade> ended = delays.tick(now);
+    boolean isFit = delays.isPunctual() && isReady() && core.canStore() && !agreement.differs();
+    fitness.tick(isFit, core.leader(), now);
+    ended
+        .flatMap(grade -> succession.windowEnded(grade, delays.isSlow()))
+        .ifPresent(
+            successor -> {
+              port.slowLeaderHandsOver(successor, delays.explain());
+              step(new Input.TransferLeadership(successor));
+            });
   }
 
   private void endHandOvers(Predicate<Request.HandOver> over) {
@@ -326,6 +358,9 @@ public final class MemberLoop {
       return false;
     }
     alarms.received(envelope);
+    if (envelope.message() instanceof PeerMessage.FitnessReport report) {
+      fitness.received(envelope.origin().member(), report, clock.nanos());
+    }
     Optional<RaftMessage> whole = bulk.add(envelope);
     whole.ifPresent(message -> deliver(envelope.origin().member(), message));
     return whole.isPresent();
@@ -348,6 +383,7 @@ public final class MemberLoop {
    * @param durableSeq highest sequence number of the journal whose sync is confirmed
    */
   public void persisted(long durableSeq) {
+    delays.writeEnded(clock.nanos());
     directory.persisted(durableSeq);
     step(new Input.Persisted());
   }
@@ -434,7 +470,7 @@ public final class MemberLoop {
       stepCore(new Input.SnapshotAdvanced());
     }
     if (clock.takeTick()) {
-      stepCore(new Input.Tick());
+      tickCore();
     }
     long now = clock.nanos();
     boolean hasSpace = port.diskHasSpace();
@@ -448,6 +484,7 @@ public final class MemberLoop {
     introduce();
     endHandOvers(transfer -> now - transfer.deadlineNanos() >= 0);
     agreement.tick(applied.tree(), isReady(), now);
+    judgeDelays(now);
     note(now);
     if (hasSpace) {
       compact(now);
@@ -541,9 +578,16 @@ public final class MemberLoop {
   private void step(Input input) {
     reportTime();
     if (clock.takeLateTick()) {
-      stepCore(new Input.Tick());
+      tickCore();
     }
     stepCore(input);
+  }
+
+  private void tickCore() {
+    if (clock.missedTicks() > 0) {
+      stepCore(new Input.TicksMissed(clock.missedTicks()));
+    }
+    stepCore(new Input.Tick());
   }
 
   private void reportTime() {
@@ -575,6 +619,7 @@ public final class MemberLoop {
   private void carryOut(Effect effect) {
     switch (effect) {
       case Effect.Persist(JournalEvent event) -> {
+        delays.writeBegan(clock.nanos());
         writes.persisting(event);
         port.append(event);
       }

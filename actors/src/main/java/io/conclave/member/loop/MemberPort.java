@@ -117,6 +117,9 @@ public interface MemberPort {
   /** Publishes the latest report of each peer that has sent one lately. */
   default void peerAlarms(Map<MemberId, AlarmReport> reports) {}
 
+  /** Observes that this leader begins a transfer because it has stayed slow. */
+  default void slowLeaderHandsOver(MemberId successor, String reason) {}
+
   /** Observes a compaction that this member is about to propose. */
   void compacting(CompactionPolicy.Due due);
 

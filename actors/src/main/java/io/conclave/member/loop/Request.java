@@ -82,7 +82,7 @@ public sealed interface Request {
   /**
    * Transfers leadership, if this member leads.
    *
-   * @param to the target, or {@link MemberId#NONE} for the most up-to-date voter
+   * @param to the target, or {@link MemberId#NONE} for an up-to-date voter, preferably a fit one
    * @param ended runs when another member leads, or when the transfer is impossible or has timed
    *     out
    */

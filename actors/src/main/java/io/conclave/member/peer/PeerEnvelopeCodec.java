@@ -8,6 +8,7 @@ import io.conclave.member.peer.PeerMessage.AlarmReport;
 import io.conclave.member.peer.PeerMessage.Chunk;
 import io.conclave.member.peer.PeerMessage.CompactionNeed;
 import io.conclave.member.peer.PeerMessage.FetchChunk;
+import io.conclave.member.peer.PeerMessage.FitnessReport;
 import io.conclave.member.peer.PeerMessage.Greeting;
 import io.conclave.member.peer.PeerMessage.LeaseRequest;
 import io.conclave.member.peer.PeerMessage.LeaseResponse;
@@ -51,6 +52,7 @@ public final class PeerEnvelopeCodec {
   private static final int VALUE_RESPONSE = 13;
   private static final int COMPACTION_NEED = 20;
   private static final int ALARM_REPORT = 21;
+  private static final int FITNESS_REPORT = 22;
 
   private static final int KNOWN_PEER_BYTES_MIN = 35;
   private static final int KNOWN_PEER_BYTES_MAX = 62;
@@ -108,6 +110,7 @@ public final class PeerEnvelopeCodec {
       case LeaseRequest request -> LEASE_REQUEST;
       case LeaseResponse response -> LEASE_RESPONSE;
       case AlarmReport report -> ALARM_REPORT;
+      case FitnessReport report -> FITNESS_REPORT;
       case CompactionNeed need -> COMPACTION_NEED;
       case ValueRequest request -> VALUE_REQUEST;
       case ValueResponse response -> VALUE_RESPONSE;
@@ -124,6 +127,7 @@ public final class PeerEnvelopeCodec {
       case Chunk chunk -> chunk.bytes().length() + 40;
       case LeaseRequest request -> Long.BYTES * request.leases().size() + 32;
       case AlarmReport report -> SMALL_MESSAGE_BYTES;
+      case FitnessReport report -> SMALL_MESSAGE_BYTES;
       case CompactionNeed need -> SMALL_MESSAGE_BYTES;
       case LeaseResponse response -> Long.BYTES * response.seconds().size() + 32;
       case ValueRequest request ->
@@ -175,6 +179,7 @@ public final class PeerEnvelopeCodec {
               .writeBoolean(report.noSpace())
               .writeBoolean(report.corrupt())
               .writeBoolean(report.disputed());
+      case FitnessReport report -> out.writeBoolean(report.fit());
       case CompactionNeed need -> out.writeBoolean(need.asks()).writeVarint(need.revision());
       case LeaseResponse response -> {
         out.writeVarint(response.id()).writeVarint(response.seconds().size());
@@ -200,6 +205,7 @@ public final class PeerEnvelopeCodec {
       case SNAPSHOT_GONE -> new SnapshotGone(EntryCodec.readPosition(in));
       case ALARM_REPORT ->
           new AlarmReport(in.readBoolean(), in.readBoolean(), in.readBoolean(), in.readBoolean());
+      case FITNESS_REPORT -> new FitnessReport(in.readBoolean());
       case COMPACTION_NEED -> new CompactionNeed(in.readBoolean(), in.readNatural());
       case LEASE_REQUEST ->
           new LeaseRequest(

@@ -157,6 +157,12 @@ public sealed interface PeerMessage {
   }
 
   /**
+   * Tells the leader whether the sender could replace it. Releases up to 1.2.0 cannot decode it, so
+   * it is sent only on {@link PeerStreams}.
+   */
+  record FitnessReport(boolean fit) implements PeerMessage {}
+
+  /**
    * Asks for values that are damaged at the sender. Members send it only when all of them read
    * command version 7.
    *

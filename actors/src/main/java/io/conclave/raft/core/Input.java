@@ -16,6 +16,9 @@ public sealed interface Input {
   /** One unit of the core's timeouts has passed. A late tick still counts as one. */
   record Tick() implements Input {}
 
+  /** The next tick is late by this many ticks. Only a transfer counts them, as it blocks writes. */
+  record TicksMissed(long count) implements Input {}
+
   /**
    * Append this if the leader of exactly {@code term} can be reached; see {@link ProposalTracker}
    * for when to try again. Refused by {@link Effect.ProposalRefused}.

@@ -59,7 +59,7 @@ final class Leader extends RoleRules {
   @Override
   void tick() {
     RaftOptions.Timing timing = member.options.timing();
-    transfer.tick();
+    transfer.elapse(1);
     replication.tick();
     if (++ticksSinceQuorumCheck >= timing.electionTicks()) {
       ticksSinceQuorumCheck = 0;
@@ -288,6 +288,16 @@ final class Leader extends RoleRules {
   @Override
   void transferLeadership(MemberId target) {
     transfer.begin(target);
+  }
+
+  @Override
+  boolean isTransferring() {
+    return transfer.isUnderWay();
+  }
+
+  @Override
+  void ticksMissed(long count) {
+    transfer.elapse(count);
   }
 
   @Override

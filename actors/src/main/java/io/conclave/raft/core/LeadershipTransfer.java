@@ -17,7 +17,7 @@ final class LeadershipTransfer {
   private final Set<MemberId> failed = new HashSet<>();
 
   private MemberId target = MemberId.NONE;
-  private int ticks;
+  private long ticks;
   private boolean timeoutNowSent;
 
   LeadershipTransfer(MemberState member, Replication replication) {
@@ -30,13 +30,20 @@ final class LeadershipTransfer {
   }
 
   /**
-   * Starts a transfer, unless one is in progress.
+   * Starts a transfer. Only a request that names another target replaces one in progress. Naming
+   * this leader cancels it, unless its target was already told to campaign.
    *
    * @param wanted the target, or {@link MemberId#NONE} for the most up-to-date voter; a target that
    *     is not a voter is ignored
    */
   void begin(MemberId wanted) {
-    if (isUnderWay() || wanted.equals(member.self)) {
+    if (wanted.equals(member.self)) {
+      if (!timeoutNowSent) {
+        target = MemberId.NONE;
+      }
+      return;
+    }
+    if (isUnderWay() && (wanted.isNone() || wanted.equals(target))) {
       return;
     }
     Optional<MemberId> chosen = wanted.isNone() ? successor() : Optional.of(wanted);
@@ -56,8 +63,9 @@ final class LeadershipTransfer {
     return replication.bestSuccessor(failed);
   }
 
-  void tick() {
-    if (isUnderWay() && ++ticks >= member.options.timing().electionTicks()) {
+  void elapse(long elapsedTicks) {
+    ticks += elapsedTicks;
+    if (isUnderWay() && ticks >= member.options.timing().electionTicks()) {
       failed.add(target);
       target = MemberId.NONE;
     }

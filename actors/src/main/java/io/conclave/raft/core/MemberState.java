@@ -30,6 +30,7 @@ final class MemberState {
   final Backlog backlog = new Backlog(this);
   final Set<MemberId> published = new HashSet<>();
   boolean diskHasSpace = true;
+  boolean campaignedOnRequest;
   Predicate<Bytes> isUrgent = command -> false;
 
   private final Map<MemberId, Inflight> inflights = new HashMap<>();
@@ -184,6 +185,7 @@ final class MemberState {
   private void enterTerm(long newTerm) {
     require(newTerm > term, "term %d can't follow term %d", newTerm, term);
     term = newTerm;
+    campaignedOnRequest = false;
     vote = MemberId.NONE;
     disk.hardStateChanged();
     disk.dropDeferredSends();
@@ -221,6 +223,7 @@ final class MemberState {
   void becomeCandidate(boolean transfer) {
     enterTerm(term + 1);
     voteFor(self);
+    campaignedOnRequest = transfer;
     Candidate.Stage stage = transfer ? Candidate.Stage.TRANSFER : Candidate.Stage.VOTE;
     enter(new Candidate(this, stage), MemberId.NONE);
   }

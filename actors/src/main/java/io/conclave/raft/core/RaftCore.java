@@ -58,6 +58,7 @@ public final class RaftCore {
     switch (input) {
       case Input.TimePassed time -> member.time.passed(time, !member.leader().isNone());
       case Input.Tick() -> onTick();
+      case Input.TicksMissed(long count) -> member.rules().ticksMissed(count);
       case Input.Propose propose -> onPropose(propose);
       case Input.ReadIndex(long question) -> member.rules().read(question);
       case Input.PeerMessage(MemberId from, RaftMessage message) -> receive(from, message);
@@ -286,6 +287,21 @@ public final class RaftCore {
   /** Returns why this member makes no progress, if one of its disks is the cause. */
   public Optional<Stall> stall() {
     return member.stalls.current();
+  }
+
+  /** Whether this member's disks are neither full nor stalled. */
+  public boolean canStore() {
+    return member.canStore();
+  }
+
+  /** Whether this member leads and is handing over. */
+  public boolean isTransferring() {
+    return member.rules().isTransferring();
+  }
+
+  /** Whether this member began the current term because a leader handed over to it. */
+  public boolean campaignedOnRequest() {
+    return member.campaignedOnRequest;
   }
 
   public long commitIndex() {

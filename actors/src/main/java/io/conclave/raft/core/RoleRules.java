@@ -34,6 +34,12 @@ abstract sealed class RoleRules permits Follower, Candidate, Leader {
 
   void transferLeadership(MemberId target) {}
 
+  boolean isTransferring() {
+    return false;
+  }
+
+  void ticksMissed(long count) {}
+
   void suspectLeader() {}
 
   /** Called when this member has granted its vote to another. */

@@ -64,6 +64,7 @@ final class PeerEnvelopeCodecTest {
     messages.put("lease-request", new PeerMessage.LeaseRequest(300, true, List.of(7L, -1L)));
     messages.put("lease-response", new PeerMessage.LeaseResponse(300, List.of(60L, -1L), 9));
     messages.put("alarm-report", new PeerMessage.AlarmReport(false, true, false));
+    messages.put("fitness-report", new PeerMessage.FitnessReport(true));
     messages.put("compaction-need", new PeerMessage.CompactionNeed(true, 300));
     messages.put(
         "value-request",

@@ -63,8 +63,9 @@ final class PeerTransportTest {
             PeerSystem.await(
                 two.received,
                 () -> {
-                  // Artery must not carry the report, which would arrive first.
+                  // Artery must not carry the reports, which would arrive first.
                   toTwo.send(PeerLane.MEMBER, PeerMessage.AlarmReport.NONE);
+                  toTwo.send(PeerLane.MEMBER, new PeerMessage.FitnessReport(true));
                   toTwo.send(message, List.of());
                 });
     assertTrue(two.directory.accept(PeerLane.MEMBER, envelope));

@@ -53,6 +53,35 @@ final class LeaderWithoutSpaceTest {
     assertEquals(List.of(SECOND), told);
   }
 
+  @Test
+  void anOperatorsTargetReplacesThatOfTheLeader() {
+    core.step(new Input.DiskSpace(false));
+    settle();
+    for (int i = 0; i < 2; i++) {
+      core.step(new Input.TransferLeadership(THIRD));
+      tick();
+    }
+    assertEquals(List.of(SECOND, THIRD), told);
+  }
+
+  @Test
+  void namingTheLeaderCancelsATransferThatItsTargetDoesNotKnowOf() {
+    core.step(new Input.TransferLeadership(THIRD));
+    core.step(new Input.TransferLeadership(SELF));
+    tick();
+    assertEquals(List.of(), told);
+  }
+
+  @Test
+  void missedTicksCountTowardsTheEndOfAnAttempt() {
+    core.step(new Input.DiskSpace(false));
+    core.step(new Input.TicksMissed(ELECTION_TICKS - 2));
+    tick();
+    assertEquals(List.of(SECOND), told);
+    tick();
+    assertEquals(List.of(SECOND, THIRD), told);
+  }
+
   /** Lets an election timeout pass, in which the peers respond to heartbeats and none campaigns. */
   private void electionTimeout() {
     for (int i = 0; i < ELECTION_TICKS; i++) {

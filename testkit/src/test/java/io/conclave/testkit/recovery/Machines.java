@@ -150,6 +150,7 @@ final class Machines {
     }
     if (!(envelope.message() instanceof PeerMessage.Refused refusal)) {
       return envelope.message() instanceof PeerMessage.AlarmReport
+              || envelope.message() instanceof PeerMessage.FitnessReport
           ? Optional.empty()
           : Optional.of(envelope);
     }
