@@ -128,6 +128,7 @@ public final class ApplyingMember {
         }
       }
       case Request.Leases asked -> asked.caller().responded(respond(asked));
+      case Request.HandOver transfer -> transfer.ended().run();
       default -> {}
     }
   }

@@ -116,16 +116,13 @@ public final class MaintenanceCalls implements Calls {
     if (!keys.newest().membership().isVoter(to)) {
       return Reply.now(EtcdError.BAD_TRANSFEREE.reply());
     }
-    if (to.equals(view.self())) {
-      return Reply.now(Reply.of(moved()));
-    }
-    long deadlineNanos = gateways.deadlineNanos();
+    // As in etcd, a transfer that another member wins is reported as timed out.
     return gateways
         .member()
-        .handOver(to, deadlineNanos)
+        .handOver(to, gateways.deadlineNanos())
         .thenApply(
             done ->
-                System.nanoTime() - deadlineNanos < 0
+                gateways.published().view().get().leader().equals(to)
                     ? Reply.of(moved())
                     : EtcdError.TRANSFER_TIMED_OUT.reply());
   }

@@ -9,6 +9,8 @@ import io.conclave.base.Bytes;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.key.Ttl;
+import io.conclave.keyspace.key.ValueKeeper;
+import io.conclave.member.ApplyingMember;
 import io.conclave.net.grpc.AlarmRequest;
 import io.conclave.net.grpc.AlarmType;
 import io.conclave.net.grpc.CompactionRequest;
@@ -17,11 +19,15 @@ import io.conclave.net.grpc.HashKVRequest;
 import io.conclave.net.grpc.HashKVResponse;
 import io.conclave.net.grpc.KvService;
 import io.conclave.net.grpc.MaintenanceService;
+import io.conclave.net.grpc.MoveLeaderRequest;
 import io.conclave.net.grpc.PutRequest;
 import io.conclave.net.grpc.StatusRequest;
+import io.conclave.raft.core.MemberId;
+import io.conclave.raft.core.Membership;
 import io.conclave.testkit.wire.GrpcClient;
 import io.conclave.testkit.wire.GrpcResponse;
 import io.conclave.testkit.wire.WireConnection;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -105,6 +111,28 @@ final class MaintenanceCallsTest {
                 MaintenanceService.ALARM,
                 new AlarmRequest().action(AlarmRequest.AlarmAction.DEACTIVATE))
             .status());
+  }
+
+  @Test
+  void aTransferSucceedsOnlyIfTheRequestedMemberLeads() throws Exception {
+    try (var server = TestServer.start("conclave.http.v3 = on");
+        var client = new GrpcClient(server.clientPort())) {
+      var tree = server.gateways().published().tree();
+      var other = new Membership.Member(new MemberId(2), "", List.of("http://other:1"), true);
+      var add = new Membership.Change.Add(other);
+      var promote = new Membership.Change.Promote(other.id());
+      var added = tree.get().membership().after(add);
+      var batch = tree.get().batch(ValueKeeper.IN_HEAP);
+      batch.applyReconfigure(added, add, tree.get().stamp());
+      batch.applyReconfigure(added.after(promote), promote, tree.get().stamp());
+      tree.set(batch.seal());
+
+      // The member of this server ends each transfer at once, and stays the leader.
+      var toOther = new MoveLeaderRequest().targetId(2);
+      assertEquals("14", client.exchange(MaintenanceService.MOVE_LEADER, toOther).status());
+      var toLeader = new MoveLeaderRequest().targetId(ApplyingMember.SELF.value());
+      assertEquals("0", client.exchange(MaintenanceService.MOVE_LEADER, toLeader).status());
+    }
   }
 
   @Test
