@@ -35,7 +35,7 @@ final class FaultPlan {
       faults.fillDisk(host, randomMicros(4));
       return;
     }
-    switch (random.nextInt(14)) {
+    switch (random.nextInt(15)) {
       case 0, 1, 2 -> crash(host);
       case 3 -> faults.crashAll();
       case 4 -> faults.isolate(host, randomMicros(3));
@@ -45,6 +45,7 @@ final class FaultPlan {
       case 9, 10 -> faults.transfer();
       case 11 -> faults.suspect(host);
       case 12 -> faults.fillDisk(host, randomMicros(2));
+      case 13 -> starve(host);
       default -> cluster.network.healAll();
     }
   }
@@ -52,6 +53,12 @@ final class FaultPlan {
   /** Draws a duration of up to {@code timeouts} election timeouts, in microseconds. */
   private long randomMicros(int timeouts) {
     return random.nextLong(timeouts * electionMicros);
+  }
+
+  private void starve(SimHost host) {
+    long end =
+        Math.min(cluster.clock.nowMicros() + randomMicros(20), cluster.plan.pace().faultsMicros());
+    faults.starve(host, electionMicros / 2, () -> cluster.clock.nowMicros() < end);
   }
 
   private void crash(SimHost host) {

@@ -4,6 +4,7 @@ import io.conclave.member.loop.Request;
 import io.conclave.raft.core.MemberId;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 
 /**
@@ -104,6 +105,15 @@ final class SimFaults {
   void pause(SimHost host, long micros) {
     cluster.tally.count(CountedEvent.PAUSED);
     host.pause(micros);
+  }
+
+  /** Stops a process for four fifths of each period, for as long as {@code lasts} holds. */
+  void starve(SimHost host, long periodMicros, BooleanSupplier lasts) {
+    if (lasts.getAsBoolean()) {
+      cluster.tally.count(CountedEvent.STARVED);
+      host.pause(periodMicros * 4 / 5);
+      cluster.clock.after(periodMicros, () -> starve(host, periodMicros, lasts));
+    }
   }
 
   /** Cuts a host off from all others, in one direction or in both. */

@@ -426,6 +426,12 @@ final class SimMember implements MemberPort {
   }
 
   @Override
+  public void slowLeaderHandsOver(MemberId successor, String reason) {
+    host.trace("hands over to " + successor + ", because " + reason);
+    host.count(CountedEvent.SLOW_LEADER_YIELDED);
+  }
+
+  @Override
   public void compacting(CompactionPolicy.Due due) {
     cluster.compaction.checkProposal(
         loop.applied().tree(),

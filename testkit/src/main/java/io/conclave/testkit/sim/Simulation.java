@@ -87,6 +87,9 @@ public final class Simulation {
    *     and the last events
    */
   public static Result run(long seed) {
+    if (SlowLeaderRun.takes(seed)) {
+      return SlowLeaderRun.run(seed);
+    }
     if (ProgressRun.takes(seed)) {
       return ProgressRun.run(seed);
     }
