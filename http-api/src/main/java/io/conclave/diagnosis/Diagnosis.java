@@ -79,9 +79,11 @@ public record Diagnosis(
   public static Diagnosis of(List<MemberReport> members) {
     var findings = new ArrayList<String>();
     List<MemberReport> started = members.stream().filter(MemberReport::isStarted).toList();
-    List<MemberReport> voters = started.stream().filter(member -> !member.isLearner()).toList();
+    List<MemberReport> voters = members.stream().filter(MemberReport::votes).toList();
     long running = voters.stream().filter(MemberReport::runs).count();
-    long mayFail = running - (voters.size() / 2 + 1);
+    long hung = voters.stream().filter(voter -> DiskState.of(voter) == DiskState.HUNG).count();
+    int quorum = quorum(voters);
+    long mayFail = running - hung - quorum;
     // These findings come first, because they may explain why a member is down.
     for (MemberReport member : members) {
       for (Wait wait : Wait.fromBits(member.current(Figure.WAITS).orElse(0))) {
@@ -89,7 +91,7 @@ public record Diagnosis(
       }
     }
     voters.stream().filter(member -> !member.runs()).map(Diagnosis::down).forEach(findings::add);
-    if (mayFail < 0) {
+    if (running < quorum) {
       findings.add(
           "if these members are lost for good, follow \"Quorum lost for good\" in"
               + " docs/recovery.md.");
@@ -98,6 +100,7 @@ public record Diagnosis(
         .filter(member -> member.isLearner() && !member.runs())
         .forEach(member -> findings.add("the learner " + down(member)));
     members.forEach(member -> checkMember(member, findings));
+    new SpareDisks(members).finding().ifPresent(findings::add);
     compare(members, findings);
     if (voters.size() % 2 == 0 && running == voters.size() && voters.size() == members.size()) {
       int fewer = voters.size() - 1;
@@ -115,9 +118,15 @@ public record Diagnosis(
                     .flatMap(member -> notes(member).stream()))
             .distinct()
             .toList();
-    String count = "%d of %d members reachable".formatted(running, voters.size());
+    String count =
+        "%d of %d members reachable%s"
+            .formatted(running, voters.size(), hung == 0 ? "" : " (" + hung + " with a hung disk)");
+    if (running < quorum) {
+      String text = "%s, %d needed. Writes fail.".formatted(count, quorum);
+      return new Diagnosis(Verdict.NO_QUORUM, text, findings, notes);
+    }
     if (mayFail < 0) {
-      String text = "%s, %d needed. Writes fail.".formatted(count, running - mayFail);
+      String text = "%s. Writes wait or fail.".formatted(count);
       return new Diagnosis(Verdict.NO_QUORUM, text, findings, notes);
     }
     if (lacksLeader(members)) {
@@ -138,6 +147,10 @@ public record Diagnosis(
             ? "a single member, so no failure is tolerated."
             : "%s, %d may fail.".formatted(count, mayFail);
     return new Diagnosis(verdict, text, findings, notes);
+  }
+
+  static int quorum(List<MemberReport> voters) {
+    return voters.size() / 2 + 1;
   }
 
   static boolean hasOtherData(MemberReport member) {

@@ -61,6 +61,10 @@ public record MemberReport(
     return !name.isEmpty();
   }
 
+  boolean votes() {
+    return isStarted() && !isLearner;
+  }
+
   /** Returns the name to display: the member's name, or its id if it has never started. */
   public String title() {
     return isStarted() ? name : id;

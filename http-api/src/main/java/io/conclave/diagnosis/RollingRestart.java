@@ -41,6 +41,9 @@ public final class RollingRestart {
     if (status.role() == Role.NO_LEADER) {
       return Optional.of("knows no leader");
     }
+    if (DiskState.of(status) == DiskState.HUNG) {
+      return Optional.of("has a hung disk");
+    }
     if (status.isDiskFull()) {
       return Optional.of("has a full disk");
     }

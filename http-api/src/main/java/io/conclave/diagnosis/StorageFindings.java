@@ -2,18 +2,15 @@ package io.conclave.diagnosis;
 
 import io.conclave.cluster.MemberStatus;
 import io.conclave.cluster.MemberStatus.Figure;
-import io.conclave.cluster.RecentSyncs;
 import io.conclave.keyspace.TreeLimit;
 import io.conclave.raft.core.Stall;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.stream.Stream;
 
 /** Finds a disk that is slow, hung or full, and a store that is near one of its limits. */
 public final class StorageFindings {
-  /** The first syncs after a start are slow on any disk, so an average needs this many. */
-  private static final long SYNCS_MIN = 200;
-
   /** Leases are mentioned if they take this share of what is used. */
   private static final double LEASES_NOTABLE = 0.2;
 
@@ -67,13 +64,12 @@ public final class StorageFindings {
         findings.add("%s stores no writes, because %s.".formatted(name, stall.message()));
       }
     }
-    long syncMicros =
-        status.get(Figure.SLOW_SYNC_MICROS).orElseGet(() -> averageSinceStart(status));
-    if (syncMicros > RecentSyncs.MICROS_MAX) {
+    OptionalLong syncMicros = DiskState.slowSyncMicros(status);
+    if (syncMicros.isPresent()) {
       findings.add(
           ("the disk of %s takes %d ms for a write on average: give the data directory a faster"
                   + " disk, or one of its own.")
-              .formatted(name, syncMicros / 1000));
+              .formatted(name, syncMicros.getAsLong() / 1000));
     }
     for (Limit limit : Limit.values()) {
       if (limit.isNear(status)) {
@@ -93,12 +89,6 @@ public final class StorageFindings {
   public static boolean isFilledByKeys(MemberStatus status) {
     return Stream.of(Limit.values())
         .anyMatch(limit -> limit.isNear(status) && limit.shareOfLeases(status) < LEASES_DOMINANT);
-  }
-
-  /** Members up to 1.2.0 report only their totals. */
-  private static long averageSinceStart(MemberStatus status) {
-    long syncs = status.get(Figure.SYNCS).orElse(0);
-    return syncs < SYNCS_MIN ? 0 : status.get(Figure.SYNC_MICROS).orElse(0) / syncs;
   }
 
   private static String nearlyFull(String name, MemberStatus status, Limit limit) {

@@ -266,7 +266,10 @@ final class DiagnosisTest {
 
   @Test
   void theAverageSinceTheStartCountsOnlyForOlderMembers() {
-    assertEquals(1, findings(Map.of(Figure.SYNCS, 200L, Figure.SYNC_MICROS, 80_000_000L)).size());
+    assertTrue(
+        findings(Map.of(Figure.SYNCS, 200L, Figure.SYNC_MICROS, 80_000_000L))
+            .getFirst()
+            .contains("400 ms"));
     assertEquals(
         List.of(),
         findings(

@@ -12,6 +12,7 @@ import io.conclave.cluster.StatusBoard;
 import io.conclave.diagnosis.AccessWarning;
 import io.conclave.diagnosis.ClusterClients;
 import io.conclave.diagnosis.Diagnosis;
+import io.conclave.diagnosis.DiskState;
 import io.conclave.diagnosis.FullPrefixes;
 import io.conclave.diagnosis.MemberReport;
 import io.conclave.keyspace.command.Lookup;
@@ -188,6 +189,10 @@ public final class DiagnosisRoute {
       json.writeBooleanField("isLearner", true);
     }
     json.writeStringField("version", member.version());
+    DiskState disk = DiskState.of(member);
+    if (disk.isFaulty()) {
+      json.writeStringField("diskFault", disk.text());
+    }
     writeIfKnown(json, "behind", Diagnosis.lag(member, all));
     writeIfKnown(json, "diskFree", member.lastKnown(Figure.DISK_FREE));
     writeIfKnown(json, "memory", member.lastKnown(Figure.MEMORY));

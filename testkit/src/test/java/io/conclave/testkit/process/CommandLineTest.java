@@ -230,7 +230,10 @@ final class CommandLineTest {
     List<String> said =
         dead.output()
             .lines()
-            .filter(line -> !line.matches("(the disk of|note: the way back|note: .* follows?) .*"))
+            .filter(
+                line ->
+                    !line.matches(
+                        "(the disk of|.* to spare|note: the way back|note: .* follows?) .*"))
             .toList();
     assertEquals(2, said.size(), dead::output);
     assertTrue(said.getFirst().startsWith("Needs attention: 3 of 3"), dead::output);

@@ -12,6 +12,8 @@ const STATUS = '/v2/stats/cluster';
 let respondedAt = Date.now();
 
 const isMissing = member => ['silent', 'never started'].includes(member.role);
+const tone = member => isMissing(member) ? 'down' : member.diskFault ? 'risk' : 'healthy';
+const diskFault = member => member.diskFault ? ` · ${member.diskFault} disk` : '';
 const byName = cluster => cluster.members.toSorted((one, other) => one.name.localeCompare(other.name, 'en', {numeric: true}));
 
 /** With authentication on, only the findings for root name clients and prefixes. */
@@ -30,8 +32,8 @@ export async function showVerdict() {
   }
   respondedAt = Date.now();
   const findings = [...cluster.findings, ...cluster.notes.map(text => 'Note: ' + text)];
-  const chips = byName(cluster).map(member => h('a', {class: `chip dim ${isMissing(member) ? 'down' : 'healthy'}`, href: address({view: 'cluster'})},
-    member.name || member.id, member.role !== 'follower' && ` (${member.role})`));
+  const chips = byName(cluster).map(member => h('a', {class: `chip dim ${tone(member)}`, href: address({view: 'cluster'})},
+    member.name || member.id, member.role !== 'follower' && ` (${member.role})`, diskFault(member)));
   $('health').className = cluster.state === 'down' ? 'down' : cluster.state === 'healthy' && !cluster.anonymousAccess ? 'healthy' : 'risk';
   update($('health'), h('h2', {id: 'headline'}, cluster.headline), h('div', {class: 'chips'}, chips), usage(cluster),
     findings.length > 0 && h('ul', {id: 'findings'}, findings.map(text => h('li', {}, visible(text)))));
@@ -70,7 +72,7 @@ function row(member, isSelf) {
   const ifKnown = (value, format) => value !== undefined && format(value);
   return [
     url && !isSelf ? h('a', {href: url.replace(/\/*$/, '/ui#cluster')}, name) : [h('b', {}, name), isSelf && dim(' (this page)')],
-    h('span', {class: isMissing(member) ? 'bad' : ''}, member.role),
+    h('span', {class: tone(member) === 'healthy' ? '' : 'bad'}, member.role, diskFault(member)),
     ifKnown(member.behind, count), member.version, ifKnown(member.diskFree, size), ifKnown(member.memory, size),
     member.status ? `${Math.floor(member.status.ageMillis / 1000)} s` : 'no status', member.clientURLs.join(' '), member.id];
 }

@@ -75,6 +75,7 @@ final class UpgradeCheckTest {
     "1000, 1001, b is not known to have caught up",
     "newFormats, other, c is not known to have caught up",
     "84, 63, b has a full disk",
+    "syncs, journalStalls, b has a hung disk",
     "syncs, differs, b has the alarm CORRUPT",
     "syncs, damagedValues, b has the alarm CORRUPT",
     "syncs, waits, b waits for a recovery",
