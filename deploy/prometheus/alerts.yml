@@ -24,12 +24,27 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B of disk left; it refuses writes below its reserve"
       - alert: ConclaveSlowDisk
-        expr: histogram_quantile(0.99, rate(etcd_wal_fsync_durations_seconds_bucket[5m])) > 0.5
+        expr: conclave_disk_slow > 0 or histogram_quantile(0.99, rate(etcd_wal_fsync_durations_seconds_bucket[5m])) > 0.5
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: "the journal of {{ $labels.instance }} takes {{ $value }} s for a write and its sync"
+          summary: "the disk of {{ $labels.instance }} is slow to sync the journal"
+      - alert: ConclaveNoSpareDisk
+        # Each member counts the disks of its own cluster, so a job may have several clusters.
+        expr: conclave_disk_slow > 0 and conclave_spare_disks <= 0 and etcd_server_is_learner == 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "the disk of {{ $labels.instance }} is slow or hung, and its cluster has no healthy disk to spare"
+      - alert: ConclaveHungDisk
+        expr: conclave_disk_hung > 0
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} stores no writes, because its disk hangs"
       - alert: ConclaveProposalsFail
         expr: rate(etcd_server_proposal_failed_total[5m]) > 0.1
         for: 5m

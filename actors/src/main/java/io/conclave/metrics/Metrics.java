@@ -282,6 +282,14 @@ public final class Metrics extends Declarations implements Extension {
       gauge(
           "etcd_disk_reserve_bytes",
           "Disk reserve plus the space for two snapshots; puts are refused when less is free.");
+  public final Value diskSlow =
+      gauge("conclave_disk_slow", "1 if this member's disk was slow in the last minute, or hangs.");
+  public final Value diskHung =
+      gauge("conclave_disk_hung", "1 while this member stores no writes because its disk hangs.");
+  public final Value spareDisks =
+      gauge(
+          "conclave_spare_disks",
+          "Running voters whose disks are not known to be slow, hung or full, minus the quorum.");
 
   // The other members. Only the leader knows how far behind they are.
   public final Value peerLag =

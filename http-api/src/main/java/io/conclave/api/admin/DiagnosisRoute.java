@@ -15,11 +15,13 @@ import io.conclave.diagnosis.Diagnosis;
 import io.conclave.diagnosis.DiskState;
 import io.conclave.diagnosis.FullPrefixes;
 import io.conclave.diagnosis.MemberReport;
+import io.conclave.diagnosis.SpareDisks;
 import io.conclave.keyspace.command.Lookup;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.MemberView;
+import io.conclave.metrics.Metrics;
 import io.conclave.net.http.Responses;
 import io.conclave.raft.core.MemberId;
 import io.conclave.settings.v3.V3Settings;
@@ -29,9 +31,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import org.apache.pekko.http.javadsl.model.HttpHeader;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
@@ -62,6 +64,21 @@ public final class DiagnosisRoute {
     this.settings = settings;
     this.gateways = gateways;
     this.statuses = statuses;
+  }
+
+  /** Exports the judgement of the disks, so that alerts agree with the diagnosis. */
+  public void registerMetrics(Metrics metrics) {
+    metrics.diskSlow.read(() -> ownDisk().isSlowOrHung() ? 1 : 0);
+    metrics.diskHung.read(() -> ownDisk() == DiskState.HUNG ? 1 : 0);
+    metrics.spareDisks.read(
+        () -> {
+          KeySpace tree = gateways.published().tree().get();
+          return new SpareDisks(reports(tree, statuses::of, Optional.empty())).count();
+        });
+  }
+
+  private DiskState ownDisk() {
+    return statuses.of(self()).map(known -> DiskState.of(known.status())).orElse(DiskState.UNKNOWN);
   }
 
   public CompletionStage<HttpResponse> respond() {
@@ -105,24 +122,16 @@ public final class DiagnosisRoute {
   private void writeCluster(JsonGenerator json, boolean isForRoot) throws IOException {
     MemberView view = gateways.published().view().get();
     KeySpace tree = gateways.published().tree().get();
-    Set<MemberId> reachable = gateways.published().reachable().get();
     List<ClusterMember> members = tree.members();
     Optional<String> anonymousAccess = AnonymousAccess.warning(tree.auth());
     // A member that has not caught up may not know that authentication is on.
     boolean mayName =
         isForRoot || gateways.published().caughtUp().isDone() && !tree.auth().isEnabled();
     List<MemberReport> reports =
-        members.stream()
-            .map(
-                one ->
-                    report(
-                        one,
-                        tree.membership().isLearner(one.id()),
-                        one.id().equals(view.self()),
-                        reachable.contains(one.id()),
-                        mayName,
-                        anonymousAccess))
-            .toList();
+        reports(
+            tree,
+            id -> statusWithClients(id).map(known -> mayName ? known : known.anonymous()),
+            anonymousAccess);
     long now = gateways.published().now().get().at(System.nanoTime()).clusterTime();
     List<String> prefixFindings = FullPrefixes.findings(tree, now, mayName);
     Diagnosis diagnosis = Diagnosis.of(reports).with(List.of(), prefixFindings);
@@ -154,18 +163,38 @@ public final class DiagnosisRoute {
     json.writeEndArray();
   }
 
+  private MemberId self() {
+    return gateways.published().view().get().self();
+  }
+
+  private Optional<KnownStatus> statusWithClients(MemberId member) {
+    return member.equals(self())
+        ? Optional.of(new KnownStatus(statuses.measureOwn(), Duration.ZERO))
+        : statuses.of(member);
+  }
+
+  private List<MemberReport> reports(
+      KeySpace tree,
+      Function<MemberId, Optional<KnownStatus>> statusOf,
+      Optional<String> anonymousAccess) {
+    return tree.members().stream()
+        .map(
+            one ->
+                report(
+                    one,
+                    tree.membership().isLearner(one.id()),
+                    statusOf.apply(one.id()),
+                    anonymousAccess))
+        .toList();
+  }
+
   private MemberReport report(
       ClusterMember member,
       boolean isLearner,
-      boolean isSelf,
-      boolean isReachable,
-      boolean mayName,
+      Optional<KnownStatus> status,
       Optional<String> anonymousAccess) {
-    Optional<KnownStatus> named =
-        isSelf
-            ? Optional.of(new KnownStatus(statuses.measureOwn(), Duration.ZERO))
-            : statuses.of(member.id());
-    Optional<KnownStatus> status = mayName ? named : named.map(KnownStatus::anonymous);
+    boolean isSelf = member.id().equals(self());
+    boolean isReachable = gateways.published().reachable().get().contains(member.id());
     return new MemberReport(
         member.id().toString(),
         isSelf ? gateways.name() : member.name(),

@@ -170,6 +170,7 @@ public final class Apis {
     this.servesUi = settings.ui();
     statuses.readClientsFrom(() -> ClientFindings.summarize(clients.report()));
     this.diagnosis = new DiagnosisRoute(gateways, statuses, settings.v3Api());
+    diagnosis.registerMetrics(metrics);
     ReplyHeader header = new ReplyHeader(gateways);
     var executor = system.executionContext();
     boolean isStatusPublic = servesV2 && !settings.v3Api().etcd3Conventions();

@@ -8,16 +8,18 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Evaluates the archiver's alerts with Prometheus's own tool. */
+/** Evaluates the alerts with Prometheus's own tool. */
 @Tag("slow")
 @Needs(Program.PROMTOOL)
-final class ArchiveAlertsTest {
-  @Test
-  void alertsFireForLossesAndNotForOrdinaryWork(@TempDir Path home) throws Exception {
-    Path cases = ShellScript.root().resolve("testkit/src/test/resources/archive-alerts-test.yml");
+final class AlertsTest {
+  @ParameterizedTest
+  @ValueSource(strings = {"alerts-test.yml", "archive-alerts-test.yml"})
+  void alertsFireForFaultsAndNotForOrdinaryWork(String file, @TempDir Path home) throws Exception {
+    Path cases = ShellScript.root().resolve("testkit/src/test/resources").resolve(file);
     ShellScript.Outcome outcome =
         ShellScript.run(
             List.of("-c", "\"$PROMTOOL\" test rules \"$CASES\""),

@@ -1,0 +1,93 @@
+# AlertsTest runs these cases with promtool.
+rule_files:
+  - ../../../../deploy/prometheus/alerts.yml
+tests:
+  - name: One disk of three is slow, and recovers
+    interval: 1m
+    input_series:
+      - {series: 'conclave_disk_slow{instance="a"}', values: 1x11 0x5}
+      - {series: 'conclave_spare_disks{instance="a"}', values: 0x11 1x5}
+      - {series: 'etcd_server_is_learner{instance="a"}', values: 0x17}
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: ConclaveNoSpareDisk
+        exp_alerts: []
+      - eval_time: 6m
+        alertname: ConclaveNoSpareDisk
+        exp_alerts:
+          - exp_labels: {instance: a, severity: warning}
+            exp_annotations: {summary: "the disk of a is slow or hung, and its cluster has no healthy disk to spare"}
+      - eval_time: 11m
+        alertname: ConclaveSlowDisk
+        exp_alerts:
+          - exp_labels: {instance: a, severity: warning}
+            exp_annotations: {summary: "the disk of a is slow to sync the journal"}
+      - eval_time: 13m
+        alertname: ConclaveNoSpareDisk
+        exp_alerts: []
+      - eval_time: 13m
+        alertname: ConclaveSlowDisk
+        exp_alerts: []
+  - name: One disk of five is slow, and later another member fails
+    interval: 1m
+    input_series:
+      - {series: 'conclave_disk_slow{instance="a"}', values: 1x20}
+      - {series: 'conclave_spare_disks{instance="a"}', values: 1x11 0x8}
+      - {series: 'etcd_server_is_learner{instance="a"}', values: 0x20}
+    alert_rule_test:
+      - eval_time: 11m
+        alertname: ConclaveNoSpareDisk
+        exp_alerts: []
+      - eval_time: 11m
+        alertname: ConclaveSlowDisk
+        exp_alerts:
+          - exp_labels: {instance: a, severity: warning}
+            exp_annotations: {summary: "the disk of a is slow to sync the journal"}
+      - eval_time: 18m
+        alertname: ConclaveNoSpareDisk
+        exp_alerts:
+          - exp_labels: {instance: a, severity: warning}
+            exp_annotations: {summary: "the disk of a is slow or hung, and its cluster has no healthy disk to spare"}
+  - name: A healthy member is not named
+    interval: 1m
+    input_series:
+      - {series: 'conclave_disk_slow{instance="a"}', values: 0x11}
+      - {series: 'conclave_spare_disks{instance="a"}', values: 0x11}
+      - {series: 'etcd_server_is_learner{instance="a"}', values: 0x11}
+    alert_rule_test:
+      - eval_time: 11m
+        alertname: ConclaveNoSpareDisk
+        exp_alerts: []
+  - name: A learner is slow
+    interval: 1m
+    input_series:
+      - {series: 'conclave_disk_slow{instance="a"}', values: 1x11}
+      - {series: 'conclave_spare_disks{instance="a"}', values: 0x11}
+      - {series: 'etcd_server_is_learner{instance="a"}', values: 1x11}
+    alert_rule_test:
+      - eval_time: 11m
+        alertname: ConclaveNoSpareDisk
+        exp_alerts: []
+      - eval_time: 11m
+        alertname: ConclaveSlowDisk
+        exp_alerts:
+          - exp_labels: {instance: a, severity: warning}
+            exp_annotations: {summary: "the disk of a is slow to sync the journal"}
+  - name: The disk of a single member hangs
+    interval: 1m
+    input_series:
+      - {series: 'conclave_disk_slow{instance="a"}', values: 1x6}
+      - {series: 'conclave_spare_disks{instance="a"}', values: -1x6}
+      - {series: 'etcd_server_is_learner{instance="a"}', values: 0x6}
+      - {series: 'conclave_disk_hung{instance="a"}', values: 1x6}
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: ConclaveNoSpareDisk
+        exp_alerts:
+          - exp_labels: {instance: a, severity: warning}
+            exp_annotations: {summary: "the disk of a is slow or hung, and its cluster has no healthy disk to spare"}
+      - eval_time: 3m
+        alertname: ConclaveHungDisk
+        exp_alerts:
+          - exp_labels: {instance: a, severity: critical}
+            exp_annotations: {summary: "a stores no writes, because its disk hangs"}
