@@ -54,8 +54,13 @@ groups:
           summary: "writes fail on {{ $labels.instance }}"
       - alert: ConclaveCallsFail
         # Other codes are mistakes of the client, or the normal end of a stream.
+        # A full prefix has its own alert. Not every method and release has a series for its refusals.
         expr: |
-          sum by (job, instance, grpc_method) (rate(grpc_server_handled_total{grpc_code=~"Unknown|ResourceExhausted|Internal|Unavailable|DeadlineExceeded"}[5m]))
+          (
+            sum by (job, instance, grpc_method) (rate(grpc_server_handled_total{grpc_code=~"Unknown|ResourceExhausted|Internal|Unavailable|DeadlineExceeded"}[5m]))
+            - (sum by (job, instance, grpc_method) (rate(conclave_grpc_over_quota_total[5m]))
+              or 0 * sum by (job, instance, grpc_method) (rate(grpc_server_handled_total[5m])))
+          )
             / sum by (job, instance, grpc_method) (rate(grpc_server_handled_total[5m])) > 0.05
           and on (job, instance) conclave_build_info
         for: 10m

@@ -91,3 +91,39 @@ tests:
         exp_alerts:
           - exp_labels: {instance: a, severity: critical}
             exp_annotations: {summary: "a stores no writes, because its disk hangs"}
+  - name: Refusals by a quota are no failures
+    interval: 1m
+    input_series:
+      - {series: 'conclave_build_info{instance="a"}', values: 1x20}
+      - {series: 'grpc_server_handled_total{instance="a",grpc_method="Put",grpc_code="OK"}', values: 0+60x20}
+      - {series: 'grpc_server_handled_total{instance="a",grpc_method="Put",grpc_code="ResourceExhausted"}', values: 0+60x20}
+      - {series: 'conclave_grpc_over_quota_total{instance="a",grpc_method="Put"}', values: 0+60x20}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: ConclaveCallsFail
+        exp_alerts: []
+  - name: A quota hides no other failures
+    interval: 1m
+    input_series:
+      - {series: 'conclave_build_info{instance="a"}', values: 1x20}
+      - {series: 'grpc_server_handled_total{instance="a",grpc_method="Put",grpc_code="OK"}', values: 0+60x20}
+      - {series: 'grpc_server_handled_total{instance="a",grpc_method="Put",grpc_code="ResourceExhausted"}', values: 0+60x20}
+      - {series: 'conclave_grpc_over_quota_total{instance="a",grpc_method="Put"}', values: 0+30x20}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: ConclaveCallsFail
+        exp_alerts:
+          - exp_labels: {instance: a, grpc_method: Put, severity: warning}
+            exp_annotations: {summary: "25% of the v3 calls Put fail on a"}
+  - name: Calls fail on a member without a series for refusals
+    interval: 1m
+    input_series:
+      - {series: 'conclave_build_info{instance="a"}', values: 1x20}
+      - {series: 'grpc_server_handled_total{instance="a",grpc_method="Put",grpc_code="OK"}', values: 0+60x20}
+      - {series: 'grpc_server_handled_total{instance="a",grpc_method="Put",grpc_code="ResourceExhausted"}', values: 0+60x20}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: ConclaveCallsFail
+        exp_alerts:
+          - exp_labels: {instance: a, grpc_method: Put, severity: warning}
+            exp_annotations: {summary: "50% of the v3 calls Put fail on a"}

@@ -89,6 +89,11 @@ public final class GrpcMetrics extends Declarations {
         "grpc_server_handled_total",
         "Calls of v3 that have ended, by status code.",
         with(LABELS, "grpc_code"));
+    totals(
+        series -> methods.forEach(method -> method.reportOverQuota(series)),
+        "conclave_grpc_over_quota_total",
+        "Calls of v3 to this member that the quota of a prefix has refused.",
+        LABELS);
   }
 
   /** Returns the number of requests of all methods. Each message in a stream counts. */
@@ -154,6 +159,7 @@ public final class GrpcMetrics extends Declarations {
     private final LongAdder started = new LongAdder();
     private final LongAdder received = new LongAdder();
     private final LongAdder sent = new LongAdder();
+    private final LongAdder overQuota = new LongAdder();
     private final LongAdder[] handledByCode = new LongAdder[CODES.size()];
 
     /** Null unless the durations are recorded. */
@@ -224,6 +230,18 @@ public final class GrpcMetrics extends Declarations {
         secondsOrNull.observe(seconds);
       }
       return nanos;
+    }
+
+    /** Counts a refusal by a prefix's quota, whose status code alone looks like an overload. */
+    public void refusedByQuota() {
+      overQuota.increment();
+    }
+
+    private void reportOverQuota(CounterWithCallback.Callback series) {
+      long calls = overQuota.sum();
+      if (calls > 0 || showsAllCodes) {
+        series.call(calls, labels);
+      }
     }
 
     private void reportHandled(CounterWithCallback.Callback series) {

@@ -375,6 +375,9 @@ final class GrpcResponseWriter {
     if (ended) {
       return;
     }
+    if (countersOrNull != null && status.isOverQuota()) {
+      countersOrNull.refusedByQuota();
+    }
     markEnded(status.code());
     boolean isWithinMessage = bodyOrNull != null && bodyOrNull.hasBegun();
     closeBody();

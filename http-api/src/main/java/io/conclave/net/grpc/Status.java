@@ -6,6 +6,11 @@ import java.util.Locale;
 public record Status(Code code, String message) {
   public static final Status OK = new Status(Code.OK, "");
 
+  /** Whether the quota of a prefix has refused the call. */
+  public boolean isOverQuota() {
+    return code != Code.OK && EtcdError.OVER_QUOTA.isIn(message);
+  }
+
   /** Formats the status as Go clients print it, and as etcd does in fields that hold only text. */
   public String toGoString() {
     StringBuilder name = new StringBuilder();

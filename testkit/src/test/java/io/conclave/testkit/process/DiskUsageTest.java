@@ -76,6 +76,13 @@ class DiskUsageTest {
     assertTrue(
         body(WireRequest.get("/metrics"))
             .contains("conclave_prefix_quota_refusals_total{prefix=\"/q/\"} 3"));
+    List<String> refused =
+        body(WireRequest.get("/metrics"))
+            .lines()
+            .filter(
+                line -> line.startsWith("conclave_grpc_over_quota_total") && !line.endsWith(" 0.0"))
+            .toList();
+    assertTrue(refused.size() == 1 && refused.getFirst().matches(".*Put.* 2.0"), refused::toString);
 
     ctl(0, "quota", "del", "/q/");
     assertTrue(ctl(1, "quota", "del", "/q/").contains("has no quota"));

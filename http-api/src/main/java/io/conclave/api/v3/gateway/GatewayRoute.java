@@ -213,6 +213,8 @@ public final class GatewayRoute {
         (given, failure) -> {
           if (given instanceof Reply.Done) {
             method.sent();
+          } else if (given instanceof Reply.Failed(Status status) && status.isOverQuota()) {
+            method.refusedByQuota();
           }
           method.handled(code(given, failure).number(), start);
         });
