@@ -107,10 +107,14 @@ public final class WatchCalls {
     metrics.events.read(eventsSent::sum);
   }
 
-  /** Has each event loop count its watches for the metrics. Must be called every second. */
+  /**
+   * Has each event loop count its watches for the metrics, and apply the changes of rights that
+   * arrived while this member was cut off. Must be called every second.
+   */
   public void sweep() {
     for (Loop loop : loops) {
       if (!loop.streams.isEmpty() || loop.watchCount > 0) {
+        loop.thread.execute(loop::cancelForbidden);
         loop.thread.execute(loop::countWatches);
       }
     }

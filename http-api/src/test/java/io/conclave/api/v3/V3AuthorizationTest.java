@@ -5,19 +5,25 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.api.routes.TestServer;
+import io.conclave.auth.AccessRule.Caller;
+import io.conclave.auth.AuthChange;
+import io.conclave.auth.User;
 import io.conclave.base.Bytes;
 import io.conclave.json.JsonBytes;
+import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.net.grpc.AuthService;
 import io.conclave.net.grpc.EtcdApi;
 import io.conclave.net.grpc.KvService;
 import io.conclave.net.grpc.LeaseService;
+import io.conclave.net.grpc.MaintenanceService;
 import io.conclave.net.grpc.MalformedMessage;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.MessageJson;
 import io.conclave.net.grpc.MessageJsonWriter;
 import io.conclave.net.grpc.Rpc;
 import io.conclave.net.grpc.WatchService;
+import io.conclave.raft.core.Stamp;
 import io.conclave.testkit.wire.GrpcClient;
 import io.conclave.testkit.wire.GrpcStream;
 import java.io.IOException;
@@ -398,6 +404,35 @@ final class V3AuthorizationTest {
       watch.send(parse(call, json("{'progress_request':{}}")));
       assertTrue(watch.status().startsWith("14 "), watch.status());
       assertFalse(watch.hasNext());
+    }
+  }
+
+  @Test
+  void aQuietWatchEndsIfItsUserWasLockedOutWhileTheMemberWasCutOff() throws Exception {
+    AtomicLong nanos = new AtomicLong();
+    try (var server = TestServer.start("conclave.http.v3 = on", nanos::get);
+        var client = new GrpcClient(server.clientPort())) {
+      protect(client);
+      client.setHeader("token", logIn(client, "root"));
+      must(client, LeaseService.LEASE_REVOKE, "{'ID':7}"); // The member now writes nothing itself.
+      var watch = client.open(WatchService.WATCH);
+      watch.send(parse(WatchService.WATCH, json("{'create_request':{'key':'</a>'}}")));
+      assertFalse(watch.next().canceled());
+      // A call on the same connection lets the watch's event loop finish its work.
+      must(client, MaintenanceService.STATUS, "{}");
+
+      server.loseLeader();
+      nanos.set(Duration.ofDays(1).toNanos());
+      var tree = server.gateways().published().tree();
+      var lockOut = new AuthChange.SetPassword(User.ROOT, Bytes.utf8("other"), false);
+      var command =
+          new Command.WithCaller(new Caller.Owner(), false, false, new Command.ChangeAuth(lockOut));
+      tree.set(tree.get().apply(command, Stamp.ZERO).after());
+      must(client, MaintenanceService.STATUS, "{}");
+      assertFalse(watch.hasNext());
+
+      nanos.set(0); // The rights count as confirmed again.
+      assertTrue(watch.next().canceled());
     }
   }
 }
