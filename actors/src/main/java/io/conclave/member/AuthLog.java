@@ -21,9 +21,9 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.spi.LoggingEventBuilder;
 
 /**
- * Logs the changes of users, roles and the authentication switch, and warns of what anonymous
- * clients may do. It observes applied commands, so it covers all APIs, and also a change whose
- * request has timed out. Replayed commands are not logged again.
+ * Logs the changes of users, roles, quotas and the authentication switch, and warns of what
+ * anonymous clients may do. It observes applied commands, so it covers all APIs, and also a change
+ * whose request has timed out. Replayed commands are not logged again.
  */
 final class AuthLog implements AppliedTree.Observer {
   private static final Logger LOG = LoggerFactory.getLogger(AuthState.class.getPackageName());
@@ -56,9 +56,11 @@ final class AuthLog implements AppliedTree.Observer {
 
   @Override
   public void commandApplied(Command command, Outcome outcome) {
-    if (!isReplaying
-        && outcome instanceof Outcome.AuthChanged(Result result)
-        && !(result instanceof Result.Refused)) {
+    boolean succeeded =
+        outcome instanceof Outcome.Done
+            || (outcome instanceof Outcome.AuthChanged(Result result)
+                && !(result instanceof Result.Refused));
+    if (!isReplaying && succeeded) {
       log(command, new Caller.Guest(), Bytes.EMPTY);
     }
   }
@@ -92,7 +94,13 @@ final class AuthLog implements AppliedTree.Observer {
     if (command instanceof Command.WithCaller outer) {
       log(outer.command(), outer.caller(), outer.certificate());
     } else if (command instanceof Command.ChangeAuth(AuthChange change)) {
-      describe(change).with("by", name(caller)).with("certificate", certificate.utf8()).event.log();
+      describe(change).logBy(caller, certificate);
+    } else if (command instanceof Command.SetQuota(Bytes prefix, long limitBytes)) {
+      Line line =
+          limitBytes == 0
+              ? Line.of("deleted a quota", "prefix", prefix)
+              : Line.of("set a quota", "prefix", prefix).with("bytes", Long.toString(limitBytes));
+      line.logBy(caller, certificate);
     }
   }
 
@@ -167,6 +175,10 @@ final class AuthLog implements AppliedTree.Observer {
       String shown =
           text.length() > TEXT_CHARS_MAX ? text.substring(0, TEXT_CHARS_MAX) + "..." : text;
       return text.isEmpty() ? this : new Line(event.addKeyValue(field, shown));
+    }
+
+    void logBy(Caller caller, Bytes certificate) {
+      with("by", name(caller)).with("certificate", certificate.utf8()).event.log();
     }
 
     Line withPatterns(String prefix, Permissions permissions) {

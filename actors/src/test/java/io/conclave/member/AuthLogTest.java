@@ -54,9 +54,11 @@ final class AuthLogTest {
   }
 
   private void apply(AuthChange change) {
-    var command =
-        new Command.WithCaller(
-            new Caller.Known(User.ROOT, HASH), false, false, new Command.ChangeAuth(change));
+    apply(new Command.ChangeAuth(change));
+  }
+
+  private void apply(Command change) {
+    var command = new Command.WithCaller(new Caller.Known(User.ROOT, HASH), false, false, change);
     observer.batchBegins(published.tree().get());
     KeySpace.Result result = published.tree().get().apply(command, Stamp.ZERO);
     observer.commandApplied(command, result.outcome());
@@ -118,6 +120,19 @@ final class AuthLogTest {
             "[INFO] added a user [user=ann, by=root]",
             "[INFO] changed a user [user=ann, granted=root, by=root]",
             "[WARN] disabled authentication [by=root]"),
+        lines());
+  }
+
+  @Test
+  void changesOfQuotasAreLoggedUnlessTheyAreRefused() {
+    captured.list.clear();
+    for (long limitBytes : new long[] {500, 0, 0}) {
+      apply(new Command.SetQuota(Bytes.utf8("/a/"), limitBytes));
+    }
+    assertEquals(
+        List.of(
+            "[INFO] set a quota [prefix=/a/, bytes=500, by=root]",
+            "[INFO] deleted a quota [prefix=/a/, by=root]"),
         lines());
   }
 }
