@@ -103,11 +103,12 @@ public final class StorageFindings {
     if (leases < LEASES_NOTABLE) {
       return "the keys use %s: delete some, or %s.".formatted(use, limit.remedy);
     }
-    return ("leases and keys use %s. The %d leases take %.0f %% of that: revoke those without keys"
+    long count = status.get(Figure.LEASES).orElse(0);
+    return ("leases and keys use %s. The %s %.0f %% of that: revoke those without keys"
             + " with 'conclavectl lease prune', %sor %s.")
         .formatted(
             use,
-            status.get(Figure.LEASES).orElse(0),
+            count == 1 ? "only lease takes" : count + " leases take",
             100 * leases,
             leases < LEASES_DOMINANT ? "delete keys, " : "",
             limit.remedy);

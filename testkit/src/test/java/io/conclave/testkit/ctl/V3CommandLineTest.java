@@ -300,7 +300,7 @@ class V3CommandLineTest {
         run("put late v --lease " + late, at);
         answer.write(new byte[] {'y', '\n'});
         answer.flush();
-        prune.awaitOutput("revoked 1 leases\nskipped 1 ");
+        prune.awaitOutput("revoked 1 lease\nskipped 1 ");
       }
       assertEquals(printed("found 0 leases without keys\n"), run("lease prune", at));
       assertEquals(printed("v\n"), run("get late", at));

@@ -1,6 +1,7 @@
 package io.conclave.ctl.v3.etcd;
 
 import io.conclave.ctl.grpc.CallFailure;
+import io.conclave.ctl.history.TerminalText;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.v3.command.Exit;
 import io.conclave.ctl.v3.command.Printer;
@@ -39,7 +40,7 @@ final class LeasePrune extends V3Command {
     }
     try {
       List<PrunedLease> unused = show(printer);
-      printer.line("found " + unused.size() + " leases without keys");
+      printer.line("found " + TerminalText.count(unused.size(), "lease") + " without keys");
       if (!dryRun && !unused.isEmpty()) {
         confirm();
         revoke(unused, printer);
@@ -92,7 +93,7 @@ final class LeasePrune extends V3Command {
                 .revoked();
       }
     } finally {
-      printer.line("revoked " + revoked + " leases");
+      printer.line("revoked " + TerminalText.count(revoked, "lease"));
     }
     if (revoked < leases.size()) {
       printer.line("skipped " + (leases.size() - revoked) + " that got a key or ended meanwhile");
