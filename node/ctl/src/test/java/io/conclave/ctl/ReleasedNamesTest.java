@@ -2,6 +2,7 @@ package io.conclave.ctl;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
@@ -25,10 +26,12 @@ import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -69,6 +72,7 @@ final class ReleasedNamesTest {
     for (boolean servesV2 : List.of(true, false)) {
       RunningMember member = start(servesV2);
       try {
+        setQuota();
         add(present, "metric", matches(METRIC, answer(clients, "/metrics")));
         for (String line : listed) {
           if (isServed(line, servesV2)) {
@@ -192,6 +196,22 @@ final class ReleasedNamesTest {
       Thread.sleep(50);
     }
     return member;
+  }
+
+  /** The metrics of quotas appear only with the first quota. */
+  private void setQuota() throws Exception {
+    var request =
+        HttpRequest.newBuilder(URI.create(clients + "/v3/quota/set"))
+            .POST(BodyPublishers.ofString("{\"prefix\":\"L3Ev\",\"limit_bytes\":1}"))
+            .build();
+    try (HttpClient client = HttpClient.newHttpClient()) {
+      // A new cluster refuses quotas until it has agreed on its version.
+      long deadline = System.nanoTime() + Duration.ofMinutes(1).toNanos();
+      while (client.send(request, BodyHandlers.discarding()).statusCode() != 200) {
+        assertTrue(System.nanoTime() - deadline < 0, "The member accepts no quota");
+        Thread.sleep(50);
+      }
+    }
   }
 
   private boolean isServed(String line, boolean servesV2) throws Exception {
