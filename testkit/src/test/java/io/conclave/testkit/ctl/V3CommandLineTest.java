@@ -353,17 +353,16 @@ class V3CommandLineTest {
       Outcome enabled = run("auth enable", at);
       assertEquals(new Outcome(0, "Authentication Enabled\n", enabled.err()), enabled);
       assertTrue(enabled.err().matches("Warning: .*guest.*\n"), enabled::err);
-      String diagnosis = run("doctor", at).out();
-      assertTrue(diagnosis.startsWith("Open to anonymous clients: "), diagnosis);
+      String diagnosis = awaitVerdict("Open to anonymous clients: ", at);
       assertTrue(diagnosis.contains(enabled.err().replace("Warning: ", "note: ")), diagnosis);
       assertEquals(enabled, run("auth enable --user root:pw", at, "ETCDCTL_API=3"));
       String remedy = enabled.err().strip().split("ETCDCTL_API=3 conclavectl ")[1];
       assertEquals(
           printed("Role guest deleted\n"), run(remedy + " --password pw", at, "ETCDCTL_API=3"));
-      assertTrue(run("doctor", at).out().startsWith("Healthy: "));
+      awaitVerdict("Healthy: ", at);
       assertEquals(0, run("auth disable -u root:pw", at).status());
       assertEquals(printed("Authentication Enabled\n"), run("auth enable", at));
-      assertTrue(run("doctor", at).out().startsWith("Healthy: "));
+      awaitVerdict("Healthy: ", at);
       run("put plain v -u root:pw", at);
       assertEquals(4, run("get plain", at).status());
       assertEquals(4, run("watch plain", at).status());
@@ -520,6 +519,19 @@ class V3CommandLineTest {
 
   private static Outcome run(String command, String... variables) throws Exception {
     return Etcdctl.ours(variables(variables), "", words(command));
+  }
+
+  /** Returns the diagnosis. Only a slow disk, which is reported for a minute, may delay it. */
+  private static String awaitVerdict(String verdict, String endpoints) throws Exception {
+    long deadline = System.nanoTime() + ProcessCluster.PATIENCE.toNanos();
+    String diagnosis = run("doctor", endpoints).out();
+    while (!diagnosis.startsWith(verdict)) {
+      assertTrue(
+          diagnosis.contains("disk to spare") && System.nanoTime() - deadline < 0, diagnosis);
+      Thread.sleep(500);
+      diagnosis = run("doctor", endpoints).out();
+    }
+    return diagnosis;
   }
 
   private static Running start(String command) {

@@ -22,6 +22,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.zip.ZipEntry;
@@ -225,7 +226,14 @@ final class CommandLineTest {
                               + "note: the way back .*\n"
                               + "(note: .* etcd 2's conventions.*\n)+"));
         });
-    Outcome dead = ask(member + "," + nobody, "doctor");
+    var latest = new AtomicReference<Outcome>();
+    cluster.awaitFact(
+        "a diagnosis during which no sync hangs",
+        () -> {
+          latest.set(ask(member + "," + nobody, "doctor"));
+          return !latest.get().output().contains("hung disk");
+        });
+    Outcome dead = latest.get();
     assertEquals(5, dead.status());
     List<String> said =
         dead.output()
