@@ -127,11 +127,13 @@ final class UpgradeFromReleaseTest {
     Polling.await(
         () -> "the quota" + members.getFirst().logTail(),
         () -> succeeds(members.getFirst().clientUrl(), v3("quota/set", QUOTA)));
+    int attempts = 0;
     for (MemberProcess member : members) {
-      requireRefusal(member, "kv/put", PUT_OVER_QUOTA, "the prefix /q/ would exceed");
+      attempts += requireRefusal(member, "kv/put", PUT_OVER_QUOTA, "the prefix /q/ would exceed");
     }
-    assertEquals(
-        members.size(), requireAgreement("quota/list", "{}").at("/quotas/0/refusals").asInt());
+    // An attempt that timed out may have been counted too.
+    int refusals = requireAgreement("quota/list", "{}").at("/quotas/0/refusals").asInt();
+    assertTrue(members.size() <= refusals && refusals <= attempts, refusals + " of " + attempts);
   }
 
   private void requireReleaseRefusesNewData(LaunchCommand released) throws Exception {
@@ -141,12 +143,19 @@ final class UpgradeFromReleaseTest {
     assertTrue(old.log().contains("commands of version " + CommandCodec.VERSION), old::logTail);
   }
 
-  private void requireRefusal(MemberProcess member, String path, String body, String reason)
-      throws IOException {
-    WireResponse response = asRoot(member.clientUrl(), v3(path, body));
-    assertTrue(
-        response.status() >= 400 && response.body().utf8().contains(reason),
-        response.body().utf8());
+  /** Repeats a request while the member is unavailable, and returns the number of attempts. */
+  private int requireRefusal(MemberProcess member, String path, String body, String reason)
+      throws IOException, InterruptedException {
+    long deadline = System.nanoTime() + ProcessCluster.PATIENCE.toNanos();
+    for (int attempts = 1; ; attempts++) {
+      WireResponse response = asRoot(member.clientUrl(), v3(path, body));
+      String text = response.body().utf8();
+      if (response.status() >= 400 && text.contains(reason)) {
+        return attempts;
+      }
+      assertTrue(response.status() >= 503 && System.nanoTime() - deadline < 0, text);
+      Thread.sleep(PAUSE_MILLIS);
+    }
   }
 
   private void found(LaunchCommand released) throws Exception {
