@@ -56,7 +56,7 @@ public final class SpareDisks {
     }
     return count() == 0
         ? "keep the other voters running until that is repaired, because every write depends on"
-              + " them"
+            + " them"
         : "repair that before more voters fail or slow down";
   }
 
