@@ -21,8 +21,11 @@ public final class RollingRestart {
     if (!obstacles.isEmpty()) {
       return "do not stop a member yet: " + obstacles + ".";
     }
-    return members.stream().filter(member -> !member.isLearner()).count() < 3
-        ? "the cluster has fewer than three voters, so writes fail while one of them restarts."
+    if (members.stream().filter(MemberReport::votes).count() < 3) {
+      return "the cluster has fewer than three voters, so writes fail while one of them restarts.";
+    }
+    return new SpareDisks(members).count() <= 0
+        ? "it is safe to stop one member now, but writes may then wait for a slow disk."
         : "it is safe to stop one member now.";
   }
 

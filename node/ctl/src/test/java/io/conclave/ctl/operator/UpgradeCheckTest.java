@@ -119,4 +119,10 @@ final class UpgradeCheckTest {
     assertFalse(says(old, advice));
     assertFalse(says(CLUSTER.replace(good, bad), advice));
   }
+
+  @Test
+  void aSlowDiskAllowsAStopWithAWarning() throws IOException {
+    String slow = CLUSTER.replace("syncs\": 1", "slowSyncMicros\": 300000");
+    assertTrue(says(slow, "safe to stop one member now, but writes may then wait for a slow disk"));
+  }
 }
