@@ -71,6 +71,7 @@ class LostQuorumTest {
         "--total-timeout=60s",
         "backup",
         backup.toString());
+    awaitJournal(survivor);
     Path copy = home.resolve("copy");
     String data = survivor.dataDirectory().toString();
     // A start would go on with an older one, and so does this.
@@ -85,6 +86,7 @@ class LostQuorumTest {
     for (int number = 0; number < WRITES; number++) {
       Keys.of(survivor).set("acknowledged-" + number, "x");
     }
+    awaitJournal(survivor);
     lost.member(2).kill();
     lost.member(3).kill();
     String refused = ProcessCluster.ask(survivor, "/v2/backup");
@@ -95,6 +97,25 @@ class LostQuorumTest {
     lost.close();
     restore(backup, index);
     startCopy(copy);
+  }
+
+  /** Waits until the member's own disk has the writes that it has answered. */
+  private void awaitJournal(MemberProcess member) throws Exception {
+    lost.awaitFact(
+        "the journal",
+        () -> {
+          String page = ProcessCluster.ask(member, "/metrics");
+          return metric(page, "etcd_wal_last_index_saved")
+              >= metric(page, "etcd_server_proposals_committed_total");
+        });
+  }
+
+  private static double metric(String page, String name) {
+    return page.lines()
+        .filter(line -> line.startsWith(name + " "))
+        .mapToDouble(line -> Double.parseDouble(line.substring(name.length())))
+        .findAny()
+        .orElse(Double.NaN);
   }
 
   @Test
@@ -108,6 +129,7 @@ class LostQuorumTest {
       Keys.of(newest).set("copied", member.name());
       lost.awaitFact("the write", () -> Keys.of(member).holds("copied", member.name()));
     }
+    awaitJournal(newest);
     lost.close();
     for (MemberProcess member : lost.others(newest)) {
       DurableFiles.deleteTree(member.dataDirectory());
