@@ -89,8 +89,12 @@ final class ProgressChecker {
     writeUntil("time passes", after(elections), faulty);
   }
 
-  /** Checks that nine of ten writes at a member take less than half the interval of the load. */
+  /**
+   * Checks that the writes at a member take less than half the interval of the load. A tenth may be
+   * slower at a leader, because it may hand over.
+   */
   void expectQuickWrites(SimHost host, int elections) {
+    int tenths = host.leads() ? 9 : 10;
     var sent = new AtomicInteger();
     var quick = new AtomicInteger();
     repeatUntil(
@@ -102,7 +106,7 @@ final class ProgressChecker {
           load.overwrite(host, () -> quick.addAndGet(cluster.clock.nowMicros() < due ? 1 : 0));
         });
     expect(
-        10 * quick.get() >= 9 * sent.get(),
+        10 * quick.get() >= tenths * sent.get(),
         "only %s of %s writes are quick at %s".formatted(quick, sent, host));
   }
 
