@@ -73,7 +73,9 @@ public final class RaftCore {
       case Input.SnapshotWanted() -> member.snapshots.takeIfPossible();
       case Input.SnapshotAdvanced() -> member.stalls.snapshotAdvanced();
       case Input.SnapshotFailed() -> {
-        member.stalls.snapshotFailed();
+        if (!member.snapshots.isInstalling()) { // An obsolete tree says nothing about the disk.
+          member.stalls.snapshotFailed();
+        }
         member.snapshots.failed();
         member.rules().snapshotFailed();
       }
