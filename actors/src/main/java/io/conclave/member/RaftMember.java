@@ -29,10 +29,12 @@ import io.conclave.raft.core.ProposalTracker.Failure;
 import io.conclave.raft.core.RaftCore;
 import io.conclave.raft.core.RaftMessage;
 import io.conclave.raft.core.SnapshotMeta;
+import io.conclave.raft.core.Stall;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
@@ -83,6 +85,10 @@ final class RaftMember implements MemberPort {
   private boolean begun;
   private long tickedNanos = System.nanoTime();
   private boolean flushQueued;
+
+  /** The commit index at which the member was asked to stop. */
+  private OptionalLong stopIndex = OptionalLong.empty();
+
   private CompletableFuture<Void> lastBacklogTask = CompletableFuture.completedFuture(null);
 
   /**
@@ -168,9 +174,7 @@ final class RaftMember implements MemberPort {
         flushQueued = false;
         return flush();
       }
-      case MemberCommand.Stop() -> {
-        return Behaviors.stopped();
-      }
+      case MemberCommand.Stop() -> stopIndex = OptionalLong.of(loop.core().commitIndex());
       case MemberCommand.Tick() -> {
         long now = System.nanoTime();
         if (now - tickedNanos < setup.raft().tick().toNanos() / 2) {
@@ -206,11 +210,31 @@ final class RaftMember implements MemberPort {
   private Behavior<MemberCommand> flush() {
     try {
       loop.flush();
-      return behavior;
+      return mayStop() ? Behaviors.stopped() : behavior;
     } catch (TreeNotLoaded installed) {
       environment.supervisor().tell(new RaftSupervisor.Reload());
       return Behaviors.stopped();
     }
+  }
+
+  /**
+   * A stop waits until the journal has all that the member may have applied, because operators copy
+   * and convert the directories of stopped members. It does not wait for a hung disk.
+   */
+  private boolean mayStop() {
+    if (stopIndex.isEmpty()) {
+      return false;
+    }
+    long missing = stopIndex.getAsLong() - loop.core().durableCommit();
+    if (missing > 0 && loop.core().stall().equals(Optional.of(Stall.JOURNAL))) {
+      LOG.atWarn()
+          .addKeyValue("entries", missing)
+          .log(
+              "the journal hangs and lacks committed entries: for a backup or a conversion, use the"
+                  + " data directory of another member");
+      return true;
+    }
+    return missing <= 0;
   }
 
   /**

@@ -11,6 +11,7 @@ import io.conclave.keyspace.KeySpaceActor;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.member.peer.PeerMessage.SnapshotOffer;
+import io.conclave.raft.core.JournalEvent;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.ProposalTracker.Failure;
 import io.conclave.watch.WatchCursor;
@@ -137,7 +138,19 @@ final class ClusterFaultTest {
           });
       assertEquals(indexes.stream().distinct().sorted().toList(), indexes);
       assertEquals("3", slow.value("/last"));
+
+      assertStopCompletesTheJournal(slow);
     }
+  }
+
+  private static void assertStopCompletesTheJournal(LoopbackMember member) {
+    member.disk.set(JournalDisk.Fault.SLOW);
+    member.put("/a", "being synced");
+    member.put("/a", "queued");
+    long answered = member.view().commitIndex();
+    member.stop();
+    var last = (JournalEvent.Appended) member.disk.events().getLast();
+    assertTrue(last.entries().getLast().index() >= answered);
   }
 
   @Test

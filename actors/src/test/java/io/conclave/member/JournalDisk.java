@@ -7,6 +7,7 @@ import io.conclave.raft.core.JournalEvent;
 import io.conclave.raft.core.JournalFold;
 import io.conclave.raft.core.RecoveredState;
 import io.conclave.raft.core.SnapshotMeta;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -19,6 +20,8 @@ import org.apache.pekko.actor.typed.ActorRef;
  * events survive a restart and are interpreted by {@link JournalFold}. Tests can inject faults.
  */
 final class JournalDisk {
+  private static final Duration SLOW_SYNC = Duration.ofMillis(200);
+
   private final MemorySnapshots files = new MemorySnapshots();
   private final List<JournalEvent> events = new ArrayList<>();
   private Optional<Snapshot> snapshot = Optional.empty();
@@ -42,6 +45,8 @@ final class JournalDisk {
     CRASH_AT_START,
     /** Commands get no reply, and nothing is written. */
     HANGS,
+    /** Each append takes {@link #SLOW_SYNC}. */
+    SLOW,
     /** Recovery finds damage. */
     DAMAGED
   }
@@ -96,7 +101,7 @@ final class JournalDisk {
 
   private synchronized boolean strikes(Fault such) {
     boolean strikes = fault == such;
-    if (strikes && such != Fault.CRASH_AT_START && such != Fault.HANGS) {
+    if (strikes && such != Fault.CRASH_AT_START && such != Fault.HANGS && such != Fault.SLOW) {
       fault = Fault.NONE;
     }
     return strikes;
@@ -184,6 +189,14 @@ final class JournalDisk {
         return;
       }
       switch (command) {
+        case Journal.Append append when disk.strikes(Fault.SLOW) -> {
+          var reply = new Journal.Appended(disk.append(append.event()));
+          Runnable confirm = () -> append.replyTo().tell(reply);
+          getContext()
+              .system()
+              .scheduler()
+              .scheduleOnce(SLOW_SYNC, confirm, getContext().dispatcher());
+        }
         case Journal.Append append ->
             append.replyTo().tell(new Journal.Appended(disk.append(append.event())));
         case Journal.SaveSnapshot request -> {

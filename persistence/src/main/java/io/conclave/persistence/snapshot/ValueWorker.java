@@ -63,7 +63,7 @@ public final class ValueWorker implements Extension {
     return ID.get(system).log;
   }
 
-  /** Less than a batch waits for {@link #maintain}. The journal has these values too. */
+  /** Less than a batch waits for {@link #maintain}. The log has these values too. */
   private void scheduleWrite() {
     if (log.hasFullBatch() && !writeScheduled.get() && writeScheduled.compareAndSet(false, true)) {
       thread.execute(this::write);

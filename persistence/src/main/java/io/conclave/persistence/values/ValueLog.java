@@ -335,7 +335,7 @@ public final class ValueLog implements ValueStore {
     files.closeAll();
   }
 
-  /** Returns the first failed sync. The process must end then; the journal still has the values. */
+  /** Returns the first failed sync. The process must end then; the log still has the values. */
   public Optional<IOException> syncFailure() {
     return files.syncFailure();
   }
