@@ -418,8 +418,7 @@ final class V3AuthorizationTest {
       var watch = client.open(WatchService.WATCH);
       watch.send(parse(WatchService.WATCH, json("{'create_request':{'key':'</a>'}}")));
       assertFalse(watch.next().canceled());
-      // A call on the same connection lets the watch's event loop finish its work.
-      must(client, MaintenanceService.STATUS, "{}");
+      drainEventLoop(client);
 
       server.loseLeader();
       nanos.set(Duration.ofDays(1).toNanos());
@@ -428,11 +427,20 @@ final class V3AuthorizationTest {
       var command =
           new Command.WithCaller(new Caller.Owner(), false, false, new Command.ChangeAuth(lockOut));
       tree.set(tree.get().apply(command, Stamp.ZERO).after());
-      must(client, MaintenanceService.STATUS, "{}");
+      drainEventLoop(client);
       assertFalse(watch.hasNext());
 
       nanos.set(0); // The rights count as confirmed again.
       assertTrue(watch.next().canceled());
+    }
+  }
+
+  /**
+   * Each call takes a turn of the connection's event loop, whose tasks may schedule further ones.
+   */
+  private static void drainEventLoop(GrpcClient client) throws Exception {
+    for (int turn = 0; turn < 10; turn++) {
+      must(client, MaintenanceService.STATUS, "{}");
     }
   }
 }
