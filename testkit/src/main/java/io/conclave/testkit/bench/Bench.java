@@ -23,6 +23,7 @@ import picocli.CommandLine.Parameters;
       KubernetesBench.class,
       PageBench.class,
       SnapshotBench.class,
+      TransactionBench.class,
       UsageBench.class
     },
     sortOptions = false,

@@ -1,5 +1,6 @@
 package io.conclave.testkit.bench;
 
+import io.conclave.base.Bytes;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -10,10 +11,12 @@ import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2Flags;
 import io.netty.handler.codec.http2.Http2FrameTypes;
 import io.netty.handler.codec.http2.Http2Headers;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /**
  * A minimal gRPC client protocol that calls one method, one call at a time, on its own connection.
@@ -68,7 +71,17 @@ final class GrpcCalls implements Exchange {
   private boolean ended;
   private boolean closes;
 
+  /** Receives the messages; empty if they are only counted. */
+  private final Optional<Consumer<Bytes>> receiver;
+
+  private final ByteArrayOutputStream message = new ByteArrayOutputStream();
+
   GrpcCalls(Target target) {
+    this(target, Optional.empty());
+  }
+
+  GrpcCalls(Target target, Optional<Consumer<Bytes>> receiver) {
+    this.receiver = receiver;
     watches = target.grpcPath().equals(V3Messages.WATCH);
     staysOpen = watches || target.grpcPath().equals(Workload.V3_KEEP_ALIVE.grpcPath());
     Http2Headers headers =
@@ -228,10 +241,17 @@ final class GrpcCalls implements Exchange {
         prefixBytes++;
       } else {
         int taken = Math.min(messageBytesLeft, FRAME_HEAD_BYTES + length - at);
+        if (receiver.isPresent()) {
+          message.write(frame.array(), at, taken);
+        }
         messageBytesLeft -= taken;
         at += taken;
       }
       if (prefixBytes == PREFIX_BYTES && messageBytesLeft == 0) {
+        if (receiver.isPresent()) {
+          receiver.get().accept(Bytes.adopt(message.toByteArray()));
+          message.reset();
+        }
         messages++;
         prefixBytes = 0;
       }
@@ -241,6 +261,12 @@ final class GrpcCalls implements Exchange {
   @Override
   public long events() {
     return messages - 1;
+  }
+
+  /** Lets the server send that many more bytes of the open call before it waits for this client. */
+  void widenWindow(int bytes) throws MalformedResponse {
+    reply(4, Http2FrameTypes.WINDOW_UPDATE, 0, 0).putInt(bytes);
+    reply(4, Http2FrameTypes.WINDOW_UPDATE, 0, stream).putInt(bytes);
   }
 
   boolean hasReplies() {

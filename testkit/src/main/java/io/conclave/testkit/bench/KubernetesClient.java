@@ -129,16 +129,11 @@ final class KubernetesClient implements AutoCloseable {
   void update(int object) throws IOException, InterruptedException {
     KubernetesObjects.Written before = objects.writtenOrNull(object);
     long version = before.version() + 1;
-    var unchanged =
-        new Compare()
-            .key(KubernetesObjects.key(object))
-            .target(Compare.CompareTarget.MOD)
-            .modRevision(before.revision());
     var request =
-        new TxnRequest()
-            .compare(List.of(unchanged))
-            .success(List.of(put(object, version)))
-            .failure(List.of(new RequestOp().requestRange(get(object))));
+        putIfUnchanged(
+            KubernetesObjects.key(object),
+            before.revision(),
+            KubernetesObjects.value(object, version));
     long begun = System.nanoTime();
     for (boolean first = true; ; first = false) {
       try {
@@ -158,6 +153,15 @@ final class KubernetesClient implements AutoCloseable {
         Thread.sleep(RETRY_PAUSE);
       }
     }
+  }
+
+  /** Returns Kubernetes' transaction for a write. With the revision 0, it creates the key. */
+  static TxnRequest putIfUnchanged(String key, long revision, Bytes value) {
+    return new TxnRequest()
+        .compare(
+            List.of(new Compare().key(key).target(Compare.CompareTarget.MOD).modRevision(revision)))
+        .success(List.of(new RequestOp().requestPut(new PutRequest().key(key).value(value))))
+        .failure(List.of(new RequestOp().requestRange(new RangeRequest().key(key))));
   }
 
   /** A comparison may fail only because an attempt that timed out was applied after all. */

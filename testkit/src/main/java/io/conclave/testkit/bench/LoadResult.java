@@ -1,5 +1,6 @@
 package io.conclave.testkit.bench;
 
+import java.io.IOException;
 import java.util.EnumMap;
 import java.util.Map;
 
@@ -17,6 +18,14 @@ record LoadResult(
 
   long responses() {
     return steady.count() + first.count();
+  }
+
+  /** Returns this result, or throws if a request to that server has failed. */
+  LoadResult requireSuccess(String server) throws IOException {
+    if (!failures.isEmpty()) {
+      throw new IOException(server + ": " + Failure.describe(failures));
+    }
+    return this;
   }
 
   /** Merges the results of two threads that ran concurrently. */

@@ -67,22 +67,14 @@ record RequestSections(Servers servers, Scale scale, Origin origin) {
       Target target = Servers.target(side, member);
       LoadResult result =
           run(List.of(target), List.of(PUTS), millis).load(PUTS, target, scale.millis(millis), 1);
-      if (!result.failures().isEmpty()) {
-        throw new IOException(side + ": " + Failure.describe(result.failures()));
-      }
-      return result;
+      return result.requireSuccess(side.name());
     }
   }
 
   Table oneMember() throws IOException, InterruptedException {
     List<Target> targets = start(1);
     Table early =
-        compare(
-            targets,
-            rows(List.of(64, 1), Workload.V3_RANGE, Workload.V3_PUT),
-            2500,
-            ROUND_MILLIS,
-            ", early");
+        compare(targets, rows(List.of(64, 1), Workload.V3_RANGE, Workload.V3_PUT), 2500, ", early");
     List<Row> rows =
         rows(
             List.of(64, 1),
@@ -94,7 +86,7 @@ record RequestSections(Servers servers, Scale scale, Origin origin) {
             Workload.PUT);
     rows.add(new Row(Workload.GET, 64, false));
     rows.add(new Row(Workload.PUT, 64, false));
-    Table warm = compare(targets, rows, 1500, ROUND_MILLIS, "");
+    Table warm = compare(targets, rows, 1500, "");
     return new Table(
         origin,
         warm.text() + " The early rows are measured before that, after ten seconds of load.",
@@ -106,14 +98,7 @@ record RequestSections(Servers servers, Scale scale, Origin origin) {
         start(3),
         rows(List.of(64, 1), Workload.PUT, Workload.V3_PUT, Workload.V3_LINEAR_RANGE),
         4000,
-        ROUND_MILLIS,
         "");
-  }
-
-  Table tls() throws IOException, InterruptedException {
-    servers.useTls();
-    return compare(
-        start(1), List.of(new Row(Workload.PUT, 16, false), PUTS), 5000, 2 * ROUND_MILLIS, "");
   }
 
   Table watches() throws IOException, InterruptedException {
@@ -125,7 +110,7 @@ record RequestSections(Servers servers, Scale scale, Origin origin) {
             Workload.V3_WATCH,
             Workload.V3_WATCH_KEYS);
     rows.addAll(rows(List.of(10_000), Workload.WATCH, Workload.V3_WATCH));
-    return compare(start(1), rows, 2000, ROUND_MILLIS, "");
+    return compare(start(1), rows, 2000, "");
   }
 
   private List<Target> start(int members) throws IOException, InterruptedException {
@@ -137,10 +122,9 @@ record RequestSections(Servers servers, Scale scale, Origin origin) {
   }
 
   /** Warms up with all rows before it measures one, so that no JVM compiles in another's round. */
-  private Table compare(
-      List<Target> targets, List<Row> rows, int warmUpMillis, int roundMillis, String suffix)
+  private Table compare(List<Target> targets, List<Row> rows, int warmUpMillis, String suffix)
       throws IOException, InterruptedException {
-    BenchRun run = run(targets, rows, roundMillis);
+    BenchRun run = run(targets, rows, ROUND_MILLIS);
     run.createKeys();
     // More connections run the same code, and opening them takes seconds.
     List<Row> warmUp = new ArrayList<>(rows);
@@ -164,7 +148,7 @@ record RequestSections(Servers servers, Scale scale, Origin origin) {
                 Locale.ROOT,
                 "Each server has %d rounds of %d ms, after Conclave has warmed up for %d s.",
                 ROUNDS,
-                roundMillis,
+                ROUND_MILLIS,
                 warmUp.size() * warmUpMillis / 1000));
     List<Comparison> results = new ArrayList<>();
     for (Row row : rows) {
@@ -226,7 +210,7 @@ record RequestSections(Servers servers, Scale scale, Origin origin) {
     return rows;
   }
 
-  private static String label(Row row) {
+  static String label(Row row) {
     String clients = row.connections() == 1 ? "connection" : "connections";
     if (row.workload().isWatch()) {
       clients = "watchers";

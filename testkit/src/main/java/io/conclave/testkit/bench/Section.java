@@ -7,6 +7,8 @@ import java.util.Locale;
 
 /** The tables of the performance page, in the order in which they are measured. */
 enum Section {
+  TRANSACTIONS,
+  SLOW_MEMBER,
   FIRST_SECONDS,
   KUBERNETES,
   LISTS,
@@ -18,6 +20,8 @@ enum Section {
   CLUSTER,
   TLS,
   LARGE_STORE,
+  LARGE_PUTS,
+  LOADING,
   FAILOVER,
   SNAPSHOTS,
   ARCHIVE,
@@ -35,7 +39,10 @@ enum Section {
     var requests = new RequestSections(servers, scale, origin);
     var objects = new ObjectSections(servers, scale, origin);
     var commands = new CommandSections(servers, scale, origin);
+    var writes = new WriteSections(servers, scale, origin);
     return switch (this) {
+      case TRANSACTIONS -> writes.transactions();
+      case SLOW_MEMBER -> new SlowMemberSection(servers, scale).measure(origin);
       case FIRST_SECONDS -> requests.firstSeconds();
       case KUBERNETES -> objects.writes();
       case LISTS -> objects.lists();
@@ -45,8 +52,10 @@ enum Section {
       case EVERYDAY -> requests.everyday();
       case WATCHES -> requests.watches();
       case CLUSTER -> requests.threeMembers();
-      case TLS -> requests.tls();
+      case TLS -> writes.tls();
       case LARGE_STORE -> objects.largeStore();
+      case LARGE_PUTS -> writes.largePuts();
+      case LOADING -> writes.loading();
       case FAILOVER -> commands.failover();
       case SNAPSHOTS -> commands.snapshots();
       case ARCHIVE -> commands.archive();

@@ -50,7 +50,12 @@ final class Servers implements AutoCloseable {
 
   /** Creates the members of a cluster, without starting them. */
   List<MemberProcess> prepare(Side side, int size) throws IOException {
-    LaunchCommand plain = LaunchCommand.installed(launcher(side));
+    return prepare(side, size, List.of());
+  }
+
+  /** Creates members whose command is preceded by the words of {@code runner}. */
+  List<MemberProcess> prepare(Side side, int size, List<String> runner) throws IOException {
+    LaunchCommand plain = LaunchCommand.installed(launcher(side)).under(runner);
     // A launcher must not inherit the heap of this client.
     var environment =
         side == Side.ETCD ? Map.of("ETCD_ENABLE_V2", "true") : Map.of("JAVA_OPTS", "");
@@ -70,8 +75,13 @@ final class Servers implements AutoCloseable {
   MemberProcess start(Side side, int size) throws IOException, InterruptedException {
     List<MemberProcess> cluster = prepare(side, size);
     start(cluster);
+    return leader(cluster);
+  }
+
+  static MemberProcess leader(List<MemberProcess> cluster) throws IOException {
     return cluster.stream()
-        .filter(member -> size == 1 || ProcessCluster.leads(member, ProcessCluster.PATIENCE))
+        .filter(
+            member -> cluster.size() == 1 || ProcessCluster.leads(member, ProcessCluster.PATIENCE))
         .findFirst()
         .orElseThrow(() -> new IOException("no member leads" + cluster.getFirst().logTail()));
   }

@@ -94,8 +94,13 @@ record Target(
     return metric("process_resident_memory_bytes");
   }
 
-  private double metric(String name) {
-    URI metrics = URI.create((tls ? "https" : "http") + "://" + authority + "/metrics");
+  URI url() {
+    return URI.create((tls ? "https" : "http") + "://" + authority);
+  }
+
+  /** Returns a metric that has no labels, or NaN if the server lacks it. */
+  double metric(String name) {
+    URI metrics = url().resolve("/metrics");
     try {
       URLConnection connection = metrics.toURL().openConnection();
       // Only the measured connections stay open.

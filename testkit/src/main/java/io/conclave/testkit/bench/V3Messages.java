@@ -142,7 +142,7 @@ final class V3Messages {
   }
 
   /** Encodes a message behind gRPC's prefix: the compression flag (0) and the length. */
-  private static ByteBuffer framed(Message message) {
+  static ByteBuffer framed(Message message) {
     Bytes encoded = Protobuf.encode(message);
     ByteBuffer framed = ByteBuffer.allocate(5 + encoded.length()).put((byte) 0);
     return framed.putInt(encoded.length()).put(encoded.asBuffer()).flip();

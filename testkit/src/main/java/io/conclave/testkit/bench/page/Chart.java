@@ -15,7 +15,7 @@ final class Chart {
   private static final int ROW = 22;
 
   /** A bar, whose lead is above 1 if Conclave is better and below 1 if etcd is. */
-  record Bar(String label, double lead) {}
+  record Bar(String label, int members, double lead) {}
 
   private Chart() {}
 
@@ -33,6 +33,7 @@ final class Chart {
 @media (prefers-color-scheme: dark) { .back { fill: #0d1117 } text { fill: #e6edf3 } }
 </style>
 <rect class="back" width="810" height="%1$d" rx="6"/>
+<text x="12" y="26" font-weight="bold">Members and figure</text>
 <g transform="translate(%2$d)">
 <text x="-12" y="26" text-anchor="end" font-weight="bold">etcd is ahead</text>
 <text x="12" y="26" font-weight="bold">Conclave is ahead</text>
@@ -59,10 +60,11 @@ final class Chart {
     return String.format(
         Locale.ROOT,
 """
-<g transform="translate(0 %d)"><rect x="6" width="798" height="20" fill="#888888" opacity="0.09"/><text x="12" y="15">%s</text>
+<g transform="translate(0 %d)"><rect x="6" width="798" height="20" fill="#888888" opacity="0.09"/><text x="12" y="15">%d</text><text x="32" y="15">%s</text>
 <rect x="%d" y="3" width="%d" height="14" fill="%s"/><text x="%d" y="15" text-anchor="%s">%.1f×</text></g>
 """,
         top,
+        bar.members(),
         bar.label(),
         ahead ? AXIS : AXIS - length,
         length,

@@ -8,64 +8,93 @@ import java.util.stream.Stream;
 /**
  * A row of the performance page that the chart shows.
  *
+ * @param members the size of the cluster that was measured
  * @param unit the unit in the README's table; empty if only the chart has the row
  */
-record Headline(String section, String figure, String label, String unit) {
+record Headline(String section, int members, String figure, String label, String unit) {
   static final List<Headline> ALL =
       List.of(
           new Headline(
+              "transactions", 3, "16 clients", "transactions, 16 clients, warm", "a second"),
+          new Headline(
+              "transactions", 3, "16 clients, cold", "transactions, 16 clients, cold", "a second"),
+          new Headline("transactions", 3, "1 client", "transactions, one client, warm", "a second"),
+          new Headline(
+              "transactions", 3, "1 client, cold", "transactions, one client, cold", "a second"),
+          new Headline(
+              "slow-member",
+              3,
+              "follower's disk: put at that member",
+              "p90 of a put at a member with a slow disk",
+              "ms"),
+          new Headline(
               "everyday",
+              3,
               "minute 10: CPU, % of a core",
               "everyday load, tenth minute: CPU",
               "% of a core"),
           new Headline(
               "everyday",
+              3,
               "minute 10: median put, ms",
               "everyday load, tenth minute: median put",
               "ms"),
           new Headline(
-              "everyday", "minute 10: resident MiB", "everyday load, tenth minute: memory", "MiB"),
+              "everyday",
+              3,
+              "minute 10: resident MiB",
+              "everyday load, tenth minute: memory",
+              "MiB"),
           new Headline(
-              "everyday", "minute 1: CPU, % of a core", "everyday load, first minute: CPU", ""),
-          new Headline("everyday", "idle: resident MiB", "memory of an idle member", ""),
+              "everyday", 3, "minute 1: CPU, % of a core", "everyday load, first minute: CPU", ""),
+          new Headline("everyday", 3, "idle: resident MiB", "memory of an idle member", ""),
           new Headline(
-              "requests", "`v3-range`, 64 connections", "v3 reads, 64 clients", "a second"),
-          new Headline("requests", "`v3-put`, 64 connections", "v3 puts, 64 clients", "a second"),
-          new Headline("requests", "`v3-put`, 1 connection", "v3 puts, one client", ""),
-          new Headline("requests", "`put`, 1 connection", "v2 puts, one client", ""),
+              "requests", 1, "`v3-range`, 64 connections", "v3 reads, 64 clients", "a second"),
           new Headline(
-              "cluster", "`v3-put`, 64 connections", "v3 puts, 64 clients, three members", ""),
-          new Headline("first-seconds", "puts a second", "v2 puts in the first ten seconds", ""),
+              "requests", 1, "`v3-put`, 64 connections", "v3 puts, 64 clients", "a second"),
+          new Headline("requests", 1, "`v3-put`, 1 connection", "v3 puts, one client", ""),
+          new Headline("requests", 1, "`put`, 1 connection", "v2 puts, one client", ""),
+          new Headline("cluster", 3, "`v3-put`, 64 connections", "v3 puts, 64 clients", ""),
+          new Headline("first-seconds", 1, "puts a second", "v2 puts in the first ten seconds", ""),
           new Headline(
-              "tls", "`put`, 16 clients that reconnect", "new connections with mutual TLS", ""),
-          new Headline("watches", "`v3-watch`, 10,000 watchers", "events for 10,000 watchers", ""),
-          new Headline("kubernetes", "loading, MB per second", "loading objects of 5 KB", ""),
+              "tls", 1, "`put`, 16 clients that reconnect", "new connections with mutual TLS", ""),
+          new Headline(
+              "watches", 1, "`v3-watch`, 10,000 watchers", "events for 10,000 watchers", ""),
+          new Headline("kubernetes", 1, "loading, MB per second", "loading objects of 5 KB", ""),
           new Headline(
               "kubernetes",
+              1,
               "p50 of a page of a list, ms",
               "page of 500 objects, beside updates",
               ""),
-          new Headline("lists", "whole list, ms", "whole list of 150 MB", ""),
+          new Headline("lists", 1, "whole list, ms", "whole list of 150 MB", ""),
           new Headline(
               "large-store",
+              1,
               "resident at the peak, MB",
               "peak memory with 2 GB, with mapped files",
               "MB"),
-          new Headline("restart", "start of an empty member, s", "start of an empty member", ""),
-          new Headline("restart", "restart, s", "restart with a million keys", "s"),
+          new Headline("restart", 1, "start of an empty member, s", "start of an empty member", ""),
+          new Headline("restart", 1, "restart, s", "restart with a million keys", "s"),
           new Headline(
               "restart",
+              1,
               "longest put beside a large delete, ms",
               "longest put beside a large delete",
               ""),
-          new Headline("command-line", "`get`, ms", "get on the command line", ""),
+          new Headline("command-line", 1, "`get`, ms", "get on the command line", ""),
           new Headline(
               "failover",
+              3,
               "the leader is killed: median, s",
               "outage after the leader is killed",
               "s"),
           new Headline(
-              "failover", "the leader freezes: median, s", "outage after the leader freezes", ""));
+              "failover",
+              3,
+              "the leader freezes: median, s",
+              "outage after the leader freezes",
+              ""));
 
   /** Returns the row, if both Conclave and etcd were measured. */
   Optional<Comparison> find(Map<String, Table> tables) {

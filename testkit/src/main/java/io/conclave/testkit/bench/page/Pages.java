@@ -45,16 +45,18 @@ public record Pages(Path root) {
       replace(PAGE, table.getKey(), table.getValue().markdown());
     }
     List<Chart.Bar> bars = new ArrayList<>();
-    var figures = new StringBuilder(Table.head(List.of("Figure", "Conclave", "etcd")));
+    var figures = new StringBuilder(Table.head(List.of("Figure", "Members", "Conclave", "etcd")));
     for (Headline headline : Headline.ALL) {
       Optional<Comparison> row = headline.find(tables);
-      row.ifPresent(found -> bars.add(new Chart.Bar(headline.label(), found.lead())));
+      row.ifPresent(
+          found -> bars.add(new Chart.Bar(headline.label(), headline.members(), found.lead())));
       if (row.isPresent() && !headline.unit().isEmpty()) {
         String unit = " " + headline.unit();
         figures.append(
             Table.line(
                 List.of(
                     headline.label(),
+                    Integer.toString(headline.members()),
                     Comparison.text(row.get().conclave()) + unit,
                     Comparison.text(row.get().etcd()) + unit)));
       }

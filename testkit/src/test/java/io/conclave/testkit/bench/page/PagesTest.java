@@ -46,7 +46,7 @@ final class PagesTest {
     String page = Files.readString(copy.resolve(Pages.PAGE));
     assertTrue(
         page.contains("| restart, s | 8 **worse** | 2 | 4 | 4 |\n\n<sub>Commit `abcd1234`"), page);
-    assertTrue(Files.readString(copy.resolve(Pages.README)).contains("keys | 8 s | 2 s |"));
+    assertTrue(Files.readString(copy.resolve(Pages.README)).contains("keys | 1 | 8 s | 2 s |"));
     assertTrue(Files.readString(copy.resolve(Pages.CHART)).contains("\"end\">4.0×"));
   }
 
