@@ -198,7 +198,8 @@ class EtcdThreeClientsTest {
       String id = member.split(",")[0];
       String told = "";
       // A leader abandons a transfer after an election timeout, which a stall can exceed.
-      for (int attempt = 0; attempt < 3 && !told.startsWith("Leadership"); attempt++) {
+      long deadline = System.nanoTime() + ProcessCluster.PATIENCE.toNanos();
+      while (!told.startsWith("Leadership") && System.nanoTime() - deadline < 0) {
         Process move = etcdctl("--endpoints", String.join(",", urls()), "move-leader", id);
         told = move.inputReader().lines().collect(Collectors.joining("\n"));
       }
