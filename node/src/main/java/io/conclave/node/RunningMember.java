@@ -289,7 +289,9 @@ public final class RunningMember implements AutoCloseable {
           .get(timeout.toMillis(), TimeUnit.MILLISECONDS);
       LOG.info("stopped");
     } catch (ExecutionException | TimeoutException e) {
-      LOG.warn("the graceful stop timed out; its remaining steps are skipped");
+      LOG.warn(
+          "the graceful stop timed out; its remaining steps are skipped. If the disk is slow, only"
+              + " the other members may have the last writes");
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
