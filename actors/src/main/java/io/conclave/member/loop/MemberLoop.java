@@ -179,6 +179,7 @@ public final class MemberLoop {
         new FitnessExchange(
             (to, report) -> directory.peer(to).ifPresent(peer -> peer.send(PeerLane.BULK, report)),
             intervals.greeting());
+    core.preferAsSuccessors(fitness::isFit);
     this.succession = new Succession(core, fitness::isFit);
     this.writes =
         new ClientWrites(
@@ -273,13 +274,12 @@ public final class MemberLoop {
       transfer.ended().run();
       return;
     }
-    MemberId target =
-        transfer.to().isNone()
-            ? succession.fitSuccessor(core.commitIndex()).orElse(MemberId.NONE)
-            : transfer.to();
-    step(new Input.TransferLeadership(target));
-    if (target.equals(core.self())) {
+    step(new Input.TransferLeadership(transfer.to()));
+    boolean stays = transfer.to().equals(core.self());
+    if (stays) {
       succession.hold();
+    }
+    if (stays && !core.isTransferring()) {
       transfer.ended().run();
     } else {
       handOvers.add(transfer);

@@ -71,7 +71,7 @@ final class Succession {
    * Returns the fit voter with the longest log, if that reaches {@code matchMin}. There is none
    * during a transfer, whose target an operator may have chosen.
    */
-  Optional<MemberId> fitSuccessor(long matchMin) {
+  private Optional<MemberId> fitSuccessor(long matchMin) {
     return fitVoters()
         .max(Comparator.comparingLong(PeerProgress::matchIndex))
         .filter(best -> best.matchIndex() >= matchMin && !core.isTransferring())

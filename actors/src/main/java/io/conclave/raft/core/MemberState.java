@@ -31,6 +31,7 @@ final class MemberState {
   final Set<MemberId> published = new HashSet<>();
   boolean diskHasSpace = true;
   boolean campaignedOnRequest;
+  Predicate<MemberId> isFit = peer -> false;
   Predicate<Bytes> isUrgent = command -> false;
 
   private final Map<MemberId, Inflight> inflights = new HashMap<>();
@@ -185,7 +186,6 @@ final class MemberState {
   private void enterTerm(long newTerm) {
     require(newTerm > term, "term %d can't follow term %d", newTerm, term);
     term = newTerm;
-    campaignedOnRequest = false;
     vote = MemberId.NONE;
     disk.hardStateChanged();
     disk.dropDeferredSends();
@@ -208,6 +208,7 @@ final class MemberState {
     if (newTerm > term) {
       enterTerm(newTerm);
     }
+    campaignedOnRequest = false;
     enter(new Follower(this), newLeader);
   }
 
@@ -223,7 +224,7 @@ final class MemberState {
   void becomeCandidate(boolean transfer) {
     enterTerm(term + 1);
     voteFor(self);
-    campaignedOnRequest = transfer;
+    campaignedOnRequest |= transfer; // The request also counts for a repeated election.
     Candidate.Stage stage = transfer ? Candidate.Stage.TRANSFER : Candidate.Stage.VOTE;
     enter(new Candidate(this, stage), MemberId.NONE);
   }

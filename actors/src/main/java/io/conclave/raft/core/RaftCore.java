@@ -53,6 +53,11 @@ public final class RaftCore {
     member.isUrgent = isUrgent;
   }
 
+  /** Makes a leader that must hand over choose one of these voters, if it keeps up with the log. */
+  public void preferAsSuccessors(Predicate<MemberId> isFit) {
+    member.isFit = isFit;
+  }
+
   /** Processes one input. Its effects accumulate until {@link #drain} is called. */
   public void step(Input input) {
     switch (input) {

@@ -3,6 +3,7 @@ package io.conclave.raft.core;
 import io.conclave.raft.core.RaftMessage.AppendEntries;
 import io.conclave.raft.core.RaftMessage.AppendEntriesRejected;
 import io.conclave.raft.core.RaftMessage.Heartbeat;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -302,13 +303,22 @@ final class Replication {
 
   /**
    * Returns the recently active voter with the highest match index, as the target of a transfer.
+   * Fit voters that were sent all committed entries come first.
    */
   Optional<MemberId> bestSuccessor(Set<MemberId> excluded) {
     return peers.entrySet().stream()
         .filter(peer -> member.membership().isVoter(peer.getKey()))
         .filter(peer -> !excluded.contains(peer.getKey()))
         .filter(peer -> peer.getValue().isReachable())
-        .max(Map.Entry.comparingByValue((a, b) -> Long.compare(a.match(), b.match())))
+        .max(
+            Comparator.comparing(this::isPreferred)
+                .thenComparingLong(peer -> peer.getValue().match()))
         .map(Map.Entry::getKey);
+  }
+
+  private boolean isPreferred(Map.Entry<MemberId, Progress> peer) {
+    return member.isFit.test(peer.getKey())
+        && peer.getValue().state() == Progress.State.REPLICATE
+        && peer.getValue().next() > member.log.commit();
   }
 }

@@ -108,6 +108,15 @@ final class RareOrdersTest {
   }
 
   @Test
+  void aLeaderWhoseJournalHangsPrefersAFitVoter() {
+    leader.core().preferAsSuccessors(follower.id()::equals);
+    leader.holdDisk(true);
+    leader.propose("set a");
+    pass(2 * ELECTION_TICKS);
+    assertEquals(Role.LEADER, follower.core().role());
+  }
+
+  @Test
   void aLateConfirmationDoesNotCountForTheEntryThatReplacedItsOwn() {
     LogPosition last = follower.core().lastPosition();
     append(ONE, 2, last, last.index());
