@@ -1,5 +1,6 @@
 package io.conclave.keyspace;
 
+import io.conclave.base.ShortLists;
 import io.conclave.base.UnreadableValue;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.state.KeySpace;
@@ -156,7 +157,7 @@ public final class KeySpaceActor extends AbstractMatchingBehavior<KeySpaceActor.
   }
 
   private Behavior<Command> onApply(Apply apply, int first) {
-    List<LogEntry> entries = apply.entries().stream().map(Attached::entry).toList();
+    List<LogEntry> entries = ShortLists.map(apply.entries(), Attached::entry);
     for (int done = first; done < entries.size(); ) {
       AppliedTree.Applied part = applied.applyWithoutReading(entries.subList(done, entries.size()));
       if (part.outcomes().isEmpty()) {

@@ -3,6 +3,7 @@ package io.conclave.persistence;
 import static io.conclave.base.Require.require;
 import static scala.jdk.javaapi.FutureConverters.asScala;
 
+import io.conclave.base.ShortLists;
 import io.conclave.metrics.Metrics;
 import io.conclave.persistence.disk.DamagedData;
 import io.conclave.persistence.disk.DiskReserve;
@@ -339,7 +340,7 @@ public class SegmentedLeveldbJournal extends AsyncWriteJournal {
   private record WaitingWrite(
       List<Event> events, CompletableFuture<Iterable<Optional<Exception>>> done) {
     private long bytes() {
-      return events.stream().mapToLong(event -> event.payload().length).sum();
+      return ShortLists.sum(events, event -> event.payload().length);
     }
   }
 }

@@ -3,6 +3,7 @@ package io.conclave.keyspace.command;
 import static io.conclave.base.Require.require;
 
 import io.conclave.base.Bytes;
+import io.conclave.base.ShortLists;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.key.Revisions;
 import java.util.List;
@@ -156,8 +157,8 @@ public sealed interface KeyOperation {
       case Put put -> put.lease != 0;
       case DeleteRange delete -> false;
       case Txn txn ->
-          txn.success.stream().anyMatch(KeyOperation::attachesLease)
-              || txn.failure.stream().anyMatch(KeyOperation::attachesLease);
+          ShortLists.any(txn.success, KeyOperation::attachesLease)
+              || ShortLists.any(txn.failure, KeyOperation::attachesLease);
     };
   }
 
@@ -168,8 +169,8 @@ public sealed interface KeyOperation {
       case Put put -> false;
       case DeleteRange delete -> false;
       case Txn txn ->
-          txn.success.stream().allMatch(KeyOperation::isRead)
-              && txn.failure.stream().allMatch(KeyOperation::isRead);
+          ShortLists.all(txn.success, KeyOperation::isRead)
+              && ShortLists.all(txn.failure, KeyOperation::isRead);
     };
   }
 }

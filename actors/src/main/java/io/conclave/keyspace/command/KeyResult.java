@@ -1,6 +1,7 @@
 package io.conclave.keyspace.command;
 
 import io.conclave.base.Bytes;
+import io.conclave.base.ShortLists;
 import io.conclave.base.Value;
 import io.conclave.collection.LazyList;
 import io.conclave.keyspace.key.HeapBytes;
@@ -79,7 +80,7 @@ public sealed interface KeyResult {
     return switch (this) {
       case Deferred deferred -> deferred.read.get();
       case Decided(boolean succeeded, List<KeyResult> results) ->
-          new Decided(succeeded, results.stream().map(KeyResult::resolved).toList());
+          new Decided(succeeded, ShortLists.map(results, KeyResult::resolved));
       default -> this;
     };
   }
@@ -101,12 +102,12 @@ public sealed interface KeyResult {
           case Written written -> written.previous.map(each::applyAsLong).orElse(0L);
           case Deleted deleted -> sum(deleted.previous, each, unread);
           case Decided decided ->
-              decided.results.stream().mapToLong(result -> result.sum(each, unread)).sum();
+              ShortLists.sum(decided.results, result -> result.sum(each, unread));
           case Deferred deferred -> unread;
         };
   }
 
   private static long sum(List<KeyValue> keys, ToLongFunction<KeyValue> each, long unread) {
-    return keys instanceof LazyList ? unread : keys.stream().mapToLong(each).sum();
+    return keys instanceof LazyList ? unread : ShortLists.sum(keys, each);
   }
 }

@@ -1,6 +1,7 @@
 package io.conclave.keyspace.history;
 
 import io.conclave.base.Bytes;
+import io.conclave.base.ShortLists;
 import io.conclave.keyspace.command.HistoryLimits;
 import io.conclave.keyspace.command.KeyChange;
 import io.conclave.keyspace.key.KeyPath;
@@ -56,7 +57,7 @@ public final class RevisionChanges {
     this.revision = revision;
     this.lastIndex = lastIndex;
     this.parts = List.copyOf(parts);
-    this.bytes = parts.stream().mapToLong(Part::bytes).sum();
+    this.bytes = ShortLists.sum(parts, Part::bytes);
   }
 
   /**
@@ -169,11 +170,11 @@ public final class RevisionChanges {
     }
 
     long keys() {
-      return root.keys() + packed.stream().mapToLong(PackedKeys::count).sum();
+      return root.keys() + ShortLists.sum(packed, PackedKeys::count);
     }
 
     long count(KeyRange range) {
-      return KeyCount.of(root, range) + packed.stream().mapToLong(some -> some.count(range)).sum();
+      return KeyCount.of(root, range) + ShortLists.sum(packed, some -> some.count(range));
     }
 
     @Override
@@ -393,9 +394,7 @@ public final class RevisionChanges {
 
   /** Returns the number of changed keys, without visiting those that were deleted in bulk. */
   public long keys() {
-    return parts.stream()
-        .mapToLong(part -> part instanceof Removed removed ? removed.keys() : 1)
-        .sum();
+    return ShortLists.sum(parts, part -> part instanceof Removed removed ? removed.keys() : 1);
   }
 
   /** Passes each changed key to {@code sink}. This is cheaper than {@link #forEach}. */

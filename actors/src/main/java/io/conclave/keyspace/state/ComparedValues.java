@@ -1,6 +1,7 @@
 package io.conclave.keyspace.state;
 
 import io.conclave.base.Bytes;
+import io.conclave.base.ShortLists;
 import io.conclave.base.UnreadableValue;
 import io.conclave.base.Value;
 import io.conclave.keyspace.command.Command;
@@ -35,10 +36,10 @@ public final class ComparedValues {
     return switch (operation) {
       case Range range -> sortsLargeValues(KeySpace.behind(tree).root(), range);
       case Txn txn ->
-          txn.compares().stream()
-                  .anyMatch(each -> comparesLargeValues(KeySpace.behind(tree).root(), each))
-              || txn.success().stream().anyMatch(each -> mayRead(tree, each))
-              || txn.failure().stream().anyMatch(each -> mayRead(tree, each));
+          ShortLists.any(
+                  txn.compares(), each -> comparesLargeValues(KeySpace.behind(tree).root(), each))
+              || ShortLists.any(txn.success(), each -> mayRead(tree, each))
+              || ShortLists.any(txn.failure(), each -> mayRead(tree, each));
       default -> false;
     };
   }
@@ -48,8 +49,8 @@ public final class ComparedValues {
     return switch (operation) {
       case Range range -> sortsLargeValues(KeySpace.behind(tree).root(), range);
       case Txn txn ->
-          txn.success().stream().anyMatch(each -> maySort(tree, each))
-              || txn.failure().stream().anyMatch(each -> maySort(tree, each));
+          ShortLists.any(txn.success(), each -> maySort(tree, each))
+              || ShortLists.any(txn.failure(), each -> maySort(tree, each));
       default -> false;
     };
   }

@@ -6,6 +6,7 @@ import io.conclave.auth.AccessRule.Caller;
 import io.conclave.auth.AuthChange;
 import io.conclave.auth.AuthState;
 import io.conclave.base.Bytes;
+import io.conclave.base.ShortLists;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.HistoryLimits;
@@ -81,7 +82,7 @@ public final class KeySpaceBatch {
     }
 
     private long eventBytes() {
-      return events.stream().mapToLong(LiveEvent::bytes).sum();
+      return ShortLists.sum(events, LiveEvent::bytes);
     }
   }
 

@@ -1,5 +1,6 @@
 package io.conclave.keyspace.state;
 
+import io.conclave.base.ShortLists;
 import io.conclave.keyspace.command.HistoryLimits;
 import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.command.KeyOperation.Compare;
@@ -60,8 +61,8 @@ public final class ResultSize {
       case Put put -> put.previous();
       case DeleteRange delete -> delete.previous();
       case Txn txn ->
-          txn.success().stream().anyMatch(ResultSize::returnsKeys)
-              || txn.failure().stream().anyMatch(ResultSize::returnsKeys);
+          ShortLists.any(txn.success(), ResultSize::returnsKeys)
+              || ShortLists.any(txn.failure(), ResultSize::returnsKeys);
     };
   }
 
@@ -78,7 +79,7 @@ public final class ResultSize {
   }
 
   private static long copiedBytesMax(List<KeyOperation> branch) {
-    return branch.stream().mapToLong(ResultSize::copiedBytesMax).sum();
+    return ShortLists.sum(branch, ResultSize::copiedBytesMax);
   }
 
   private static long copiedBytesMax(KeyRange keys) {

@@ -1,6 +1,7 @@
 package io.conclave.keyspace.state;
 
 import io.conclave.base.Bytes;
+import io.conclave.base.ShortLists;
 import io.conclave.base.Value;
 import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.command.KeyOperation.Compare;
@@ -108,7 +109,7 @@ final class Transaction {
         }
       }
       case Txn txn -> {
-        boolean holds = txn.compares().stream().allMatch(this::holds);
+        boolean holds = ShortLists.all(txn.compares(), this::holds);
         decisions.add(holds);
         for (KeyOperation each : holds ? txn.success() : txn.failure()) {
           Optional<Rejected> problem = isTooLarge() ? Optional.empty() : decide(each);

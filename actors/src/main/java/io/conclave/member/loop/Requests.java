@@ -156,7 +156,10 @@ final class Requests {
 
   List<Attached<Proposer>> attachReplies(List<LogEntry> entries) {
     List<Attached<Proposer>> attached = proposals.attachReplies(entries);
-    List<Proposer> waiting = attached.stream().flatMap(each -> each.reply().stream()).toList();
+    List<Proposer> waiting = new ArrayList<>();
+    for (Attached<Proposer> each : attached) {
+      each.reply().ifPresent(waiting::add);
+    }
     if (!waiting.isEmpty()) {
       applying.add(new Applying(entries.getLast().index(), waiting));
     }

@@ -4,6 +4,7 @@ import io.conclave.base.BinaryReader;
 import io.conclave.base.BinaryWriter;
 import io.conclave.base.Bytes;
 import io.conclave.base.MalformedData;
+import io.conclave.base.ShortLists;
 import io.conclave.raft.core.LogEntry;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.Membership;
@@ -82,11 +83,11 @@ public final class PeerMessageCodec {
     long body =
         switch (message) {
           case AppendEntries append ->
-              append.entries().stream().mapToLong(EntryCodec::encodedBytesMax).sum();
+              ShortLists.sum(append.entries(), EntryCodec::encodedBytesMax);
           case ForwardedProposals forwarded ->
-              forwarded.proposals().stream()
-                  .mapToLong(p -> REQUEST_ID_BYTES_MAX + 5L + encodedBytesMax(p.content()))
-                  .sum();
+              ShortLists.sum(
+                  forwarded.proposals(),
+                  p -> REQUEST_ID_BYTES_MAX + 5L + encodedBytesMax(p.content()));
           case ForwardRefused refused -> (long) REQUEST_ID_BYTES_MAX * refused.ids().size();
           case AppendEntriesResponse response -> 0;
           case AppendEntriesRejected rejected -> 0;

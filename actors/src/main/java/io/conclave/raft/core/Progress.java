@@ -1,5 +1,6 @@
 package io.conclave.raft.core;
 
+import io.conclave.base.ShortLists;
 import java.util.List;
 import java.util.Optional;
 
@@ -118,7 +119,7 @@ final class Progress {
     commitSent(Math.min(commit, next - 1));
     probeSent = true;
     moved();
-    return inflight.sent(entries.stream().mapToLong(RaftLog::sizeOf).sum());
+    return inflight.sent(ShortLists.sum(entries, RaftLog::sizeOf));
   }
 
   /** Records that this commit index was sent to the peer. */

@@ -204,7 +204,10 @@ final class Replication {
     if (inflight.messages() >= limits.peerMessagesMax()) {
       return 0;
     }
-    long all = peers.values().stream().mapToLong(peer -> peer.inflight().bytes()).sum();
+    long all = 0;
+    for (Progress peer : peers.values()) {
+      all += peer.inflight().bytes();
+    }
     long max = limits.peerBytesMax();
     long left = Math.min(max - inflight.bytes(), FULL_PEERS_MAX * max - all);
     return Math.max(0, Math.max(limits.messageBytesMax() - inflight.bytes(), left));

@@ -2,6 +2,7 @@ package io.conclave.api.v3;
 
 import io.conclave.api.keys.KeyLimits;
 import io.conclave.base.Bytes;
+import io.conclave.base.ShortLists;
 import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.command.KeyOperation.Bounds;
 import io.conclave.keyspace.command.KeyOperation.Compare;
@@ -27,7 +28,6 @@ import io.conclave.net.grpc.TxnRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /**
  * Validates a KV request and converts it to a {@link KeyOperation}. It refuses what etcd refuses,
@@ -108,11 +108,10 @@ final class KeyRequests {
     }
   }
 
-  private static int ranges(KeyOperation operation) {
+  private static long ranges(KeyOperation operation) {
     if (operation instanceof Txn txn) {
-      return Stream.concat(txn.success().stream(), txn.failure().stream())
-          .mapToInt(KeyRequests::ranges)
-          .sum();
+      return ShortLists.sum(txn.success(), KeyRequests::ranges)
+          + ShortLists.sum(txn.failure(), KeyRequests::ranges);
     }
     return operation instanceof Range ? 1 : 0;
   }

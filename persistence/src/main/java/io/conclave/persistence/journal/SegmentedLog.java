@@ -3,6 +3,7 @@ package io.conclave.persistence.journal;
 import static io.conclave.base.Require.require;
 import static scala.jdk.javaapi.FutureConverters.asJava;
 
+import io.conclave.base.ShortLists;
 import io.conclave.persistence.disk.DataFile;
 import io.conclave.persistence.disk.DiskReserve;
 import io.conclave.persistence.disk.DurableFiles;
@@ -140,7 +141,7 @@ public final class SegmentedLog implements Closeable {
   public void append(List<Event> events) throws IOException {
     long first = events.getFirst().sequenceNr();
     require(first == last + 1, "event %d does not follow %d", first, last);
-    long bytes = events.stream().mapToLong(event -> event.payload().length).sum();
+    long bytes = ShortLists.sum(events, event -> event.payload().length);
     if (bytes > Sizes.JOURNAL_WRITE_MAX) {
       throw new IOException(bytes + " bytes in one write are more than " + Sizes.JOURNAL_WRITE_MAX);
     }
