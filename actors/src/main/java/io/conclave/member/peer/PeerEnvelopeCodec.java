@@ -25,6 +25,7 @@ import io.conclave.raft.codec.PeerMessageCodec;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.SnapshotMeta;
+import java.util.List;
 
 /**
  * The binary form of {@link PeerEnvelope}: a version, a byte for the kind, the sender and receiver,
@@ -60,9 +61,17 @@ public final class PeerEnvelopeCodec {
   /** The expected size of a message without lists or payload. */
   private static final int SMALL_MESSAGE_BYTES = 128;
 
+  /** A longer message mostly has large commands, which need no room in the writer's array. */
+  private static final int RAFT_BYTES_GUESS_MAX = 512;
+
   private PeerEnvelopeCodec() {}
 
   public static Bytes encode(PeerEnvelope envelope) {
+    return Bytes.join(encodeInParts(envelope));
+  }
+
+  /** Like {@link #encode}, but large commands are parts of their own, and are not copied. */
+  public static List<Bytes> encodeInParts(PeerEnvelope envelope) {
     PeerMessage message = envelope.message();
     BinaryWriter out = new BinaryWriter(HEAD_BYTES_MAX + expectedBytes(message));
     out.writeByte(VERSION).writeByte(kindOf(message));
@@ -70,7 +79,7 @@ public final class PeerEnvelopeCodec {
     write(out, envelope.receiver());
     out.writeVarint(envelope.number());
     write(out, envelope.origin(), message);
-    return out.finish();
+    return out.finishParts();
   }
 
   /** Throws {@link MalformedData} for anything that {@link #encode} did not make. */
@@ -120,7 +129,7 @@ public final class PeerEnvelopeCodec {
   private static int expectedBytes(PeerMessage message) {
     return switch (message) {
       case Raft raft ->
-          PeerMessageCodec.encodedBytesMax(raft.message())
+          Math.min(PeerMessageCodec.encodedBytesMax(raft.message()), RAFT_BYTES_GUESS_MAX)
               + 5
               + raft.knownPeers().size() * KNOWN_PEER_BYTES_MAX;
       case Piece piece -> piece.bytes().length() + 32;

@@ -224,7 +224,7 @@ public final class PeerMessageCodec {
     begin(out, FORWARDED_PROPOSALS, forwarded.term()).writeVarint(forwarded.proposals().size());
     for (Proposal proposal : forwarded.proposals()) {
       EntryCodec.write(out, proposal.id());
-      out.writeBytes(((Proposal.Command) proposal.content()).bytes());
+      out.writePayload(((Proposal.Command) proposal.content()).bytes());
     }
   }
 

@@ -1,6 +1,7 @@
 package io.conclave.node.peerport;
 
 import io.conclave.base.Bytes;
+import io.conclave.base.ShortLists;
 import io.conclave.member.peer.Boot;
 import io.conclave.member.peer.PeerAddress;
 import io.conclave.member.peer.PeerEnvelope;
@@ -21,6 +22,7 @@ import io.netty.channel.WriteBufferWaterMark;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
+import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -182,12 +184,15 @@ final class OutgoingStream {
         return false;
       }
       if (channel.isWritable()) {
-        Bytes bytes = PeerEnvelopeCodec.encode(envelope);
-        target.traffic().sentBytes().add(bytes.length());
-        int length = 1 + bytes.length();
-        ByteBuf frame = channel.alloc().directBuffer(Integer.BYTES + length);
-        frames.add(
-            frame.writeInt(length).writeByte(lane.ordinal()).writeBytes(bytes.unsafeArray()));
+        List<Bytes> parts = PeerEnvelopeCodec.encodeInParts(envelope);
+        int bytes = Math.toIntExact(ShortLists.sum(parts, Bytes::length));
+        target.traffic().sentBytes().add(bytes);
+        ByteBuf frame = channel.alloc().directBuffer(Integer.BYTES + 1 + bytes);
+        frame.writeInt(1 + bytes).writeByte(lane.ordinal());
+        for (Bytes part : parts) {
+          frame.writeBytes(part.unsafeArray());
+        }
+        frames.add(frame);
         if (loop.inEventLoop()) {
           write();
         } else if (queued.compareAndSet(false, true)) {

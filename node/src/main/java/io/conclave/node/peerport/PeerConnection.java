@@ -244,6 +244,7 @@ final class PeerConnection extends ChannelInboundHandlerAdapter
   }
 
   private void receiveMessages() {
+    EventLoops.enlargeReads(channel);
     channel.pipeline().addLast(new IncomingStream(this, port.targets().messages()));
     deliverToNext();
   }
