@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future.State;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.dispatch.Futures;
@@ -132,7 +133,10 @@ public class SegmentedLeveldbJournal extends AsyncWriteJournal {
           .log("the disk is full: the journal waits for room");
       retryLater(write);
     }
-    return asScala(write.done());
+    // The conversion would wake a thread of the common pool, even for a finished write.
+    return write.done().state() == State.SUCCESS
+        ? Futures.successful(write.done().resultNow())
+        : asScala(write.done());
   }
 
   /**
