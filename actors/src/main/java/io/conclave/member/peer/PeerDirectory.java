@@ -46,7 +46,10 @@ public final class PeerDirectory {
         .ifPresent(
             peer ->
                 peer.send(
-                    message, message instanceof RaftMessage.Heartbeat ? knownPeers : List.of()));
+                    message,
+                    message instanceof RaftMessage.Heartbeat beat && beat.round() > 0
+                        ? knownPeers
+                        : List.of()));
   }
 
   /** Returns the link to {@code member}; empty while no boot of it is trusted. */

@@ -84,7 +84,7 @@ public final class PeerLink {
   /**
    * Sends a Raft message on the lane that suits it, in pieces if necessary.
    *
-   * @param knownPeers empty except with heartbeats
+   * @param knownPeers empty except with the heartbeats of a round
    */
   public void send(RaftMessage message, List<KnownPeer> knownPeers) {
     int bytesMax = PeerMessageCodec.encodedBytesMax(message);

@@ -18,8 +18,9 @@ import java.util.OptionalLong;
  */
 final class DiskQueue {
   private record DeferredSend(Effect.Send send, long index, long hardStateVersion) {
-    private boolean replaces(DeferredSend older) {
-      return index == older.index
+    private boolean replaces(DeferredSend older, long handed) {
+      boolean sharesSync = index == older.index || (index > older.index && older.index > handed);
+      return sharesSync
           && hardStateVersion == older.hardStateVersion
           && send.to().equals(older.send.to())
           && send.message().getClass() == older.send.message().getClass();
@@ -56,11 +57,12 @@ final class DiskQueue {
   /**
    * Queues {@code message} until the term, the vote and the entries up to {@code index} are
    * durable. While the disk is stalled, the leader keeps repeating its request, so a new response
-   * replaces an equivalent one at the end of the queue.
+   * replaces an equivalent one at the end of the queue. It also replaces one whose entries have not
+   * gone to the journal yet, because an acknowledgement covers all earlier ones.
    */
   void sendWhenDurable(MemberId to, RaftMessage message, long index) {
     DeferredSend deferred = new DeferredSend(new Effect.Send(to, message), index, version);
-    if (!deferredSends.isEmpty() && deferred.replaces(deferredSends.getLast())) {
+    if (!deferredSends.isEmpty() && deferred.replaces(deferredSends.getLast(), log.handed())) {
       deferredSends.removeLast();
     }
     deferredSends.add(deferred);
