@@ -51,7 +51,7 @@ class LogPreloaderTest {
   }
 
   @Test
-  void aLogThatCannotBeOpenedDoesNotFailTheWrite() {
+  void aLogThatCannotBeOpenedDoesNotFailTheWrite() throws IOException {
     Path log = directory.resolve("missing");
 
     assertEquals(0, new LogPreloader(log).afterWrite(SMALL));
