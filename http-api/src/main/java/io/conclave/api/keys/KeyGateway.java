@@ -48,11 +48,14 @@ public final class KeyGateway {
   private static final long QUICK_BYTES_MAX = 64 << 10;
 
   /**
-   * Largest linearizable read or write result, in bytes, that is handled on the thread that
-   * completes it. That is the member's thread or, after a sync, the journal's, and it completes the
-   * requests of many clients at a time.
+   * Largest result of a linearizable read, in bytes, that is handled on the thread that completes
+   * it. That is the member's thread or, after a sync, the journal's, and it completes the requests
+   * of many clients at a time.
    */
   private static final long CONFIRMED_QUICK_BYTES_MAX = 4 << 10;
+
+  /** The same limit for a write, whose v2 response has both the new and the previous value. */
+  private static final long WRITTEN_QUICK_BYTES_MAX = 12 << 10;
 
   /** Cost of responding to one lease renewal, as an equivalent number of response bytes. */
   private static final long RENEWAL_BYTES = 64;
@@ -310,7 +313,7 @@ public final class KeyGateway {
         .thenAccept(
             reply -> {
               count(reply, System.nanoTime() - begunNanos);
-              if (bytesOf(reply) <= CONFIRMED_QUICK_BYTES_MAX) {
+              if (bytesOf(reply) <= WRITTEN_QUICK_BYTES_MAX) {
                 complete(result, reply);
               } else {
                 Thread.startVirtualThread(() -> complete(result, reply));
