@@ -96,6 +96,7 @@ final class Leader extends RoleRules {
       case ForwardedProposals forwarded -> {
         replication.of(from).ifPresent(Progress::markActive);
         onForwarded(from, forwarded);
+        replication.of(from).ifPresent(progress -> progress.clientAwaits(member.log.lastIndex()));
       }
       case RaftMessage.AppendEntries append -> throw secondLeader(from, append);
       case RaftMessage.Heartbeat heartbeat -> throw secondLeader(from, heartbeat);
@@ -386,6 +387,7 @@ final class Leader extends RoleRules {
     if (from.equals(member.self)) {
       member.emit(new Effect.ReadConfirmed(question, index));
     } else {
+      replication.of(from).ifPresent(progress -> progress.clientAwaits(index));
       member.send(from, new RaftMessage.ReadIndexResponse(member.term(), question, index));
     }
   }

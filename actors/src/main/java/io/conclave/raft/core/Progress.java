@@ -23,6 +23,7 @@ final class Progress {
   private long match;
   private long next;
   private long sentCommit;
+  private long awaitedCommit;
   private boolean probeSent;
 
   /**
@@ -120,6 +121,15 @@ final class Progress {
     probeSent = true;
     moved();
     return inflight.sent(ShortLists.sum(entries, RaftLog::sizeOf));
+  }
+
+  /** Records that a client of the peer waits until the peer has applied {@code index}. */
+  void clientAwaits(long index) {
+    awaitedCommit = Math.max(awaitedCommit, index);
+  }
+
+  boolean hasWaitingClient() {
+    return awaitedCommit > sentCommit;
   }
 
   /** Records that this commit index was sent to the peer. */

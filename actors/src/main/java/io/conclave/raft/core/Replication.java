@@ -176,7 +176,10 @@ final class Replication {
       append(id, progress, log.get(), entries);
     }
     progress.compareWith(member.log);
-    sendCommit(id, progress);
+    // Under load, the commit index travels with the next entries, or with the last commit.
+    if (member.log.commit() == member.log.lastIndex() || progress.hasWaitingClient()) {
+      sendCommit(id, progress);
+    }
   }
 
   /**

@@ -197,6 +197,26 @@ final class RareOrdersTest {
   }
 
   @Test
+  void underLoadOnlyAWaitingClientGetsItsCommitAtOnce() {
+    long before = leader.core().commitIndex();
+    follower.holdDisk(true);
+    leader.holdDisk(true);
+    follower.propose("set a");
+    cluster.stabilize();
+    cluster.member(2).holdDisk(true);
+    leader.propose("set b");
+    cluster.stabilize();
+    leader.holdDisk(false);
+    cluster.stabilize();
+    assertEquals(before + 1, follower.core().commitIndex());
+    assertEquals(before, cluster.member(2).core().commitIndex());
+
+    cluster.member(2).read();
+    cluster.stabilize();
+    assertEquals(before + 1, cluster.member(2).core().commitIndex());
+  }
+
+  @Test
   void entriesAfterASnapshotWaitForItsTree() {
     follower.holdDisk(true);
     LogPosition covered = receiveSnapshot();
