@@ -1,6 +1,5 @@
 package io.conclave.node;
 
-import io.conclave.libc.CLibrary;
 import io.conclave.signal.Signals;
 import java.util.concurrent.TimeUnit;
 
@@ -15,8 +14,8 @@ final class StopSignals {
 
   private static final long RECORDER_SECONDS_MAX = 10;
 
-  /** The number of the received signal, or 0 if none was received. */
-  private static volatile int receivedSignal;
+  /** The name of the received signal, or "" if none was received. */
+  private static volatile String receivedSignal = "";
 
   private StopSignals() {}
 
@@ -25,11 +24,11 @@ final class StopSignals {
    */
   static void install() {
     Signals.TERMINATING.forEach(
-        (name, number) -> Signals.onUnlessIgnored(name, () -> stop(number)));
+        (name, number) -> Signals.onUnlessIgnored(name, () -> stop(name, number)));
   }
 
-  private static void stop(int number) {
-    receivedSignal = number;
+  private static void stop(String name, int number) {
+    receivedSignal = name;
     System.exit(Signals.EXIT_STATUS_BASE + number);
   }
 
@@ -38,7 +37,7 @@ final class StopSignals {
    * signal caused the shutdown.
    */
   static void dieOfReceivedSignal() {
-    if (receivedSignal == 0) {
+    if (receivedSignal.isEmpty()) {
       return;
     }
     try {
@@ -53,7 +52,6 @@ final class StopSignals {
     if (ProcessHandle.current().pid() == 1) {
       Runtime.getRuntime().halt(0);
     }
-    CLibrary.restoreDefaultAction(receivedSignal);
-    CLibrary.raise(receivedSignal);
+    Signals.dieOf(receivedSignal);
   }
 }

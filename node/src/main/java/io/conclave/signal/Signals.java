@@ -93,6 +93,31 @@ public final class Signals {
     install(name, action, false);
   }
 
+  /**
+   * Ends this process by the default action of a signal. A shell sends it, because the first call
+   * of the C library takes a good part of a second on a busy machine.
+   */
+  public static void dieOf(String name) {
+    try {
+      Class<?> signal = Class.forName("sun.misc.Signal");
+      Class<?> handler = Class.forName("sun.misc.SignalHandler");
+      signal
+          .getMethod("handle", signal, handler)
+          .invoke(
+              null,
+              signal.getConstructor(String.class).newInstance(name),
+              handler.getField("SIG_DFL").get(null));
+      new ProcessBuilder("/bin/sh", "-c", "kill -$0 $PPID", name).start().waitFor();
+    } catch (IOException
+        | ReflectiveOperationException
+        | InterruptedException
+        | OutOfMemoryError failed) {
+      // The C library needs no further process, thread or file descriptor.
+    }
+    CLibrary.restoreDefaultAction(TERMINATING.get(name));
+    CLibrary.raise(TERMINATING.get(name));
+  }
+
   private static Runnable install(String name, Runnable action, boolean evenIfIgnored) {
     try {
       Class<?> signal = Class.forName("sun.misc.Signal");
