@@ -133,6 +133,7 @@ public final class LeveldbSegment implements Closeable {
   private void write(List<Mark> marks, List<Event> events) throws IOException {
     require(!failed, "segment %d is closed for writing", number());
     failed = true;
+    long begunNanos = System.nanoTime();
     try (WriteBatch batch = database.createWriteBatch()) {
       long length = BatchFormat.HEADER_BYTES;
       for (Mark mark : marks) {
@@ -153,7 +154,7 @@ public final class LeveldbSegment implements Closeable {
       throw new IOException(log + " has " + Files.size(log) + " bytes instead of " + bytes);
     }
     if (!checksLength) { // only the native library extends its log in advance
-      preloader.afterWrite(bytes);
+      preloader.afterWrite(bytes, System.nanoTime() - begunNanos);
     }
     failed = false;
   }

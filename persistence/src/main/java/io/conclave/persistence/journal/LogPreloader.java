@@ -29,6 +29,9 @@ final class LogPreloader {
   private static final int PAGE_BYTES = 4 << 10;
   private static final int SMALL_WRITE_BYTES = 12 << 10;
 
+  /** A slower disk gets no further sync, which could make its write look hung. */
+  private static final long SLOW_WRITE_NANOS = 50_000_000;
+
   private final Path log;
 
   private final ByteBuffer pages = ByteBuffer.allocate(16 * PAGE_BYTES);
@@ -45,7 +48,7 @@ final class LogPreloader {
    *
    * @throws SyncFailedException if the disk has failed; other errors only cost the gain
    */
-  long afterWrite(long position) throws SyncFailedException {
+  long afterWrite(long position, long writeNanos) throws SyncFailedException {
     writes++;
     if (position <= extensionEnd) {
       return 0;
@@ -56,7 +59,7 @@ final class LogPreloader {
     try (FileChannel file =
         FileChannel.open(log, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
       extensionEnd = file.size();
-      if (wereSmall && extensionEnd > position) {
+      if (wereSmall && writeNanos < SLOW_WRITE_NANOS && extensionEnd > position) {
         file.map(FileChannel.MapMode.READ_ONLY, position, extensionEnd - position).load();
         allocate(file, Math.ceilDiv(position, PAGE_BYTES) * PAGE_BYTES);
         return extensionEnd - position;

@@ -32,7 +32,7 @@ class LogPreloaderTest {
       Files.write(log, new byte[EXTENSION], StandardOpenOption.APPEND);
       long sum = 0;
       for (int end = writeBytes; end <= EXTENSION; end += writeBytes) {
-        sum += preloader.afterWrite(start + end);
+        sum += preloader.afterWrite(start + end, 0);
       }
       preloaded.add(Math.toIntExact(sum));
     }
@@ -46,15 +46,22 @@ class LogPreloaderTest {
     new Random(1).nextBytes(content);
     Path log = Files.write(directory.resolve("log"), content);
 
-    assertEquals(EXTENSION - SMALL, new LogPreloader(log).afterWrite(SMALL));
+    assertEquals(EXTENSION - SMALL, new LogPreloader(log).afterWrite(SMALL, 0));
     assertArrayEquals(content, Files.readAllBytes(log));
+  }
+
+  @Test
+  void aSlowDiskIsLeftAlone() throws IOException {
+    Path log = Files.write(directory.resolve("log"), new byte[EXTENSION]);
+
+    assertEquals(0, new LogPreloader(log).afterWrite(SMALL, 300_000_000));
   }
 
   @Test
   void aLogThatCannotBeOpenedDoesNotFailTheWrite() throws IOException {
     Path log = directory.resolve("missing");
 
-    assertEquals(0, new LogPreloader(log).afterWrite(SMALL));
+    assertEquals(0, new LogPreloader(log).afterWrite(SMALL, 0));
     assertFalse(Files.exists(log));
   }
 }
