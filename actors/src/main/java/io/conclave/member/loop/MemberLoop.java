@@ -482,7 +482,11 @@ public final class MemberLoop {
     leases.tick(applied.tree(), now);
     leading().ifPresent(term -> term.advance(applied));
     introduce();
-    endHandOvers(transfer -> now - transfer.deadlineNanos() >= 0);
+    boolean staysLeader = leads() && !core.isTransferring();
+    endHandOvers(
+        transfer ->
+            now - transfer.deadlineNanos() >= 0
+                || (staysLeader && transfer.to().equals(core.self())));
     agreement.tick(applied.tree(), isReady(), now);
     judgeDelays(now);
     note(now);

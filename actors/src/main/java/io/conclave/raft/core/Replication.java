@@ -309,7 +309,7 @@ final class Replication {
 
   /**
    * Returns the recently active voter with the highest match index, as the target of a transfer.
-   * Fit voters that were sent all committed entries come first.
+   * Fit voters that have all committed entries come first.
    */
   Optional<MemberId> bestSuccessor(Set<MemberId> excluded) {
     return peers.entrySet().stream()
@@ -323,8 +323,6 @@ final class Replication {
   }
 
   private boolean isPreferred(Map.Entry<MemberId, Progress> peer) {
-    return member.isFit.test(peer.getKey())
-        && peer.getValue().state() == Progress.State.REPLICATE
-        && peer.getValue().next() > member.log.commit();
+    return member.isFit.test(peer.getKey()) && peer.getValue().match() >= member.log.commit();
   }
 }
