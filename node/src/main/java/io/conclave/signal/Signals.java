@@ -107,7 +107,8 @@ public final class Signals {
               null,
               signal.getConstructor(String.class).newInstance(name),
               handler.getField("SIG_DFL").get(null));
-      new ProcessBuilder("/bin/sh", "-c", "kill -$0 $PPID", name).start().waitFor();
+      String pid = Long.toString(ProcessHandle.current().pid());
+      new ProcessBuilder("/bin/sh", "-c", "kill -$0 $1", name, pid).start().waitFor();
     } catch (IOException
         | ReflectiveOperationException
         | InterruptedException
