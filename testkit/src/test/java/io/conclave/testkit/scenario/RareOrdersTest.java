@@ -217,6 +217,21 @@ final class RareOrdersTest {
   }
 
   @Test
+  void messagesThatShareASyncShareItsAcknowledgement() {
+    follower.holdDisk(true);
+    for (int write = 0; write < 5; write++) {
+      leader.propose("set a");
+      cluster.stabilize();
+    }
+    cluster.takeTrace();
+    follower.holdDisk(false);
+    cluster.stabilize();
+    assertEquals(
+        2, cluster.takeTrace().stream().filter(line -> line.startsWith("3->1 Append")).count());
+    assertEquals(leader.core().commitIndex(), leader.core().peers().getLast().matchIndex());
+  }
+
+  @Test
   void entriesAfterASnapshotWaitForItsTree() {
     follower.holdDisk(true);
     LogPosition covered = receiveSnapshot();
