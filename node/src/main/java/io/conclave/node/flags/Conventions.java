@@ -3,6 +3,7 @@ package io.conclave.node.flags;
 import io.conclave.go.GoText;
 import io.conclave.persistence.backup.ClusterOrigin;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -13,14 +14,6 @@ import java.util.Set;
  * @param tls selects the {@link TlsRules}
  */
 public record Conventions(Choice defaults, Choice tls) {
-  /** The choice of a cluster that has replaced an etcd 3 without v2. */
-  private static final Choice INHERITED =
-      new Choice(true, "the cluster took over from an etcd 3 that served no v2");
-
-  /** The only choice that also closes v2 by default. */
-  private static final Choice EXPLICIT_ETCD_3 =
-      new Choice(true, "bin/etcd3/etcd was started or --conventions is etcd3");
-
   /**
    * The flags that imply etcd 3's TLS rules. The list is frozen at release 1.1.0, because any
    * change would alter whom an upgraded member admits.
@@ -122,14 +115,52 @@ public record Conventions(Choice defaults, Choice tls) {
           Flag.DISCOVERY_USER,
           Flag.DISCOVERY_PASSWORD);
 
+  /** The fact that settles a decision. */
+  public enum Cause {
+    DEFAULT,
+    EXPLICIT_ETCD_2,
+    EXPLICIT_ETCD_3,
+    CONFIG_FILE,
+    V2_DISABLED,
+    /** The cluster has replaced an etcd 3 that served no v2. */
+    INHERITED,
+    ETCD_3_DATA,
+    ETCD_3_FLAG
+  }
+
   /**
    * One of the two decisions.
    *
-   * @param reason a clause that can follow "because"
+   * @param flag the deciding flag if the cause is {@link Cause#ETCD_3_FLAG}; otherwise empty
    */
-  public record Choice(boolean isEtcd3, String reason) {
+  public record Choice(Cause cause, Optional<Flag> flag) {
+    private Choice(Cause cause) {
+      this(cause, Optional.empty());
+    }
+
+    public boolean isEtcd3() {
+      return switch (cause) {
+        case DEFAULT, EXPLICIT_ETCD_2 -> false;
+        case EXPLICIT_ETCD_3, CONFIG_FILE, V2_DISABLED, INHERITED, ETCD_3_DATA, ETCD_3_FLAG -> true;
+      };
+    }
+
+    /** Returns a clause that can follow "because". */
+    public String reason() {
+      return switch (cause) {
+        case DEFAULT -> "they are the default";
+        case EXPLICIT_ETCD_2 -> "--conventions is etcd2";
+        case EXPLICIT_ETCD_3 -> "bin/etcd3/etcd was started or --conventions is etcd3";
+        case CONFIG_FILE -> "a configuration file is used";
+        case V2_DISABLED -> "--enable-v2 is false";
+        case INHERITED -> "the cluster took over from an etcd 3 that served no v2";
+        case ETCD_3_DATA -> "the cluster began with data of etcd 3";
+        case ETCD_3_FLAG -> "--" + flag.orElseThrow().flagName() + " is a flag of etcd 3";
+      };
+    }
+
     private String describe(String subject) {
-      return "etcd %d's %s, because %s".formatted(isEtcd3 ? 3 : 2, subject, reason);
+      return "etcd %d's %s, because %s".formatted(isEtcd3() ? 3 : 2, subject, reason());
     }
   }
 
@@ -140,42 +171,43 @@ public record Conventions(Choice defaults, Choice tls) {
    */
   static Conventions resolve(Map<Flag, String> given, Set<Flag> mentioned, ClusterOrigin origin) {
     return switch (given.getOrDefault(Flag.CONVENTIONS, "auto")) {
-      case "etcd3" -> new Conventions(EXPLICIT_ETCD_3, EXPLICIT_ETCD_3);
-      case "etcd2" -> {
-        var chosen = new Choice(false, "--conventions is etcd2");
-        yield new Conventions(chosen, chosen);
-      }
+      case "etcd3" -> both(Cause.EXPLICIT_ETCD_3);
+      case "etcd2" -> both(Cause.EXPLICIT_ETCD_2);
       default -> new Conventions(inferDefaults(given, origin), inferTls(mentioned, origin));
     };
   }
 
+  private static Conventions both(Cause cause) {
+    return new Conventions(new Choice(cause), new Choice(cause));
+  }
+
   private static Choice inferDefaults(Map<Flag, String> given, ClusterOrigin origin) {
     if (!given.getOrDefault(Flag.CONFIG_FILE, "").isEmpty()) {
-      return new Choice(true, "a configuration file is used");
+      return new Choice(Cause.CONFIG_FILE);
     }
     if (!GoText.bool(given.getOrDefault(Flag.ENABLE_V2, "true")).orElseThrow()) {
-      return new Choice(true, "--enable-v2 is false");
+      return new Choice(Cause.V2_DISABLED);
     }
-    return origin.servedOnlyV3() ? INHERITED : new Choice(false, "they are the default");
+    return new Choice(origin.servedOnlyV3() ? Cause.INHERITED : Cause.DEFAULT);
   }
 
   private static Choice inferTls(Set<Flag> mentioned, ClusterOrigin origin) {
     if (origin.fromEtcd3()) {
-      return new Choice(true, "the cluster began with data of etcd 3");
+      return new Choice(Cause.ETCD_3_DATA);
     }
     return mentioned.stream()
         .filter(IMPLY_ETCD_3::contains)
         .sorted()
         .findFirst()
-        .map(flag -> new Choice(true, "--" + flag.flagName() + " is a flag of etcd 3"))
-        .orElse(new Choice(false, "they are the default"));
+        .map(flag -> new Choice(Cause.ETCD_3_FLAG, Optional.of(flag)))
+        .orElse(new Choice(Cause.DEFAULT));
   }
 
   /**
    * Whether the operator has chosen etcd 3, with the flag or by starting {@code bin/etcd3/etcd}.
    */
   boolean isExplicitlyEtcd3() {
-    return defaults.equals(EXPLICIT_ETCD_3);
+    return defaults.cause() == Cause.EXPLICIT_ETCD_3;
   }
 
   /** Returns the value of a flag that was not given. */
@@ -185,7 +217,7 @@ public record Conventions(Choice defaults, Choice tls) {
     }
     // A member's id is derived from its peer URLs before the cluster's origin is known.
     boolean isFixed =
-        defaults.equals(INHERITED)
+        defaults.cause() == Cause.INHERITED
             && (flag == Flag.LISTEN_PEER_URLS || flag == Flag.INITIAL_ADVERTISE_PEER_URLS);
     return defaults.isEtcd3() && !isFixed ? flag.etcd3DefaultText() : flag.defaultText();
   }
@@ -198,7 +230,7 @@ public record Conventions(Choice defaults, Choice tls) {
         defaults.equals(tls)
             ? defaults.describe("conventions and TLS rules")
             : defaults.describe("conventions") + ", and " + tls.describe("TLS rules");
-    return defaults.equals(INHERITED)
+    return defaults.cause() == Cause.INHERITED
         ? text + "; for etcd 3's etcdctl, use bin/etcd3/etcdctl or set ETCDCTL_API=3"
         : text;
   }
