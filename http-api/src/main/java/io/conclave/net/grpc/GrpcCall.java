@@ -43,6 +43,18 @@ final class GrpcCall implements StreamHandler {
    */
   private static final AsciiString HAS_LEADER = AsciiString.cached("hasleader");
 
+  /** A call passes through these phases in order, and may end in any of them. */
+  private enum Phase {
+    /** Only this phase reads input. A streaming call stays in it until it ends. */
+    RECEIVING,
+    /** The unary request is being passed to its handler, which may reply synchronously. */
+    DISPATCHING,
+    /** The handler has returned, and its reply is awaited or being sent. */
+    RESPONDING,
+    /** The call's resources are released, and nothing more can be sent. */
+    ENDED
+  }
+
   private final GrpcServer server;
   private final GrpcConnection connection;
   private final ChannelHandlerContext context;
@@ -81,12 +93,13 @@ final class GrpcCall implements StreamHandler {
   private int wantedBytes;
   private final Reservation requestReservation;
 
-  /** Whether further input is ignored, because the request is complete or the call has ended. */
-  private boolean inputDone;
+  /**
+   * Only the event loop changes the phase. Other threads read it to drop the write of an ended call
+   * that still waits for a leader.
+   */
+  private volatile Phase phase = Phase.RECEIVING;
 
-  /** True while the request is being passed to its handler, which may respond synchronously. */
-  private boolean calling;
-
+  /** Whether the client has closed its half of the stream, which it may do in any phase. */
   private boolean clientHasEnded;
 
   /**
@@ -96,9 +109,6 @@ final class GrpcCall implements StreamHandler {
   private OptionalLong deadlineNanos = OptionalLong.empty();
 
   private Future<?> deadlineTimer = awaited;
-
-  /** Set when the call has ended, so that a write that still waits for a leader is dropped. */
-  private volatile boolean over;
 
   GrpcCall(
       GrpcServer server,
@@ -208,13 +218,14 @@ final class GrpcCall implements StreamHandler {
   private Credentials credentials(Http2Headers headers) {
     ClientAddress address = connection.client(context);
     String token = Credentials.tokenOf(token(headers).toString());
-    return new Credentials(token, address, connection.senders().ofToken(token), () -> over);
+    return new Credentials(
+        token, address, connection.senders().ofToken(token), () -> phase == Phase.ENDED);
   }
 
   @Override
   public void receive(ByteBuf data, boolean end) {
     clientHasEnded |= end;
-    while (data.isReadable() && !inputDone) {
+    while (data.isReadable() && phase == Phase.RECEIVING) {
       if (prefixBytes < prefix.length) {
         prefix[prefixBytes++] = data.readByte();
         if (prefixBytes == prefix.length) {
@@ -223,12 +234,12 @@ final class GrpcCall implements StreamHandler {
       } else {
         append(data);
       }
-      if (!inputDone && prefixBytes == prefix.length && messageBytes == wantedBytes) {
+      if (phase == Phase.RECEIVING && prefixBytes == prefix.length && messageBytes == wantedBytes) {
         call();
       }
     }
     startDeadlineTimer();
-    if (!end || inputDone) {
+    if (!end || phase != Phase.RECEIVING) {
       return;
     }
     if (streamed != null && prefixBytes == 0) {
@@ -274,7 +285,9 @@ final class GrpcCall implements StreamHandler {
   }
 
   private void call() {
-    inputDone = streamed == null;
+    if (streamed == null) {
+      phase = Phase.DISPATCHING;
+    }
     byte[] whole = message;
     boolean isOverBudget =
         streamed == null
@@ -292,7 +305,6 @@ final class GrpcCall implements StreamHandler {
     if (wantedBytes > EventLoops.LARGE_READ_BYTES) {
       EventLoops.enlargeReads(context.channel()); // More large requests are likely to follow.
     }
-    calling = true;
     ReadLimits limits = server.limits().forRequest();
     boolean awaitsReply = false;
     try {
@@ -326,7 +338,9 @@ final class GrpcCall implements StreamHandler {
       if (!awaitsReply) {
         limits.release();
       }
-      calling = false;
+      if (phase == Phase.DISPATCHING) {
+        phase = Phase.RESPONDING;
+      }
       message = new byte[0];
       prefixBytes = 0;
       messageBytes = 0;
@@ -344,6 +358,7 @@ final class GrpcCall implements StreamHandler {
   }
 
   private void response(Reply reply) {
+    boolean isDuringRead = phase == Phase.DISPATCHING; // Responding may end the call.
     switch (reply) {
       case Reply.Failed(Status status) -> end(status);
       case Reply.OverBudget overBudget -> end(EtcdError.TOO_MANY_REQUESTS.status());
@@ -359,7 +374,7 @@ final class GrpcCall implements StreamHandler {
         }
       }
     }
-    if (!calling) {
+    if (!isDuringRead) {
       connection.flushSoon(context); // otherwise the connection flushes after this read
     }
   }
@@ -448,12 +463,11 @@ final class GrpcCall implements StreamHandler {
   /** Releases the call's resources, however it ended. Nothing more can be sent. */
   @Override
   public void ended() {
-    over = true;
+    phase = Phase.ENDED;
     deadlineTimer.cancel(false);
     response.close();
     awaited.cancel(false);
     awaitedMemory.cancel(false);
-    inputDone = true;
     message = new byte[0];
     requestReservation.release();
     if (streamed != null) {
