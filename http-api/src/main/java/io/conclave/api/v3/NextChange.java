@@ -18,7 +18,7 @@ import java.util.concurrent.Executor;
  */
 final class NextChange extends CompletableFuture<Optional<Status>> {
   /** The watch stream, which is used on one event loop only. */
-  private WatchCalls.Stream watch;
+  private WatchCall watch;
 
   /**
    * @param from the first revision whose changes count

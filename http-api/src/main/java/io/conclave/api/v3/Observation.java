@@ -21,7 +21,7 @@ import java.util.Optional;
 final class Observation implements StreamedCall {
   private final Reads reads;
   private final Caller caller;
-  private final WatchCalls.Stream watch;
+  private final WatchCall watch;
   private final ReplyHeader header;
   private Optional<Bytes> name = Optional.empty();
   private long sentRevision;
@@ -30,7 +30,7 @@ final class Observation implements StreamedCall {
   /**
    * @param watch only wakes the client's connection; its events are discarded
    */
-  Observation(Reads reads, Caller caller, WatchCalls.Stream watch, ReplyHeader header) {
+  Observation(Reads reads, Caller caller, WatchCall watch, ReplyHeader header) {
     this.reads = reads;
     this.caller = caller;
     this.watch = watch;
