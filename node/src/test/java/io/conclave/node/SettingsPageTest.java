@@ -22,6 +22,8 @@ final class SettingsPageTest {
   private static final String GENERATED =
       "<!-- The tables below are generated from the files reference.conf: ./dev rewrite -->\n";
 
+  private static final String HEAD = "\n\n| Setting | Default | Description |\n|---|---|---|\n";
+
   /** Pekko's dispatchers and plugins, which an operator does not change. */
   private static final Pattern INTERNAL =
       Pattern.compile("dispatcher\\.|^persistence\\.(journal|snapshot-store)\\.");
@@ -44,23 +46,17 @@ final class SettingsPageTest {
 
   private static String tables() {
     var tables = new StringBuilder();
-    var flags = new StringBuilder("\n## Set by flags\n\n| Setting | Flag |\n|---|---|\n");
+    var flags = new StringBuilder("\n## Set by flags" + HEAD);
     for (Map.Entry<String, String> module :
         List.of(
             Map.entry("http-api", "Requests and connections"),
             Map.entry("actors", "Raft, keys and watches"),
             Map.entry("persistence", "Files"))) {
-      tables.append("\n## " + module.getValue() + "\n\n| Setting | Default | |\n|---|---|---|\n");
+      tables.append("\n## " + module.getValue() + HEAD);
       for (Row row : rows(module.getKey())) {
-        List<String> named =
-            FLAG.matcher(row.comment()).results().map(flag -> flag.group(1)).toList();
-        if (!named.isEmpty()) {
-          flags.append("| %s | %s |\n".formatted(code(row.names()), code(named)));
-        } else {
-          String text = row.comment().replaceAll("[<*|]", "\\\\$0");
-          tables.append(
-              "| %s | %s | %s |\n".formatted(code(row.names()), code(row.defaults()), text));
-        }
+        StringBuilder table = FLAG.matcher(row.comment()).find() ? flags : tables;
+        String text = row.comment().replaceAll("[<*|]", "\\\\$0");
+        table.append("| %s | %s | %s |\n".formatted(code(row.names()), code(row.defaults()), text));
       }
     }
     return tables.append(flags).toString();
@@ -85,7 +81,8 @@ final class SettingsPageTest {
         rows.add(new Row(new ArrayList<>(), new ArrayList<>(), comment));
       }
       rows.getLast().names().add(name);
-      rows.getLast().defaults().add(value.unwrapped().toString());
+      String text = value.unwrapped().toString();
+      rows.getLast().defaults().add(text.isEmpty() ? "\"\"" : text);
       previousLine = value.origin().lineNumber();
     }
     return rows;

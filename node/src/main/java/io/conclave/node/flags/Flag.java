@@ -42,28 +42,49 @@ public enum Flag {
       OBEYED,
       CHOICE,
       "auto,etcd2,etcd3",
-      "Whose conventions and TLS rules apply. With etcd3, v2 is off by default."),
-  NAME(Section.MEMBER, OBEYED, TEXT, "default", "The name of this member."),
-  DATA_DIR(Section.MEMBER, OBEYED, TEXT, "", "The data directory; <name>.etcd if empty."),
+      "Whether the member follows etcd 2 or etcd 3 where they differ. With auto, the"
+          + " other flags and the origin of the data decide. With etcd3, v1 and v2 are off by"
+          + " default."),
+  NAME(
+      Section.MEMBER,
+      OBEYED,
+      TEXT,
+      "default",
+      "The name of this member, as it appears in --initial-cluster."),
+  DATA_DIR(
+      Section.MEMBER,
+      OBEYED,
+      TEXT,
+      "",
+      "The directory for this member's data. The default is <name>.etcd in the working"
+          + " directory."),
   WAL_DIR(
       Section.MEMBER,
       OBEYED,
       TEXT,
       "",
-      "The directory of the journal, if it is not to be in the data directory."),
+      "The directory of the journal, for example on a disk of its own. By default the"
+          + " journal is in the data directory."),
   SNAPSHOT_COUNT(
       Section.MEMBER,
       OBEYED,
       NUMBER,
       "10000",
-      "The minimum number of entries between two snapshots."),
-  HEARTBEAT_INTERVAL(Section.MEMBER, OBEYED, NUMBER, "100", "The time between heartbeats, in ms."),
+      "The number of log entries between two snapshots. A large store takes snapshots"
+          + " less often, and large entries cause them sooner."),
+  HEARTBEAT_INTERVAL(
+      Section.MEMBER,
+      OBEYED,
+      NUMBER,
+      "100",
+      "The time between the leader's heartbeats, in ms. A value below 10 counts as 10."),
   ELECTION_TIMEOUT(
       Section.MEMBER,
       OBEYED,
       NUMBER,
       "1000",
-      "The time without a leader after which an election starts, in ms."),
+      "The time without a leader after which an election starts, in ms. It must be at"
+          + " least five heartbeat intervals, and at most 50000."),
   LISTEN_PEER_URLS(
       Section.MEMBER,
       OBEYED,
@@ -105,7 +126,8 @@ public enum Flag {
       OBEYED,
       TEXT,
       "",
-      "The origins of the web pages that may write, separated by commas."),
+      "The origins of the web pages that may read responses and write keys, separated by"
+          + " commas. * allows all origins."),
   UI(
       Section.MEMBER,
       OBEYED,
@@ -123,7 +145,8 @@ public enum Flag {
       OBEYED,
       NUMBER,
       "1000",
-      "The maximum number of past events that a v2 watch can go back to."),
+      "The maximum number of past events that a v2 watch can go back to. It must be equal"
+          + " on all members."),
   SOCKET_REUSE_PORT(
       Section.MEMBER,
       NO_EFFECT,
@@ -143,7 +166,8 @@ public enum Flag {
       OBEYED_IF_VALID,
       NUMBER,
       "10485760",
-      "The maximum size of a request that writes keys."),
+      "The maximum size of a request that writes keys, in bytes. The default is also the"
+          + " highest possible limit."),
   WATCH_PROGRESS_NOTIFY_INTERVAL(
       Section.V3,
       OBEYED_IF_VALID,
@@ -191,20 +215,21 @@ public enum Flag {
       OBEYED_IF_VALID,
       SIGNED_NUMBER,
       "0",
-      "The limit on the live data, in bytes. 0 is 2 GiB, and a negative number is no limit."),
+      "The limit on the size of the current keys, values and leases, in bytes. 0 means 2"
+          + " GiB, and a negative number means no limit."),
   AUTO_COMPACTION_RETENTION(
       Section.V3,
       OBEYED_IF_VALID,
       TEXT,
       "0",
-      "The history to keep: hours or a time such as 30m, or a number of revisions. 0 keeps what"
-          + " fits."),
+      "How much history to keep: a number of hours or a time such as 30m, or in the mode"
+          + " revision a number of writes. 0 keeps as much as the quota, heap and disk allow."),
   AUTO_COMPACTION_MODE(
       Section.V3,
       OBEYED_IF_VALID,
       CHOICE,
       "periodic,revision",
-      "Whether --auto-compaction-retention is a time or a number of revisions."),
+      "Whether --auto-compaction-retention is a time or a number of writes."),
 
   INITIAL_ADVERTISE_PEER_URLS(
       Section.CLUSTERING,
@@ -217,7 +242,8 @@ public enum Flag {
       OBEYED,
       TEXT,
       "",
-      "The founding members: name=url,name=url... If it is not given, this member alone."),
+      "The names and peer URLs of all members, as name=url,name=url. By default this"
+          + " member founds a cluster alone."),
   INITIAL_CLUSTER_STATE(
       Section.CLUSTERING,
       OBEYED,
@@ -229,7 +255,8 @@ public enum Flag {
       OBEYED,
       TEXT,
       "etcd-cluster",
-      "Distinguishes clusters that have the same URLs."),
+      "A name that distinguishes clusters with the same URLs. All founding members need"
+          + " the same one."),
   ADVERTISE_CLIENT_URLS(
       Section.CLUSTERING,
       OBEYED,
@@ -262,8 +289,8 @@ public enum Flag {
       OBEYED,
       TEXT,
       "",
-      "A backup, or a snapshot file or data directory of etcd, from which a new cluster starts; the"
-          + " same for all its members."),
+      "A backup, a snapshot file or a data directory of etcd, from which a new cluster"
+          + " starts. All its members need the same data."),
   DROP_V2_DATA(
       Section.CLUSTERING,
       OBEYED,
@@ -281,13 +308,15 @@ public enum Flag {
       OBEYED,
       CHOICE,
       "refuse,v2,v3",
-      "Which of etcd's two stores wins on import where a key or a user differs."),
+      "What an import does if a key or a user differs between etcd's v2 and v3 data: it"
+          + " refuses the start, or takes that of v2 or of v3."),
   BUMP_REVISION(
       Section.CLUSTERING,
       OBEYED,
       BOOLEAN,
       "false",
-      "Lets revisions jump on import, for data that is older than what clients have seen."),
+      "Continues at a much higher revision after an import. Use it if clients have seen"
+          + " newer data than the imported data."),
   AUTO_JOIN(
       Section.CLUSTERING,
       OBEYED,
@@ -299,7 +328,8 @@ public enum Flag {
       OBEYED,
       TEXT,
       "",
-      "A file with the secret by which a member proves itself for --auto-join."),
+      "A file with a secret that all members share. With it, a member proves that"
+          + " --auto-join may admit it."),
   HOLD_VERSION(
       Section.CLUSTERING,
       OBEYED,
@@ -360,7 +390,8 @@ public enum Flag {
       OBEYED,
       BOOLEAN,
       "true",
-      "Whether to serve the v1 and v2 APIs. False also switches on etcd 3's conventions."),
+      "Whether to serve the v1 and v2 APIs. The default is false if --conventions is"
+          + " etcd3. False also selects etcd 3's conventions if --conventions is auto."),
   V2_DEPRECATION(
       Section.SECURITY,
       OBEYED,
@@ -380,7 +411,12 @@ public enum Flag {
       "simple",
       "The kind of v3 tokens: simple, or jwt with its options."),
   BCRYPT_COST(
-      Section.SECURITY, OBEYED_IF_VALID, NUMBER, "10", "The cost of hashing new passwords."),
+      Section.SECURITY,
+      OBEYED_IF_VALID,
+      NUMBER,
+      "10",
+      "The bcrypt cost of new password hashes, from 4 to 31. Each step doubles the time"
+          + " of a login."),
   INITIAL_ROOT_PASSWORD_FILE(
       Section.SECURITY,
       OBEYED,
@@ -415,7 +451,8 @@ public enum Flag {
       OBEYED,
       BOOLEAN,
       "false",
-      "Whether the common name of a client certificate is the name of a user."),
+      "Whether the common name of a client certificate is the name of a user. Under etcd"
+          + " 3's conventions, --client-cert-auth switches this on by default."),
   CLIENT_CERT_ALLOWED_CN(
       Section.SECURITY,
       OBEYED,
@@ -496,7 +533,11 @@ public enum Flag {
   TLS_MIN_VERSION(
       Section.SECURITY, OBEYED, TEXT, "TLS1.2", "The oldest version of TLS: TLS1.2 or TLS1.3."),
   TLS_MAX_VERSION(
-      Section.SECURITY, OBEYED, TEXT, "", "The newest version of TLS: TLS1.2 or TLS1.3."),
+      Section.SECURITY,
+      OBEYED,
+      TEXT,
+      "",
+      "The newest version of TLS: TLS1.2, or by default TLS1.3."),
 
   DEBUG(Section.LOGGING, OBEYED, BOOLEAN, "false", "Logs everything from DEBUG up."),
   LOG_LEVEL(
@@ -517,11 +558,20 @@ public enum Flag {
       OBEYED_IF_VALID,
       CHOICE,
       "capnslog,zap",
-      "The lines of the log: those of etcd 2, or zap's JSON."),
+      "The style of the log: capnslog writes the text lines of etcd 2, and zap the JSON"
+          + " of etcd 3."),
   LOG_FORMAT(
-      Section.LOGGING, OBEYED, CHOICE, "etcd,json,console", "The format of the log's lines."),
+      Section.LOGGING,
+      OBEYED,
+      CHOICE,
+      "etcd,json,console",
+      "The format of the log's lines. If it is not given, --logger decides."),
   LOG_PACKAGE_LEVELS(
-      Section.LOGGING, OBEYED, TEXT, "", "The levels of single packages: raft=DEBUG,*=INFO."),
+      Section.LOGGING,
+      OBEYED,
+      TEXT,
+      "",
+      "The log levels of single packages, such as raft=DEBUG,*=INFO."),
   ENABLE_LOG_ROTATION(
       Section.LOGGING,
       OBEYED_IF_VALID,
@@ -533,13 +583,14 @@ public enum Flag {
       OBEYED_IF_VALID,
       TEXT,
       "",
-      "The sizes and ages for the rotation, as etcd's JSON object."),
+      "The rules of the rotation, as a JSON object with maxsize (in MiB, by default 100),"
+          + " maxage (in days), maxbackups, localtime and compress."),
   WARNING_UNARY_REQUEST_DURATION(
       Section.LOGGING,
       OBEYED_IF_VALID,
       DURATION,
       "",
-      "The duration from which a request is logged as slow.",
+      "The duration from which a request is logged as slow; by default 1s.",
       Defaults.EXPERIMENTAL),
   WARNING_APPLY_DURATION(
       Section.LOGGING,
@@ -553,7 +604,8 @@ public enum Flag {
       OBEYED_IF_VALID,
       CHOICE,
       "basic,extensive",
-      "Extensive adds histograms of the duration of gRPC calls."),
+      "The detail of /metrics. The value extensive adds histograms of the duration of"
+          + " gRPC calls."),
   ENABLE_PPROF(
       Section.LOGGING, NO_EFFECT, BOOLEAN, "false", "profile with the JVM's Flight Recorder"),
   ENABLE_DISTRIBUTED_TRACING(
@@ -565,7 +617,12 @@ public enum Flag {
       Defaults.EXPERIMENTAL),
 
   FORCE_NEW_CLUSTER(
-      Section.UNSAFE, OBEYED, BOOLEAN, "false", "Forms a cluster of one from this member's data."),
+      Section.UNSAFE,
+      OBEYED,
+      BOOLEAN,
+      "false",
+      "Removes all other members, and forms a cluster of one from this member's data."
+          + " Writes that only the others have are lost."),
   UNSAFE_NO_FSYNC(Section.UNSAFE, UNSUPPORTED, BOOLEAN, "false", "every write is synced to disk"),
 
   FEATURE_GATES(
@@ -580,7 +637,8 @@ public enum Flag {
       OBEYED,
       BOOLEAN,
       "false",
-      "Refused if true: the v3 API is served at the client URLs."),
+      "A member refuses to start if this is true, because it serves the v3 API at the"
+          + " client URLs."),
   EXPERIMENTAL_GRPC_ADDR(
       Section.EXPERIMENTAL,
       NO_EFFECT,
@@ -648,8 +706,9 @@ public enum Flag {
       OBEYED_IF_VALID,
       BOOLEAN,
       "",
-      "true makes clients wait for the comparison with the other members after a start,"
-          + " and false omits it. By default it runs in the background."),
+      "After a start, a member compares its data with the others', by default in the"
+          + " background. With true, clients wait for the result. With false, the comparison is"
+          + " omitted."),
   CORRUPT_CHECK_TIME(
       Section.MEMBER,
       OBEYED_IF_VALID,
@@ -662,7 +721,7 @@ public enum Flag {
       OBEYED_IF_VALID,
       BOOLEAN,
       "false",
-      "Also compare the members' data after compactions."),
+      "Whether the members also compare their data after compactions."),
   COMPACT_HASH_CHECK_TIME(
       Section.MEMBER,
       OBEYED_IF_VALID,

@@ -1,10 +1,7 @@
 package io.conclave.node.flags;
 
-import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -47,27 +44,36 @@ final class FlagHelp {
     return usage.toString();
   }
 
-  /** Returns the generated part of docs/configuration.md: each section's flags by outcome. */
-  static String index() {
+  /** Returns the generated part of docs/configuration.md: one Markdown table for each section. */
+  static String tables() {
     var page = new StringBuilder();
     for (Flag.Section section : Flag.Section.values()) {
-      page.append("\n### ").append(section.title()).append("\n\n");
-      Map<String, List<String>> groups = new LinkedHashMap<>();
-      Stream.of(FlagOutcome.values()).forEach(one -> groups.put(one.title(), new ArrayList<>()));
+      page.append("\n### ").append(section.title());
+      page.append("\n\n| Flag | Default | Description |\n|---|---|---|\n");
       for (Flag flag : flagsOf(section)) {
-        groups.get(flag.outcome().title()).add(withDefault(flag));
+        page.append(
+            "| `--%s` | %s | %s |\n"
+                .formatted(flag.flagName(), defaultCell(flag), descriptionCell(flag)));
       }
-      groups.values().removeIf(List::isEmpty);
-      groups.forEach(
-          (title, flags) ->
-              page.append("- **%s:** %s\n".formatted(title, String.join(", ", flags))));
     }
     return page.toString();
   }
 
-  private static String withDefault(Flag flag) {
-    boolean hasDefault = flag.outcome().isObeyed() && !flag.defaultText().isEmpty();
-    return "`--" + flag.flagName() + (hasDefault ? "=" + flag.defaultText() : "") + "`";
+  private static String defaultCell(Flag flag) {
+    if (!flag.outcome().isObeyed() || flag.defaultText().isEmpty()) {
+      return "";
+    }
+    return flag.defaultText().equals(flag.etcd3DefaultText())
+        ? "`" + flag.defaultText() + "`"
+        : "etcd 2: `%s`<br>etcd 3: `%s`".formatted(flag.defaultText(), flag.etcd3DefaultText());
+  }
+
+  private static String descriptionCell(Flag flag) {
+    String text =
+        description(flag).replaceAll("[<*|_]", "\\\\$0").replaceAll("--[a-z0-9-]+", "`$0`");
+    return flag.choices().isEmpty()
+        ? text
+        : text + " Values: `" + String.join("`, `", flag.choices()) + "`.";
   }
 
   private static List<Flag> flagsOf(Flag.Section section) {
@@ -81,7 +87,7 @@ final class FlagHelp {
     String oldNames =
         flag.names().stream().skip(1).map(name -> "--" + name).collect(Collectors.joining(", "));
     return flag.outcome().describe(flag.description())
-        + (oldNames.isEmpty() ? "" : " Also " + oldNames + ".");
+        + (oldNames.isEmpty() ? "" : " It is also called " + oldNames + ".");
   }
 
   /** Appends a flag, and its description wrapped in a column beside or below it. */

@@ -33,10 +33,6 @@ enum FlagOutcome {
     return label.isEmpty();
   }
 
-  String title() {
-    return isObeyed() ? "Obeyed" : label;
-  }
-
   /** Returns a flag's description as a sentence that includes this outcome. */
   String describe(String description) {
     return isObeyed() ? description : label + ": " + description + ".";

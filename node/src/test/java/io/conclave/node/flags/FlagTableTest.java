@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class FlagTableTest {
   private static final Path MANUAL = Path.of("..", "docs", "configuration.md");
   private static final String GENERATED =
-      "<!-- The lists below are generated from Flag.java: ./dev rewrite -->\n";
+      "<!-- The tables below are generated from Flag.java: ./dev rewrite -->\n";
 
   @TempDir private Path directory;
 
@@ -130,7 +130,7 @@ final class FlagTableTest {
   @Test
   void theManualShowsTheTable() throws IOException {
     String page = Files.readString(MANUAL);
-    String expected = page.substring(0, page.indexOf(GENERATED)) + GENERATED + FlagHelp.index();
+    String expected = page.substring(0, page.indexOf(GENERATED)) + GENERATED + FlagHelp.tables();
     if (Boolean.getBoolean("conclave.rewrite")) {
       Files.writeString(MANUAL, expected);
     }
