@@ -1,35 +1,8 @@
-# Machines with the configuration of docs/production.md, on which the other scripts follow the manual. POSIX sh.
+# Machines that meet the checklist of docs/production.md, on which the other scripts follow the manual. POSIX sh.
 # Machine N has the address 127.0.0.N and the directory N. ManualProcedures replaces the ports, here as in the pages.
-set -eu
-TOP=$PWD
-PATH=$DEPLOY/bin:$PATH
-RUNNING=
+# shellcheck source=/dev/null
+. "$DEPLOY/../testkit/src/test/resources/manual/processes.sh"
 WRITTEN=0
-
-fail() {
-  echo "FAILED: $*"
-  exit 1
-}
-
-clean_up() {
-  status=$?
-  for process in $RUNNING; do
-    stop "$process" KILL || :
-  done
-  [ $status -eq 0 ] || tail -n 15 "$TOP"/*.log
-  exit $status
-}
-trap clean_up EXIT
-trap 'exit 130' INT TERM HUP
-
-# await COMMAND...: repeats the command until it succeeds.
-await() {
-  deadline=$(($(date +%s) + 90))
-  until ("$@") >"$TOP/await.log" 2>&1; do
-    [ "$(date +%s)" -lt $deadline ] || fail "timed out: $*"
-    sleep 0.2
-  done
-}
 
 # text_of COMMAND [SED-SCRIPT]: prints a command of the manual, with the changes that its reader makes.
 text_of() {
@@ -48,43 +21,11 @@ become() {
 
 follow() (become "$@")
 
-# background NAME COMMAND...: starts a command that ends with exec.
-background() {
-  process=$1
-  shift
-  "$@" </dev/null >>"$TOP/$process.log" 2>&1 &
-  echo $! >"$TOP/$process.pid"
-  RUNNING="$RUNNING $process"
-}
-
-# end_of NAME: waits for the process, and returns its exit code.
-end_of() {
-  code=0
-  wait "$(cat "$TOP/$1.pid")" || code=$?
-  RUNNING=$(without "$1" $RUNNING)
-  return $code
-}
-
-# stop NAME SIGNAL
-stop() {
-  kill -s "$2" "$(cat "$TOP/$1.pid")"
-  end_of "$1" || :
-}
-
 stop_all() {
   for n in $MEMBERS; do
     stop "$n" TERM
   done
 }
-
-# without ITEM LIST...
-without() (
-  gone=$1
-  shift
-  for item; do
-    [ "$item" = "$gone" ] || echo "$item"
-  done
-)
 
 # for_machine N: prints the sed script that adapts a command for member a. Member c moves to machine 9.
 for_machine() {

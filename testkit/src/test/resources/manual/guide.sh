@@ -1,0 +1,146 @@
+# Follows docs/production.md, and then causes symptoms of docs/troubleshooting.md. GuidePage names the steps.
+
+# step NAME: runs a block of commands in this shell, and keeps its output.
+step() {
+  echo "$1"
+  ln -sf "steps/$1.out" "$TOP/step.log"
+  eval "$(cat "$TOP/steps/$1")" >"$TOP/steps/$1.out" 2>&1
+}
+
+# step_ends_with CODE NAME: runs a block whose last command must fail.
+step_ends_with() {
+  step_status=0
+  step "$2" || step_status=$?
+  [ $step_status -eq "$1" ] || fail "$2 ended with $step_status"
+}
+
+# printed PATTERN: the last step must have printed such a line.
+printed() {
+  grep -q "$1" "$TOP/step.log" || fail "the output lacks $1"
+}
+
+promtool() {
+  command "$PROMTOOL" "$@"
+}
+
+fetch() {
+  curl -sS --fail-with-body --max-time 30 --noproxy '*' "$@"
+}
+
+await_ready() {
+  for n in 1 2 3; do
+    await fetch "http://127.0.0.$n:2381/readyz"
+  done
+}
+
+has_no_leader() {
+  fetch http://127.0.0.1:2381/metrics | grep '^etcd_server_has_leader 0'
+}
+
+has_copied() {
+  [ "$(sed -n 's/^revision=//p' "$TOP/3/var/lib/conclave-archive/copy")" -ge "$1" ]
+}
+
+await_copy() {
+  revision=$(conclavectl get /shop/db -w fields | sed -n 's/^"Revision" : //p')
+  await has_copied "$revision"
+}
+
+# The reader has three machines, a workstation with the package, and a bucket.
+forget_settings
+export ETCDCTL_DIAL_TIMEOUT=60s ETCDCTL_COMMAND_TIMEOUT=60s GNUPGHOME="$TOP/gnupg"
+mkdir -m 700 1 2 3 workstation gnupg
+echo s2k-count 65536 >gnupg/gpg-agent.conf
+background minio exec env -i HOME="$TOP" MINIO_ROOT_USER=YOUR-KEY-ID MINIO_ROOT_PASSWORD=YOUR-SECRET-KEY \
+  MINIO_UPDATE=off MINIO_BROWSER=off "$MINIO" server minio --quiet --address 127.0.0.1:9000
+await fetch --aws-sigv4 aws:amz:us-east-1:s3 -u YOUR-KEY-ID:YOUR-SECRET-KEY -XPUT http://127.0.0.1:9000/backups
+cd workstation
+touch conclave.deb
+
+step install-the-package-1
+step make-certificates-and-secrets-1
+rm peers/ca.key clients/ca.key
+step start-the-members-1
+step start-the-members-2
+await_ready
+await step start-the-members-3
+printed '^Healthy: 3 of 3'
+
+step give-an-application-a-user-and-a-quota-1
+step_ends_with 1 give-an-application-a-user-and-a-quota-2
+
+(
+  trap 'gpgconf --kill gpg-agent' EXIT
+  step archive-to-the-bucket-1
+)
+step archive-to-the-bucket-2
+[ "$AWS_ENDPOINT_URL" = http://127.0.0.1:9000 ] || fail "the page's endpoint was not replaced by MinIO's"
+step archive-to-the-bucket-3
+await_copy
+step archive-to-the-bucket-4
+
+step load-the-alerts-1
+targets=$(grep -o '127[0-9.:]*' prometheus.yml)
+for target in $targets; do
+  fetch "http://$target/metrics" >metrics
+  grep -Eq '^(etcd_server_has_leader|conclave_archive_timeline) 1' metrics || fail "$target lacks the alerts' metrics"
+done
+
+step rehearse-a-lost-disk-1
+await_ready
+await conclavectl doctor
+step rehearse-a-lost-disk-2
+printed '^postgres://db1$'
+
+step rehearse-a-restore-1
+await_copy
+step rehearse-a-restore-2
+step rehearse-a-restore-3
+step rehearse-a-restore-4
+await_ready
+await conclavectl doctor
+step rehearse-a-restore-5
+printed '^1042$'
+step rehearse-a-restore-6
+await_copy
+[ "$revision" -gt 100000000 ] || fail "the revision did not jump, so the members are not restored"
+step rehearse-a-restore-7
+
+# These commands of the page of symptoms run on the healthy cluster.
+step a-client-causes-the-load-1
+printed 'archiver@'
+step the-store-is-full-1
+printed /shop/
+step the-archive-has-a-problem-1
+step links-from-alerts-1
+if grep 'runbook_url:' ./*alerts.yml | grep -v 'https://.*/troubleshooting.md#'; then
+  fail "these links were not replaced"
+fi
+
+# A key is deleted by mistake.
+ETCDCTL_CERT=clients/shop.crt ETCDCTL_KEY=clients/shop.key conclavectl del /shop/db
+step keys-were-deleted-or-overwritten-1
+
+# A prefix is full, until its quota is raised.
+conclavectl quota set /shop/ 1MB
+printf '%0980000d' 0 >value
+conclavectl put /shop/first <value
+conclavectl put /shop/second <value 2>&1 | grep 'quota exceeded'
+step a-prefix-is-full-1
+step a-prefix-is-full-2
+conclavectl put /shop/second <value
+
+# Two members are down, and one of them has lost a file.
+ssh 127.0.0.3 'systemctl stop conclave-archive && systemctl stop conclave'
+ssh 127.0.0.2 'systemctl stop conclave && mv etc/conclave/clients/m2.key . && systemctl start conclave'
+if end_of conclave-2; then
+  fail "a member without its key reported no failure"
+fi
+step the-process-exits-1
+printed m2.key
+await has_no_leader
+step_ends_with 5 there-is-no-leader-1
+printed '^No quorum: 1 of 3'
+ssh 127.0.0.2 'mv m2.key etc/conclave/clients/ && systemctl start conclave'
+await fetch http://127.0.0.2:2381/readyz
+ETCDCTL_ENDPOINTS=https://127.0.0.2:2379 conclavectl put /shop/db postgres://db2
