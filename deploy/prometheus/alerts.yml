@@ -1,4 +1,4 @@
-# Alerts for a Conclave cluster. What to do about each: docs/monitoring.md.
+# Alerts for a Conclave cluster. Each links to its remedy in docs/troubleshooting.md.
 # A job may have any name; rates are over five minutes, so scrape every minute or more often.
 groups:
   - name: conclave
@@ -10,12 +10,14 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $labels.instance }} has no leader: writes to it fail"
+          runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#there-is-no-leader"
       - alert: ConclaveLeaderChanges
         expr: increase(etcd_server_leader_changes_seen_total[15m]) > 3
         labels:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} saw {{ $value }} leaders in 15 minutes: disk, network or machine is too slow for the election timeout"
+          runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#the-leader-keeps-changing"
       - alert: ConclaveDiskNearlyFull
         expr: etcd_disk_free_bytes < 4 * etcd_disk_reserve_bytes
         for: 1m
@@ -23,6 +25,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B of disk left; it refuses writes below its reserve"
+          runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#a-disk-is-full"
       - alert: ConclaveSlowDisk
         expr: conclave_disk_slow > 0 or histogram_quantile(0.99, rate(etcd_wal_fsync_durations_seconds_bucket[5m])) > 0.5
         for: 10m
@@ -30,6 +33,7 @@ groups:
           severity: warning
         annotations:
           summary: "the disk of {{ $labels.instance }} is slow to sync the journal"
+          runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#a-disk-is-slow-or-hangs"
       - alert: ConclaveNoSpareDisk
         # Each member counts the disks of its own cluster, so a job may have several clusters.
         expr: conclave_disk_slow > 0 and conclave_spare_disks <= 0 and etcd_server_is_learner == 0
@@ -38,6 +42,7 @@ groups:
           severity: warning
         annotations:
           summary: "the disk of {{ $labels.instance }} is slow or hung, and its cluster has no healthy disk to spare"
+          runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#a-disk-is-slow-or-hangs"
       - alert: ConclaveHungDisk
         expr: conclave_disk_hung > 0
         for: 2m
@@ -45,6 +50,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $labels.instance }} stores no writes, because its disk hangs"
+          runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#a-disk-is-slow-or-hangs"
       - alert: ConclaveProposalsFail
         expr: rate(etcd_server_proposal_failed_total[5m]) > 0.1
         for: 5m
@@ -52,6 +58,7 @@ groups:
           severity: warning
         annotations:
           summary: "writes fail on {{ $labels.instance }}"
+          runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#clients-are-refused"
       - alert: ConclaveCallsFail
         # Other codes are mistakes of the client, or the normal end of a stream.
         # A full prefix has its own alert. Not every method and release has a series for its refusals.
@@ -68,6 +75,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $value | humanizePercentage }} of the v3 calls {{ $labels.grpc_method }} fail on {{ $labels.instance }}"
+          runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#clients-are-refused"
       - alert: ConclaveSlowCalls
         # Needs --metrics=extensive. Other services have calls that wait on purpose, such as Lock.
         expr: |
@@ -78,6 +86,7 @@ groups:
           severity: warning
         annotations:
           summary: "1 % of the v3 calls {{ $labels.grpc_method }} take more than {{ $value | humanizeDuration }} on {{ $labels.instance }}"
+          runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#a-client-causes-the-load"
       - alert: ConclaveSlowNetwork
         expr: histogram_quantile(0.99, rate(etcd_network_peer_round_trip_time_seconds_bucket[5m])) > 0.25
         for: 10m
@@ -85,6 +94,7 @@ groups:
           severity: warning
         annotations:
           summary: "1 % of the round trips from {{ $labels.instance }} to member {{ $labels.To }} take more than {{ $value | humanizeDuration }}"
+          runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#a-member-or-its-network-is-slow"
       - alert: ConclaveMemberSilent
         expr: etcd_peer_active == 0
         for: 5m
@@ -92,6 +102,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} has had no contact with member {{ $labels.peer }} for five minutes"
+          runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#a-member-is-unreachable"
       - alert: ConclaveAtRisk
         expr: sum by (instance) (etcd_peer_active) < 1 + floor((1 + count by (instance) (etcd_peer_active)) / 2) and count by (instance) (etcd_peer_active) >= 2
         for: 5m
@@ -99,6 +110,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $labels.instance }} reaches {{ $value }} other members: one more failure ends the quorum, if it is not lost already"
+          runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#a-member-is-unreachable"
       - alert: ConclaveMemberLags
         expr: etcd_peer_lag_entries > 10000
         for: 5m
@@ -106,6 +118,7 @@ groups:
           severity: warning
         annotations:
           summary: "member {{ $labels.peer }} lacks {{ $value }} entries of the log"
+          runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#a-member-or-its-network-is-slow"
       - alert: ConclaveKeysNearLimit
         expr: etcd_store_tree_bytes > 0.8 * etcd_store_tree_limit_bytes
         for: 5m
@@ -113,6 +126,7 @@ groups:
           severity: warning
         annotations:
           summary: "the keys take more than 80 % of their memory limit on {{ $labels.instance }}"
+          runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#the-store-is-full"
       - alert: ConclaveQuotaNearlyFull
         # The quota is -1 if there is none.
         expr: etcd_mvcc_db_total_size_in_bytes / etcd_store_quota_bytes > 0.8 and on (job, instance) conclave_build_info
@@ -121,6 +135,7 @@ groups:
           severity: warning
         annotations:
           summary: "the keys take {{ $value | humanizePercentage }} of the quota on {{ $labels.instance }}: delete some, or raise --quota-backend-bytes"
+          runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#the-store-is-full"
       - alert: ConclavePrefixNearlyFull
         expr: conclave_prefix_quota_used_bytes / conclave_prefix_quota_bytes > 0.8
         for: 5m
@@ -128,12 +143,14 @@ groups:
           severity: warning
         annotations:
           summary: "the prefix {{ $labels.prefix }} uses {{ $value | humanizePercentage }} of its quota"
+          runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#a-prefix-is-full"
       - alert: ConclavePrefixRefusesWrites
         expr: increase(conclave_prefix_quota_refusals_total[5m]) > 0
         labels:
           severity: warning
         annotations:
           summary: "the quota of {{ $labels.prefix }} refuses writes: delete keys in it, or raise it with conclavectl quota set"
+          runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#a-prefix-is-full"
       - alert: ConclaveNoSpace
         expr: etcd_store_no_space > 0
         for: 1m
@@ -141,6 +158,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $labels.instance }} refuses writes, because its quota, heap or disk is full"
+          runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#something-is-full"
       - alert: ConclaveDamagedValues
         expr: etcd_store_damaged_values > 0
         for: 5m
@@ -148,18 +166,21 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $value }} values are damaged on the disk of {{ $labels.instance }} and are not repaired"
+          runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#values-are-damaged"
       - alert: ConclaveMemberDiffers
         expr: etcd_server_state_corrupt > 0 or increase(etcd_server_state_mismatches_total[1h]) > 0
         labels:
           severity: critical
         annotations:
           summary: "The data of {{ $labels.instance }} differs, or recently differed, from that of other members"
+          runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#members-differ"
       - alert: ConclaveMembersReplaced
         expr: increase(conclave_member_replacements_total[1h]) > 1.5
         labels:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} has seen several members lose their data directories within an hour"
+          runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#members-keep-losing-their-data"
       - alert: ConclaveMemberWaits
         expr: conclave_waiting > 0
         for: 2m
@@ -167,12 +188,14 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $labels.instance }} is in the state {{ $labels.state }}; conclavectl doctor names the remedy"
+          runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#the-process-runs-but-waits"
       - alert: ConclaveSlowWatchers
         expr: increase(etcd_watch_slow_consumers_total[15m]) > 0
         labels:
           severity: info
         annotations:
           summary: "{{ $labels.instance }} ended watches whose readers fell behind"
+          runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#watches-fall-behind"
       - alert: ConclaveWatchesLag
         expr: etcd_debugging_mvcc_slow_watcher_total > 0
         for: 10m
@@ -180,6 +203,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $value }} v3 watches on {{ $labels.instance }} receive their events late"
+          runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#watches-fall-behind"
       - alert: ConclaveFileDescriptors
         # A member refuses clients long before it has none left.
         expr: etcd_server_file_descriptors_used_total > 0.5 * clamp_max(process_max_fds, 24502)
@@ -188,12 +212,14 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} will soon refuse connections: it has {{ $value }} files and connections open"
+          runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#connections-run-out"
       - alert: ConclaveCertificateEnds
         expr: etcd_tls_certificate_expiry_seconds < 14 * 86400
         labels:
           severity: warning
         annotations:
           summary: "a certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
+          runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#a-certificate-expires-or-is-refused"
       - alert: ConclaveGone
         expr: absent(etcd_server_has_leader)
         for: 2m
@@ -201,3 +227,4 @@ groups:
           severity: critical
         annotations:
           summary: "no member responds"
+          runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#there-is-no-leader"

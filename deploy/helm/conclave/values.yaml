@@ -105,7 +105,11 @@ tls:
 metrics:
   serviceMonitor: {enabled: false, labels: {}}
   # The rules cover every cluster that Prometheus scrapes, so enable them in one release.
-  alerts: {enabled: false, labels: {}}
+  alerts:
+    enabled: false
+    labels: {}
+    # The address at which you publish docs/troubleshooting.md. Without it, the alerts link to the Debian package's file.
+    runbookUrl: ""
 
 archive:
   enabled: false

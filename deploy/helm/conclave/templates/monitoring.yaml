@@ -28,6 +28,13 @@ spec:
 {{- if .Values.archive.enabled }}
 {{- $groups = concat $groups (.Files.Get "alerts/archive-alerts.yml" | fromYaml).groups }}
 {{- end }}
+{{- with $page := .Values.metrics.alerts.runbookUrl }}
+{{- range $groups }}
+{{- range .rules }}
+{{- $_ := set .annotations "runbook_url" (print $page (regexFind "#.*" .annotations.runbook_url)) }}
+{{- end }}
+{{- end }}
+{{- end }}
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule

@@ -16,12 +16,16 @@ tests:
         alertname: ConclaveNoSpareDisk
         exp_alerts:
           - exp_labels: {instance: a, severity: warning}
-            exp_annotations: {summary: "the disk of a is slow or hung, and its cluster has no healthy disk to spare"}
+            exp_annotations:
+              summary: "the disk of a is slow or hung, and its cluster has no healthy disk to spare"
+              runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#a-disk-is-slow-or-hangs"
       - eval_time: 11m
         alertname: ConclaveSlowDisk
         exp_alerts:
           - exp_labels: {instance: a, severity: warning}
-            exp_annotations: {summary: "the disk of a is slow to sync the journal"}
+            exp_annotations:
+              summary: "the disk of a is slow to sync the journal"
+              runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#a-disk-is-slow-or-hangs"
       - eval_time: 13m
         alertname: ConclaveNoSpareDisk
         exp_alerts: []
@@ -42,12 +46,16 @@ tests:
         alertname: ConclaveSlowDisk
         exp_alerts:
           - exp_labels: {instance: a, severity: warning}
-            exp_annotations: {summary: "the disk of a is slow to sync the journal"}
+            exp_annotations:
+              summary: "the disk of a is slow to sync the journal"
+              runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#a-disk-is-slow-or-hangs"
       - eval_time: 18m
         alertname: ConclaveNoSpareDisk
         exp_alerts:
           - exp_labels: {instance: a, severity: warning}
-            exp_annotations: {summary: "the disk of a is slow or hung, and its cluster has no healthy disk to spare"}
+            exp_annotations:
+              summary: "the disk of a is slow or hung, and its cluster has no healthy disk to spare"
+              runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#a-disk-is-slow-or-hangs"
   - name: A healthy member is not named
     interval: 1m
     input_series:
@@ -72,7 +80,9 @@ tests:
         alertname: ConclaveSlowDisk
         exp_alerts:
           - exp_labels: {instance: a, severity: warning}
-            exp_annotations: {summary: "the disk of a is slow to sync the journal"}
+            exp_annotations:
+              summary: "the disk of a is slow to sync the journal"
+              runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#a-disk-is-slow-or-hangs"
   - name: The disk of a single member hangs
     interval: 1m
     input_series:
@@ -85,12 +95,16 @@ tests:
         alertname: ConclaveNoSpareDisk
         exp_alerts:
           - exp_labels: {instance: a, severity: warning}
-            exp_annotations: {summary: "the disk of a is slow or hung, and its cluster has no healthy disk to spare"}
+            exp_annotations:
+              summary: "the disk of a is slow or hung, and its cluster has no healthy disk to spare"
+              runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#a-disk-is-slow-or-hangs"
       - eval_time: 3m
         alertname: ConclaveHungDisk
         exp_alerts:
           - exp_labels: {instance: a, severity: critical}
-            exp_annotations: {summary: "a stores no writes, because its disk hangs"}
+            exp_annotations:
+              summary: "a stores no writes, because its disk hangs"
+              runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#a-disk-is-slow-or-hangs"
   - name: Refusals by a quota are no failures
     interval: 1m
     input_series:
@@ -114,7 +128,9 @@ tests:
         alertname: ConclaveCallsFail
         exp_alerts:
           - exp_labels: {instance: a, grpc_method: Put, severity: warning}
-            exp_annotations: {summary: "25% of the v3 calls Put fail on a"}
+            exp_annotations:
+              summary: "25% of the v3 calls Put fail on a"
+              runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#clients-are-refused"
   - name: Calls fail on a member without a series for refusals
     interval: 1m
     input_series:
@@ -126,4 +142,6 @@ tests:
         alertname: ConclaveCallsFail
         exp_alerts:
           - exp_labels: {instance: a, grpc_method: Put, severity: warning}
-            exp_annotations: {summary: "50% of the v3 calls Put fail on a"}
+            exp_annotations:
+              summary: "50% of the v3 calls Put fail on a"
+              runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#clients-are-refused"

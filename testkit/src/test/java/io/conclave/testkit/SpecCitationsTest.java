@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,7 +13,9 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
@@ -38,7 +42,7 @@ final class SpecCitationsTest {
   private static final Pattern RECORDING = Pattern.compile("\\b([cekrtw]\\d\\d)\\b");
 
   private static final Pattern LINK = Pattern.compile("\\]\\(([^)\\s]+)\\)");
-  private static final Pattern ALERT = Pattern.compile("- alert: (\\w+)");
+  private static final Pattern ALERT = Pattern.compile("`(Conclave\\w+)`");
   private static final Pattern PAGE = Pattern.compile("\\b(docs/[\\w/-]+\\.md)\\b");
 
   /** All Java files, each as one line without the asterisks of comments. */
@@ -154,14 +158,24 @@ final class SpecCitationsTest {
   }
 
   @Test
-  void everyAlertIsExplained() throws IOException {
-    String alerts = Files.readString(ROOT.resolve("deploy/prometheus/alerts.yml"));
-    String page = Files.readString(ROOT.resolve("docs/monitoring.md"));
-    Set<String> named = new TreeSet<>();
-    ALERT.matcher(alerts).results().forEach(alert -> named.add(alert.group(1)));
-    assertFalse(named.isEmpty(), NO_MATCH);
-    named.removeIf(alert -> page.contains("`" + alert + "`"));
-    assertEquals(Set.of(), named);
+  void everyAlertLinksToTheSectionThatExplainsIt() throws IOException {
+    String page = "docs/troubleshooting.md";
+    Map<String, String> explained = new TreeMap<>();
+    for (String section : Files.readString(ROOT.resolve(page)).split("\n(?=#)")) {
+      String heading = section.lines().findFirst().orElseThrow();
+      String link = "file:///usr/share/doc/conclave/" + page + "#" + anchor(heading);
+      ALERT.matcher(section).results().forEach(name -> explained.putIfAbsent(name.group(1), link));
+    }
+    Map<String, String> linked = new TreeMap<>();
+    try (var files = Files.newDirectoryStream(ROOT.resolve("deploy/prometheus"))) {
+      for (Path file : files) {
+        for (JsonNode rule : new YAMLMapper().readTree(file.toFile()).findParents("alert")) {
+          linked.put(rule.get("alert").asText(), rule.at("/annotations/runbook_url").asText());
+        }
+      }
+    }
+    assertFalse(linked.isEmpty(), NO_MATCH);
+    assertEquals(explained, linked);
   }
 
   private static List<Path> pages() throws IOException {

@@ -44,6 +44,7 @@ final class ChartRenderingTest {
           replicaCount: 2                        | replicaCount
           auth: {rootPassword: secret}           | rootPassword
           persistence: {directory: ../a}         | not match pattern
+          metrics: {alerts: {runbookUrl: wiki}}  | not match pattern
           fullnameOverride: a.b                  | not a DNS label
           tls: {peer: {enabled: true}}           | needs a certificate
           tls: {client: {existingSecret: a}}     | tls.client.enabled=true
@@ -98,6 +99,22 @@ final class ChartRenderingTest {
       YAML.readTree(DEPLOY.resolve(file).toFile()).get("groups").forEach(groups::add);
     }
     assertEquals(groups, object("PrometheusRule", "db").at("/spec/groups"));
+  }
+
+  @Test
+  void theAlertsLinkToThePublishedPage() throws Exception {
+    String page = "https://git.example.com/troubleshooting.md?at=main&view=1";
+    String values =
+        "{fullnameOverride: db, archive: {enabled: true}, metrics: {alerts: {enabled: true,"
+            + " runbookUrl: 'URL'}}}";
+    assertEquals(0, template(values.replace("URL", "")).exitCode());
+    List<String> expected =
+        object("PrometheusRule", "db").findValuesAsText("runbook_url").stream()
+            .map(link -> page + link.substring(link.indexOf('#')))
+            .toList();
+    assertTrue(expected.contains(page + "#the-copy-fails"), expected::toString);
+    assertEquals(0, template(values.replace("URL", page)).exitCode());
+    assertEquals(expected, object("PrometheusRule", "db").findValuesAsText("runbook_url"));
   }
 
   @ParameterizedTest
