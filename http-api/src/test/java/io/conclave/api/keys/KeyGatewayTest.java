@@ -32,7 +32,7 @@ final class KeyGatewayTest {
             new ResponseBudget(1 << 20, Duration.ofMinutes(1)),
             new ReadCounters(() -> false),
             new ReadThreads(2));
-    Bytes value = Bytes.adopt(new byte[5_000]);
+    Bytes value = Bytes.adopt(new byte[13_000]);
     var put = new Command.Operate(new Put(Bytes.utf8("/k"), value, false, false, true));
     keys.write(put).toCompletableFuture().get(30, TimeUnit.SECONDS);
     for (int round = 0; round < 2_000; round++) {
