@@ -279,6 +279,7 @@ class EtcdThreeClientsTest {
       auth.roleDelete(role).get(1, TimeUnit.MINUTES);
       auth.authDisable().get(1, TimeUnit.MINUTES);
       auth.userDelete(root).get(1, TimeUnit.MINUTES);
+      auth.roleDelete(root).get(1, TimeUnit.MINUTES);
     }
   }
 }
