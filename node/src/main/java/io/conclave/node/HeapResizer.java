@@ -2,8 +2,6 @@ package io.conclave.node;
 
 import com.sun.management.HotSpotDiagnosticMXBean;
 import com.sun.management.VMOption;
-import io.conclave.base.ShortLists;
-import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryPoolMXBean;
 import java.time.Duration;
@@ -38,15 +36,6 @@ final class HeapResizer {
   /** A larger heap grows as usual, because a busy member would fill the surplus with garbage. */
   private static final long RECOVERY_HEAP_MAX = 256 << 20;
 
-  /**
-   * A member that collects more than once a second gets this heap, if it may have four times as
-   * much.
-   */
-  private static final long BUSY_HEAP_MIN = 256 << 20;
-
-  /** The rate of collections is averaged over about this many intervals. */
-  private static final int AVERAGED_INTERVALS = 10;
-
   /** Room for new objects: {@code MaxNewSize} in {@code deploy/tuning-jvm.options}. */
   private static final long YOUNG_BYTES = 48 << 20;
 
@@ -56,8 +45,6 @@ final class HeapResizer {
      * Nearly all that a starting member reads stays alive, so marking it again and again is wasted.
      */
     RECOVER(75, 90),
-    /** Log entries fill a small heap within seconds, and each marking costs the same. */
-    MAKE_ROOM(55, 70),
     GROW(35, 50),
     KEEP(5, 50),
     SHRINK(5, 15);
@@ -74,22 +61,11 @@ final class HeapResizer {
       long spare = heapBytes - liveBytes - YOUNG_BYTES;
       return spare < liveBytes / 2 ? GROW : spare > liveBytes ? SHRINK : KEEP;
     }
-
-    static Resize whileBusy(long liveBytes, long heapBytes) {
-      if (heapBytes < BUSY_HEAP_MIN) {
-        return MAKE_ROOM;
-      }
-      Resize usual = of(liveBytes, heapBytes);
-      return usual == SHRINK && heapBytes < 2 * BUSY_HEAP_MIN ? KEEP : usual;
-    }
   }
 
   private final Thread thread =
       Thread.ofPlatform().name("heap-resizer").daemon().unstarted(this::run);
   private volatile BooleanSupplier recovers = () -> false;
-
-  private long collections;
-  private double collectionsPerInterval;
 
   private HeapResizer() {}
 
@@ -125,30 +101,17 @@ final class HeapResizer {
     }
   }
 
-  /** Must be called once in each interval. */
-  private boolean isBusy() {
-    long now =
-        ShortLists.sum(
-            ManagementFactory.getGarbageCollectorMXBeans(),
-            GarbageCollectorMXBean::getCollectionCount);
-    // The cap keeps the burst of a start from counting as load.
-    collectionsPerInterval +=
-        (Math.min(now - collections, 2) - collectionsPerInterval) / AVERAGED_INTERVALS;
-    collections = now;
-    return collectionsPerInterval > 1 && Runtime.getRuntime().maxMemory() >= 4 * BUSY_HEAP_MIN;
-  }
-
   private void steer(HotSpotDiagnosticMXBean jvm, MemoryPoolMXBean old) {
     for (Optional<Resize> current = Optional.empty();
         !thread.isInterrupted();
         LockSupport.parkNanos(INTERVAL.toNanos())) {
       long liveBytes = old.getCollectionUsage().getUsed(); // 0 before the first marking
-      long heapBytes = Runtime.getRuntime().totalMemory();
-      Resize steady =
-          isBusy() ? Resize.whileBusy(liveBytes, heapBytes) : Resize.of(liveBytes, heapBytes);
-      Resize usual = liveBytes == 0 ? Resize.KEEP : steady;
+      Resize usual =
+          liveBytes == 0 ? Resize.KEEP : Resize.of(liveBytes, Runtime.getRuntime().totalMemory());
       Resize next =
-          recovers.getAsBoolean() && heapBytes < RECOVERY_HEAP_MAX ? Resize.RECOVER : usual;
+          recovers.getAsBoolean() && Runtime.getRuntime().totalMemory() < RECOVERY_HEAP_MAX
+              ? Resize.RECOVER
+              : usual;
       if (!current.equals(Optional.of(next))) {
         jvm.setVMOption(FREE_MIN, "0"); // the minimum must never exceed the maximum
         jvm.setVMOption(FREE_MAX, Integer.toString(next.freeMax));

@@ -19,10 +19,4 @@ final class HeapResizerTest {
   void theHeapIsSteeredTowardTheLiveData(long liveMib, long heapMib, Resize expected) {
     assertEquals(expected, Resize.of(liveMib << 20, heapMib << 20));
   }
-
-  @ParameterizedTest
-  @CsvSource({"50, 160, MAKE_ROOM", "50, 300, KEEP", "50, 600, SHRINK", "2000, 2900, GROW"})
-  void onlyASmallHeapGetsMoreRoomUnderLoad(long liveMib, long heapMib, Resize expected) {
-    assertEquals(expected, Resize.whileBusy(liveMib << 20, heapMib << 20));
-  }
 }
