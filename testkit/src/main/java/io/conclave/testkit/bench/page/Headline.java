@@ -60,7 +60,7 @@ record Headline(String section, int members, String figure, String label, String
               "tls", 1, "`put`, 16 clients that reconnect", "new connections with mutual TLS", ""),
           new Headline(
               "watches", 1, "`v3-watch`, 10,000 watchers", "events for 10,000 watchers", ""),
-          new Headline("kubernetes", 1, "loading, MB per second", "loading objects of 5 KB", ""),
+          new Headline("loading", 1, "MB per second", "loading objects of 5 KB, warm", ""),
           new Headline(
               "kubernetes",
               1,
