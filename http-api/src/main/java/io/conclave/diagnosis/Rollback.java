@@ -13,9 +13,14 @@ public final class Rollback {
 
   private Rollback() {}
 
-  /** Says which ways back are open; empty if no member reports the necessary figures. */
+  /**
+   * Says which ways back are open; empty if no member reports the necessary figures. It is also
+   * empty for a cluster with the new formats and no hold, which may never have run another release.
+   */
   public static Optional<String> note(List<MemberReport> members) {
-    if (members.stream().allMatch(member -> member.current(Figure.HOLDS_VERSION).isEmpty())) {
+    boolean isHeld = members.stream().anyMatch(member -> reports(member, Figure.HOLDS_VERSION, 1));
+    if (members.stream().allMatch(member -> member.current(Figure.HOLDS_VERSION).isEmpty())
+        || (isClosed(members) && !isHeld)) {
       return Optional.empty();
     }
     return Optional.of(
@@ -37,9 +42,18 @@ public final class Rollback {
     return reports(member, Figure.HOLDS_VERSION, 1) && reports(member, Figure.NEW_FORMATS, 1);
   }
 
+  private static boolean isOpen(List<MemberReport> members) {
+    return members.stream().anyMatch(member -> confirmsOldFormats(member, members));
+  }
+
+  private static boolean isClosed(List<MemberReport> members) {
+    return !isOpen(members)
+        && members.stream().anyMatch(member -> reports(member, Figure.NEW_FORMATS, 1));
+  }
+
   private static String rolling(List<MemberReport> members) {
-    if (members.stream().noneMatch(member -> confirmsOldFormats(member, members))) {
-      return members.stream().anyMatch(member -> reports(member, Figure.NEW_FORMATS, 1))
+    if (!isOpen(members)) {
+      return isClosed(members)
           ? "is closed, because the cluster uses newer formats."
           : "is unknown until an upgraded member has caught up with a leader.";
     }

@@ -48,6 +48,12 @@ final class RollbackTest {
   }
 
   @Test
+  void aNewClusterGetsNoNote() {
+    assertEquals(Optional.empty(), Rollback.note(List.of(upgraded(Role.LEADER, 0, 1))));
+    assertEquals(Optional.empty(), Rollback.note(List.of(upgraded(Role.NO_LEADER, 0, 1))));
+  }
+
+  @Test
   void onlyALateHoldIsAFinding() {
     assertEquals(
         List.of(Rollback.lateHold("b")),

@@ -223,7 +223,6 @@ final class CommandLineTest {
                   && well.output()
                       .matches(
                           "Healthy: 3 of 3 members reachable, 1 may fail.\n"
-                              + "note: the way back .*\n"
                               + "(note: .* etcd 2's conventions.*\n)+"));
         });
     var latest = new AtomicReference<Outcome>();
@@ -238,10 +237,7 @@ final class CommandLineTest {
     List<String> said =
         dead.output()
             .lines()
-            .filter(
-                line ->
-                    !line.matches(
-                        "(the disk of|.* to spare|note: the way back|note: .* follows?) .*"))
+            .filter(line -> !line.matches("(the disk of|.* to spare|note: .* follows?) .*"))
             .toList();
     assertEquals(2, said.size(), dead::output);
     assertTrue(said.getFirst().startsWith("Needs attention: 3 of 3"), dead::output);
