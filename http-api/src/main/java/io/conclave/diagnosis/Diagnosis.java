@@ -100,7 +100,8 @@ public record Diagnosis(
         .filter(member -> member.isLearner() && !member.runs())
         .forEach(member -> findings.add("the learner " + down(member)));
     members.forEach(member -> checkMember(member, findings));
-    new SpareDisks(members).finding().ifPresent(findings::add);
+    var disks = new SpareDisks(members);
+    disks.finding().ifPresent(findings::add);
     compare(members, findings);
     if (voters.size() % 2 == 0 && running == voters.size() && voters.size() == members.size()) {
       int fewer = voters.size() - 1;
@@ -145,8 +146,14 @@ public record Diagnosis(
     String text =
         voters.size() == 1
             ? "a single member, so no failure is tolerated."
-            : "%s, %d may fail.".formatted(count, mayFail);
+            : "%s, %s.".formatted(count, margin(mayFail, disks));
     return new Diagnosis(verdict, text, findings, notes);
+  }
+
+  /** The summary must not promise more than the finding about spare disks does. */
+  private static String margin(long mayFail, SpareDisks disks) {
+    long spare = disks.finding().isPresent() ? disks.count() : mayFail;
+    return spare > 0 ? spare + " may fail" : "but no healthy disk to spare";
   }
 
   static int quorum(List<MemberReport> voters) {

@@ -59,14 +59,17 @@ final class SpareDisksTest {
       delimiter = '|',
       textBlock =
           """
-          slow slow slow        | Needs attention: 3 of 3 members reachable, 1 may fail.
+          slow slow slow        | Needs attention: 3 of 3 members reachable, but no healthy disk to spare.
+          slow ok ok            | Needs attention: 3 of 3 members reachable, but no healthy disk to spare.
+          slow down ok ok ok    | Needs attention: 4 of 5 members reachable, but no healthy disk to spare.
+          slow ok ok ok ok      | Needs attention: 5 of 5 members reachable, 1 may fail.
           ok ok ok hung-learner | Needs attention: 3 of 3 members reachable, 1 may fail.
           hung ok ok ok ok      | Needs attention: 5 of 5 members reachable (1 with a hung disk), 1 may fail.
           hung ok ok            | At risk: 3 of 3 members reachable (1 with a hung disk). No further member may fail.
           hung down ok          | No quorum: 2 of 3 members reachable (1 with a hung disk). Writes wait or fail.
           hung                  | No quorum: 1 of 1 members reachable (1 with a hung disk). Writes wait or fail.
           """)
-  void aHungVoterCountsAsFailedButNotAsLost(String cluster, String headline) {
+  void aSlowOrHungVoterReducesTheMarginButIsNotLost(String cluster, String headline) {
     Diagnosis diagnosis = Diagnosis.of(members(cluster));
     assertEquals(headline, diagnosis.headline());
     assertFalse(diagnosis.findings().toString().contains("lost for good"));
