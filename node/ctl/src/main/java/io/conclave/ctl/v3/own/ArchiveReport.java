@@ -21,6 +21,7 @@ record ArchiveReport(
     Coverage coverage,
     Optional<CopyState> copy,
     Verifications verifications,
+    boolean recordsVerifications,
     Instant now,
     Optional<Duration> maxAge) {
 
@@ -99,7 +100,9 @@ record ArchiveReport(
                             .passed()
                             .map(time -> "passed at " + Moment.format(time, zone)))
                 .orElse(
-                    "none recorded; archive verify records one only in an unencrypted directory"));
+                    recordsVerifications
+                        ? "none recorded yet"
+                        : "results are not recorded in a bucket or an encrypted copy"));
     return lines;
   }
 

@@ -80,13 +80,14 @@ final class ArchiveStatus extends AdminCommand {
           Coverage.of(Archive.open(directory)),
           copyOf(directory),
           Verifications.read(directory),
+          true,
           Instant.now(),
           limit);
     }
     try (var copy = new FetchedFiles(stores.open(location))) {
       var none = new Verifications(Optional.empty(), Optional.empty());
       return new ArchiveReport(
-          Coverage.of(Archive.open(copy)), Optional.empty(), none, Instant.now(), limit);
+          Coverage.of(Archive.open(copy)), Optional.empty(), none, false, Instant.now(), limit);
     }
   }
 

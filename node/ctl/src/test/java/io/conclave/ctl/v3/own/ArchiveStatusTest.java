@@ -124,6 +124,14 @@ class ArchiveStatusTest {
   }
 
   @Test
+  void onlyAnEncryptedDirectoryIsSaidToRecordNoVerification() throws IOException {
+    expect("status", 0, "Verification: none recorded yet\n");
+    Files.move(file("*.db"), Path.of(file("*.db") + ".gpg"));
+    Files.move(file("*.info"), Path.of(file("*.info") + ".gpg"));
+    expect("status", 0, "Verification: results are not recorded");
+  }
+
+  @Test
   void aFailedVerificationCountsUntilOnePasses() throws IOException {
     byte[] intact = Files.readAllBytes(file("*.db"));
     Files.write(file("*.db"), new byte[intact.length]);
