@@ -183,7 +183,7 @@ final class ArchiveRestore extends AdminCommand {
                 file,
                 count(summary.keys(), "key"),
                 count(summary.leases(), "lease")),
-        "A cluster restored from it with 'snapshot restore' continues at revision %d, without history."
+        "A cluster restored from it with --restore-from or 'snapshot restore' continues at revision %d, without history."
             .formatted(summary.revision()));
     summary.notes().forEach(this::printLines);
   }

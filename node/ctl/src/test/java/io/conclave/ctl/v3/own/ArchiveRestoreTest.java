@@ -110,7 +110,9 @@ class ArchiveRestoreTest {
   void aTimeSelectsTheRevisionAndTheFileContinuesAboveTheArchive() throws IOException {
     add(put("/early", 20, 0), 0);
     add(put("/late", 30, 0), 0);
-    restore(0, "--to=" + START.plusSeconds(25));
+    assertContains(
+        restore(0, "--to=" + START.plusSeconds(25)),
+        "with --restore-from or 'snapshot restore' continues at revision 100000030");
     assertTrue(nodes().containsKey("early"));
     assertFalse(nodes().containsKey("late"));
     assertEquals(30 + KeySpace.RESTORED_INDEX_JUMP, restored().revision());
