@@ -27,6 +27,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
@@ -41,6 +42,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Each timeline begins at revision 63. The target is verified after each single change. */
@@ -276,6 +278,59 @@ final class CopierTest {
     }
     assertEquals(67, copy().newest().first());
     assertEquals(target.changes.stream().distinct().toList(), target.changes);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"DB, 0", "DB, 4096", "INFO, 0", "CHANGES, 0", "CHANGES, 10"})
+  void aTruncatedFileIsReportedUntilItIsDeletedAndSentAgain(FileName.Kind kind, int bytes)
+      throws IOException {
+    commit(1);
+    copyAfter(Duration.ZERO);
+    Path file = truncateNewest(kind, bytes);
+    copyAfter(Duration.ofMinutes(1));
+    String error = copier.state().error();
+    assertTrue(error.startsWith(file.getFileName() + " is empty or truncated"), error);
+    Files.delete(file);
+    copyAfter(Duration.ofMinutes(1));
+    assertEquals("", copier.state().error());
+    assertEquals(List.of(), ArchiveCheck.problems(target.directory, line -> {}));
+  }
+
+  @Test
+  void aTruncatedBaseDoesNotReplaceOlderFiles() throws IOException {
+    commit(1);
+    addBase();
+    copyAfter(Duration.ZERO);
+    Path file = truncateNewest(FileName.Kind.DB, 4096);
+    for (int week = 0; week < 3; week++) {
+      commit(1);
+      copyAfter(WEEK);
+    }
+    assertEquals(63, copy().newest().first());
+    Files.delete(file);
+    copyAfter(DAY);
+    copyAfter(DAY);
+    assertEquals(64, copy().newest().first());
+  }
+
+  @Test
+  void aTruncatedMergedFileDoesNotReplaceItsParts() throws IOException {
+    for (int round = 0; round < 7; round++) {
+      commit(2);
+      copyAfter(Copier.INTERVAL);
+    }
+    merge();
+    copyAfter(Copier.INTERVAL);
+    truncateNewest(FileName.Kind.MERGED, 10);
+    copyAfter(DAY);
+    assertCurrent();
+  }
+
+  private Path truncateNewest(FileName.Kind kind, int bytes) throws IOException {
+    target.isWhole = false;
+    Listing files = Listing.of(target.directory).getLast();
+    Path file = files.path(files.all(kind).getLast());
+    return Files.write(file, Arrays.copyOf(Files.readAllBytes(file), bytes));
   }
 
   private void assertCurrent() throws IOException {

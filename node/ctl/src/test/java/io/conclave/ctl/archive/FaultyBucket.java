@@ -48,9 +48,13 @@ final class FaultyBucket {
 
       @Override
       public void list(String prefix, Consumer<Item> visitor) {
-        List.copyOf(objects.keySet()).stream()
-            .filter(name -> name.startsWith(prefix))
-            .forEach(name -> visitor.accept(new Item(name, 0, Instant.EPOCH)));
+        objects.entrySet().stream()
+            .filter(object -> object.getKey().startsWith(prefix))
+            .map(
+                object ->
+                    new Item(object.getKey(), object.getValue().content.length(), Instant.EPOCH))
+            .toList()
+            .forEach(visitor);
       }
 
       @Override

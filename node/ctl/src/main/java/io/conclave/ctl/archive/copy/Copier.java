@@ -171,7 +171,7 @@ public final class Copier implements Closeable {
     target.inventory.timelines().stream().flatMap(Holdings::outline).forEach(both::add);
     local.forEach(files -> files.names().forEach(both::add));
     // One plan decides both what is deleted and what is not sent, so the two cannot disagree.
-    List<Cut> expired = pruner.plan(both, current, moment -> true, target.inventory::has);
+    List<Cut> expired = pruner.plan(both, current, moment -> true, target.inventory::hasWhole);
     if (prunes) {
       prune(target, expired, current);
       target = list(opened, local, false);
@@ -208,7 +208,7 @@ public final class Copier implements Closeable {
   private StoredArchive list(ObjectStore opened, List<Listing> local, boolean asks)
       throws IOException {
     listed = null;
-    var target = new StoredArchive(opened, directory);
+    var target = StoredArchive.copyOf(directory, opened);
     boolean isBucket = StoreOptions.isUrl(settings.target);
     String found = isBucket ? "" : inodeOf(Path.of(settings.target));
     // A mount may hide the files of a run that began without it.
@@ -298,7 +298,9 @@ public final class Copier implements Closeable {
       pruner.apply(target, expired);
       Holdings held = target.inventory.of(current);
       Optional<FileName> base = firstUnderKeys(held);
-      if (base.isPresent()) {
+      // The small files may be the only intact form of a merged one.
+      if (base.isPresent()
+          && target.inventory.truncated().noneMatch(name -> name.kind() == FileName.Kind.MERGED)) {
         target.delete(name -> held.isReplaced(name, base.get()));
       }
       mayDelete = true;

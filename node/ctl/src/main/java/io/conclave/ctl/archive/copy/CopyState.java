@@ -59,6 +59,9 @@ public record CopyState(
   /** Keeps the state of the last other target, so that a mistyped flag does not erase it. */
   private static final String FORMER_FILE = "copy-former";
 
+  private static final String TRUNCATION_REMEDY =
+      "verify the local archive, and delete that file in the copy, so that it is sent again";
+
   /** Returns empty if the archive has no copy. */
   public static Optional<CopyState> read(Path directory) throws IOException {
     return readFile(directory.resolve(FILE));
@@ -152,6 +155,9 @@ public record CopyState(
   /** Returns this state as a listing of the target confirms or corrects it. */
   public CopyState checked(Inventory held) {
     List<String> problems = new ArrayList<>(List.of(error));
+    held.truncated()
+        .map(name -> name.text() + " is empty or truncated: " + TRUNCATION_REMEDY)
+        .forEach(problems::add);
     problems.addAll(held.losses(target));
     if (!isReachedBy(held)) {
       problems.add(hasWorked() ? "its files have vanished: check its mount" : "it has no snapshot");

@@ -44,6 +44,11 @@ public record FileName(Kind kind, TimelineId timeline, long revision, long last,
     /** An empty file, which says that the cluster had no higher revision at its time. */
     MARK;
 
+    /** Whether a restore reads such a file, which is therefore never empty. */
+    public boolean hasContent() {
+      return this != PART && this != MARK;
+    }
+
     public boolean isSegment() {
       return this == MERGED || this == CHANGES;
     }

@@ -23,7 +23,7 @@ public final class ManualPruning {
         Cut.plan(
             archive.inventory,
             moment -> !currentUntil(archive.inventory, moment).isAfter(cutoff),
-            base -> !isReadable || local.isIntact(base));
+            base -> isReadable ? local.isIntact(base) : archive.inventory.hasWhole(base));
   }
 
   /** Returns a line for each timeline that loses files. */

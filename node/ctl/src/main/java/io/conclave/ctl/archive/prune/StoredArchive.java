@@ -21,6 +21,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 import java.util.regex.Matcher;
 import java.util.stream.Stream;
 
@@ -44,9 +45,28 @@ public final class StoredArchive {
 
   /** Lists a store. The directory {@code scratch} takes temporary files. */
   public StoredArchive(ObjectStore store, Path scratch) throws IOException {
+    this(store, scratch, name -> 0);
+  }
+
+  private StoredArchive(ObjectStore store, Path scratch, ToLongFunction<String> originalBytes)
+      throws IOException {
     this.store = store;
     this.scratch = scratch;
-    store.list("", item -> add(item.name()));
+    store.list(
+        "",
+        item -> {
+          add(item.name());
+          FileName.parse(item.name())
+              .ifPresent(
+                  name ->
+                      inventory.checkSize(
+                          name, item.storedBytes(), originalBytes.applyAsLong(item.name())));
+        });
+  }
+
+  /** Lists the copy of the archive in a directory, and compares the sizes of their files. */
+  public static StoredArchive copyOf(Path directory, ObjectStore store) throws IOException {
+    return new StoredArchive(store, directory, name -> directory.resolve(name).toFile().length());
   }
 
   /** Notes that the store has a file. */

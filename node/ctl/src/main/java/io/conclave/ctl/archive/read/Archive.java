@@ -103,11 +103,9 @@ public final class Archive {
     return all.stream().mapToLong(files -> files.holdings().last()).max().orElseThrow();
   }
 
-  /** Returns a line for each lost snapshot and each lost run of revisions. */
+  /** Returns a line for each lost snapshot, lost run of revisions and emptied file. */
   List<String> losses() {
-    return all.stream()
-        .flatMap(files -> files.holdings().losses(files.source().location()).stream())
-        .toList();
+    return all.stream().flatMap(files -> files.losses().stream()).toList();
   }
 
   /**

@@ -17,6 +17,11 @@ public sealed interface ArchiveFiles extends Closeable permits LocalFiles, Fetch
   /** Returns the stored size of a listed file. */
   long size(String name);
 
+  /** Whether a listed file has no bytes. */
+  default boolean isEmpty(String name) {
+    return size(name) == 0;
+  }
+
   /** Provides a file. Open it at once, because later calls may remove it. */
   Path fetch(String name) throws IOException;
 

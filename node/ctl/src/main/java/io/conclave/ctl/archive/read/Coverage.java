@@ -13,7 +13,7 @@ import java.util.List;
  * verify} finds altered contents.
  *
  * @param periods at least one, in the order of the timelines
- * @param missing a line for each lost snapshot and each lost run of revisions
+ * @param missing a line for each lost snapshot, lost run of revisions and emptied file
  */
 public record Coverage(List<Period> periods, List<Gap> gaps, List<String> missing) {
   /** The revisions {@code first} to {@code last}, each of which can be restored. */

@@ -94,6 +94,19 @@ public record Listing(ArchiveFiles source, TimelineId timeline, List<FileName> n
     return held;
   }
 
+  /** Returns a line for each lost snapshot, lost run of revisions and emptied file. */
+  List<String> losses() {
+    List<String> losses = new ArrayList<>(holdings().losses(source.location()));
+    for (FileName name : names) {
+      if (name.kind().hasContent() && source.isEmpty(name.text())) {
+        losses.add(
+            "%s/%s is empty: replace it with an intact copy, or delete it"
+                .formatted(source.location(), name.text()));
+      }
+    }
+    return losses;
+  }
+
   /** Returns a line for each hole between two revisions. */
   public List<String> holes(long from, long to) {
     return holdings().holes(source.location(), from, to);

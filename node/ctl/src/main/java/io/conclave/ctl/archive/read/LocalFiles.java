@@ -50,6 +50,12 @@ public record LocalFiles(Path directory) implements ArchiveFiles {
   }
 
   @Override
+  public boolean isEmpty(String name) {
+    // The writer may have deleted the file since the listing.
+    return size(name) == 0 && Files.exists(directory.resolve(name));
+  }
+
+  @Override
   public Path fetch(String name) throws IOException {
     Path file = directory.resolve(name);
     if (!Files.isReadable(file) && Files.exists(file)) {

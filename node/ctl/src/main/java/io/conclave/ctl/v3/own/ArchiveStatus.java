@@ -102,7 +102,7 @@ final class ArchiveStatus extends AdminCommand {
       return saved;
     }
     try (ObjectStore store = stores.open(saved.get().target())) {
-      Inventory held = new StoredArchive(store, directory).inventory;
+      Inventory held = StoredArchive.copyOf(directory, store).inventory;
       CopyState state = saved.get().checked(held);
       TimelineId current = Listing.of(directory).getLast().timeline();
       boolean lacksCurrent = state.error().isEmpty() && held.of(current).bases.isEmpty();

@@ -118,6 +118,24 @@ class ArchiveStatusTest {
   }
 
   @Test
+  void aTruncatedFileInTheCopyIsAProblem() throws IOException {
+    Path copy = Files.createDirectory(home.resolve("copy"));
+    Path base = Files.copy(file("*.db"), copy.resolve(file("*.db").getFileName()));
+    new CopyState(copy.toString(), 5, start, "").write(archive);
+    expect("status", 0);
+    Files.write(base, new byte[100]);
+    expect("status", 1, base.getFileName() + " is empty or truncated");
+  }
+
+  @Test
+  void anEmptyFileIsAProblemWithOrWithoutEncryption() throws IOException {
+    Path base = Files.write(file("*.db"), new byte[0]);
+    expect("status", 1, base + " is empty");
+    Files.move(base, Path.of(base + ".gpg"));
+    expect("status", 1, base + " is empty");
+  }
+
+  @Test
   void aWrongClockDoesNotSatisfyTheMaximumAge() throws IOException {
     writer.commit(6, start.plus(Duration.ofDays(365)));
     expect("status --max-age 1h", 1, "check the clocks");
