@@ -75,7 +75,7 @@ final class TlsFilesTest {
     String both = made.write("both.pem", made.text("m1.crt") + made.text("m1.key"));
     TlsMaterial material = read(bundle, both);
     assertEquals("CN=m1", subject(material, 0));
-    assertEquals("CN=Conclave demo CA", subject(material, 1));
+    assertEquals("CN=Conclave CA", subject(material, 1));
     assertEquals(2, TlsFiles.of("", "", bundle).read().authorities().size());
   }
 
