@@ -54,7 +54,10 @@ public final class KeyGateway {
    */
   private static final long CONFIRMED_QUICK_BYTES_MAX = 4 << 10;
 
-  /** The same limit for a write, whose v2 response has both the new and the previous value. */
+  /**
+   * Largest result of a write, in bytes, that is handled on the thread that completes it. It is
+   * larger than that of a read, because a v2 response has both the new and the previous value.
+   */
   private static final long WRITTEN_QUICK_BYTES_MAX = 12 << 10;
 
   /** Cost of responding to one lease renewal, as an equivalent number of response bytes. */

@@ -19,7 +19,7 @@ import java.util.Optional;
  * @param etcd3Conventions whether etcd 3's behaviour applies where it differs from etcd 2's
  * @param conventionsNote the conventions and their reasons for the diagnosis; may be empty
  * @param strictRemoval whether {@code MemberRemove} refuses a removal that would cost the quorum
- * @param reportedVersion the version of etcd that clients are told, or "" for the default
+ * @param reportedVersion the etcd version reported to clients, or "" for the default
  */
 public record V3Settings(
     int txnOperationsMax,

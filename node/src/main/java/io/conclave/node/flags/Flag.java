@@ -188,7 +188,7 @@ public enum Flag {
       OBEYED,
       FlagKind.RELEASE,
       "",
-      "The version of etcd that clients are told. The default is 3.5, or 3.7 if v2 is off."),
+      "The etcd version reported to clients. The default is 3.5, or 3.7 if v2 is off."),
   MAX_CONCURRENT_STREAMS(
       Section.MEMBER,
       OBEYED_IF_VALID,

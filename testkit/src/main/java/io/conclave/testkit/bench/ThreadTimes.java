@@ -18,7 +18,7 @@ record ThreadTimes(Map<Path, Usage> threads) {
   /** A server is warm if its compilers take less than this share of its CPU time. */
   private static final double WARM_SHARE = 0.1;
 
-  /** What one thread has used. */
+  /** The CPU time and the number of context switches of one thread. */
   record Usage(String name, long nanos, long switches) {}
 
   static ThreadTimes of(List<MemberProcess> members) throws IOException {
