@@ -28,12 +28,12 @@ import picocli.CommandLine.Parameters;
       "",
       "The clusters take turns. Each round is printed to stderr, and the medians to stdout. The CPU"
           + " time is that of all members. Keys are created under /conclave-bench-v3 and removed at"
-          + " the end.",
+          + " the end, unless the command is interrupted.",
       ""
     })
 final class TransactionBench implements Callable<Integer> {
   @Parameters(
-      paramLabel = "URL,URL,...",
+      paramLabel = "URL,URL,URL",
       arity = "1..4",
       showDefaultValue = CommandLine.Help.Visibility.NEVER,
       description = "the members of each cluster; the first one serves the watch")
@@ -42,6 +42,7 @@ final class TransactionBench implements Callable<Integer> {
   @Option(
       names = "--certificates",
       paramLabel = "DIR",
+      showDefaultValue = CommandLine.Help.Visibility.NEVER,
       description = "the directory with ca.crt, me.crt and me.key for https URLs")
   private Optional<Path> certificates = Optional.empty();
 
