@@ -53,6 +53,9 @@ import java.util.random.RandomGenerator;
  * @see "docs/architecture.md: The rules of order"
  */
 public final class MemberLoop {
+  /** A named successor has one election timeout to catch up, and two for its election. */
+  private static final int TRANSFER_ELECTION_TIMEOUTS = 3;
+
   private final PeerDirectory directory;
   private final MemberPort port;
   private final MemberClock clock;
@@ -60,6 +63,7 @@ public final class MemberLoop {
   private final Requests requests;
   private final OwnProposals own;
   private final int electionTicks;
+  private final long transferNanos;
   private final LeaseTiming leaseTiming;
   private final LeaseRequests leases;
   private final MemberSnapshots snapshots;
@@ -170,6 +174,7 @@ public final class MemberLoop {
         new Requests(directory.origin(), settings.proposalBytesMax(), applied.position().index());
     this.own = new OwnProposals(settings.identity(), intervals.ownProposalTimeout());
     this.electionTicks = settings.core().timing().electionTicks();
+    this.transferNanos = intervals.tick() * electionTicks * TRANSFER_ELECTION_TIMEOUTS;
     this.leaseTiming = LeaseTiming.of(settings.core().timing(), intervals.tick());
     this.leases = new LeaseRequests(requests, this::sendLeaseRequest, leaseTiming, clock.nanos());
     this.snapshots = new MemberSnapshots(port, core, directory);
@@ -282,7 +287,8 @@ public final class MemberLoop {
     if (stays && !core.isTransferring()) {
       transfer.ended().run();
     } else {
-      handOvers.add(transfer);
+      handOvers.add(
+          transfer.to().isNone() ? transfer : transfer.endingBy(clock.nanos() + transferNanos));
     }
   }
 

@@ -87,6 +87,10 @@ public sealed interface Request {
    *     out
    */
   record HandOver(MemberId to, long deadlineNanos, Runnable ended) implements Request {
+    HandOver endingBy(long nanos) {
+      return nanos - deadlineNanos < 0 ? new HandOver(to, nanos, ended) : this;
+    }
+
     @Override
     public void failed(Failure why) {
       ended.run();

@@ -82,6 +82,21 @@ final class TwoLoopsTest {
   }
 
   @Test
+  void aFailedHandOverDoesNotWaitForADistantDeadline() {
+    Host leader = elect();
+    isCut = true;
+    int electionTicks = RaftOptions.DEFAULT.timing().electionTicks();
+    AtomicInteger ends = new AtomicInteger();
+    leader.loop.take(
+        new Request.HandOver(
+            leader.other().id, nanos + 7 * TICK * electionTicks, ends::incrementAndGet));
+    pass(2 * electionTicks);
+    assertEquals(0, ends.get());
+    pass(electionTicks);
+    assertEquals(1, ends.get());
+  }
+
+  @Test
   void aFollowerThatIsShortOfSpaceCompactsTheHistory() {
     Host leader = elect();
     var put = new KeyOperation.Put(Bytes.utf8("a"), Bytes.utf8("v"), false, false, false);

@@ -110,8 +110,8 @@ public enum EtcdError {
   NO_LEADER(Code.UNAVAILABLE, "etcdserver: no leader"),
   NOT_LEADER(Code.FAILED_PRECONDITION, "etcdserver: not leader"),
   BAD_TRANSFEREE(Code.FAILED_PRECONDITION, "etcdserver: bad leader transferee"),
-  TRANSFER_TIMED_OUT(
-      Code.UNAVAILABLE, "etcdserver: request timed out, leader transfer took too long"),
+  /** This is etcd's code. After {@code UNAVAILABLE}, Go's client would repeat the transfer. */
+  TRANSFER_TIMED_OUT(Code.UNKNOWN, "etcdserver: request timed out, leader transfer took too long"),
   STARTING(Code.UNAVAILABLE, "etcdserver: the member is starting"),
   NOT_STARTED(Code.UNAVAILABLE, Failure.NOT_STARTED),
   STOPPED(Code.UNAVAILABLE, "etcdserver: server stopped"),

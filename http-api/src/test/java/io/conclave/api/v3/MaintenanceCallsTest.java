@@ -129,7 +129,7 @@ final class MaintenanceCallsTest {
 
       // The member of this server ends each transfer at once, and stays the leader.
       var toOther = new MoveLeaderRequest().targetId(2);
-      assertEquals("14", client.exchange(MaintenanceService.MOVE_LEADER, toOther).status());
+      assertEquals("2", client.exchange(MaintenanceService.MOVE_LEADER, toOther).status());
       var toLeader = new MoveLeaderRequest().targetId(ApplyingMember.SELF.value());
       assertEquals("0", client.exchange(MaintenanceService.MOVE_LEADER, toLeader).status());
     }

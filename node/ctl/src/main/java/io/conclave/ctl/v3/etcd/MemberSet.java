@@ -174,6 +174,7 @@ final class MemberSet extends AdminCommand {
   private static boolean mayPass(CallFailure failure) {
     return failure.isTemporary()
         || failure.is(EtcdError.NOT_LEADER)
+        || failure.is(EtcdError.TRANSFER_TIMED_OUT)
         || failure.is(EtcdError.NOT_FOR_LEARNER)
         || failure.is(EtcdError.MEMBER_NOT_FOUND)
         || failure.is(EtcdError.MEMBER_EXISTS)
