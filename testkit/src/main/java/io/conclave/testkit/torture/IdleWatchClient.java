@@ -16,7 +16,8 @@ import java.util.function.LongSupplier;
 /**
  * Watches a key that is never written, at one member. Such a watch is never behind, so a compaction
  * must not cancel it. The exception is a member that installs a snapshot, because it skips
- * revisions.
+ * revisions. A member of the previous release is excused too, because releases up to 1.2.0 cancel
+ * the watch when they catch up after ten seconds.
  */
 final class IdleWatchClient implements Runnable {
   private static final Duration POLL = Duration.ofMillis(500);
@@ -25,6 +26,7 @@ final class IdleWatchClient implements Runnable {
 
   private final URI member;
   private final LongSupplier snapshotsInstalled;
+  private final boolean runsPrevious;
   private final Pace pace;
   private final Queue<Cancellation> cancellations = new ConcurrentLinkedQueue<>();
 
@@ -33,9 +35,10 @@ final class IdleWatchClient implements Runnable {
    */
   private record Cancellation(long snapshotsBefore, JsonNode response) {}
 
-  IdleWatchClient(URI member, LongSupplier snapshotsInstalled, Pace pace) {
+  IdleWatchClient(URI member, LongSupplier snapshotsInstalled, boolean runsPrevious, Pace pace) {
     this.member = member;
     this.snapshotsInstalled = snapshotsInstalled;
+    this.runsPrevious = runsPrevious;
     this.pace = pace;
   }
 
@@ -65,7 +68,7 @@ final class IdleWatchClient implements Runnable {
         !line.path("result").has("events")
             && (!canceled || line.path("result").has("compact_revision")),
         "a watch of a key that is never written received " + line);
-    if (canceled) {
+    if (canceled && !runsPrevious) {
       cancellations.add(new Cancellation(snapshotsBefore, line.path("result")));
     }
     return !canceled;

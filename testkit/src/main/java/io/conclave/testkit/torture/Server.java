@@ -19,7 +19,7 @@ enum Server {
       }
       // Without the hold, founding or a replacement would raise the version beyond the older
       // members'.
-      return member % 2 == 1
+      return plan.runsPrevious(member)
           ? LaunchCommand.member(plan.previous().get(), flags)
           : LaunchCommand.member(flags).under(List.of("env", "ETCD_HOLD_VERSION=true"));
     }

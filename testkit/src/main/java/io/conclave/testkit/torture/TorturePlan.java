@@ -74,6 +74,10 @@ record TorturePlan(
         Optional.empty());
   }
 
+  boolean runsPrevious(int member) {
+    return previous.isPresent() && member % 2 == 1;
+  }
+
   boolean delaysSyncs() {
     return faults.stream().anyMatch(Fault::delaysSyncs);
   }

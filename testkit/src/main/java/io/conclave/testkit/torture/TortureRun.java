@@ -120,7 +120,13 @@ final class TortureRun {
             new Leases(
                 urls, RESPONSE_TIMEOUT, pace, plan.seed(), ledger, () -> elapsed().toMillis()),
             new V3Watches(
-                urls, RESPONSE_TIMEOUT, pace, plan.seed(), ledger, cluster::snapshotsInstalled));
+                urls,
+                RESPONSE_TIMEOUT,
+                pace,
+                plan.seed(),
+                ledger,
+                cluster::snapshotsInstalled,
+                plan::runsPrevious));
     FaultInjector injector = new FaultInjector(cluster, plan.seed());
     Recovery recovery = new Recovery(cluster, RECOVERY_LIMIT);
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {

@@ -95,7 +95,7 @@ final class TamperedTortureTest {
             case WRONG_SERIALIZABLE_V3_READ, LOST_V3_EVENT ->
                 List.of(
                     Registers.v3(urls, timeout, pace, 1, ledger),
-                    new V3Watches(urls, timeout, pace, 1, ledger, member -> 0));
+                    new V3Watches(urls, timeout, pace, 1, ledger, member -> 0, member -> false));
           };
       try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
         try {
