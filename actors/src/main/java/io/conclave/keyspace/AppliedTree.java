@@ -34,6 +34,7 @@ public final class AppliedTree {
   private final ValueStore values;
   private KeySpace tree;
   private LogPosition position;
+  private long firstNeeded = Long.MAX_VALUE;
 
   /**
    * The result of applying some entries.
@@ -136,6 +137,7 @@ public final class AppliedTree {
   private Applied apply(List<LogEntry> entries, boolean mayRead) {
     observer.batchBegins(tree);
     KeySpaceBatch batch = tree.batch(bytes -> values.keep(bytes, position.index()));
+    batch.retainChangesFrom(firstNeeded);
     List<Outcome> outcomes = new ArrayList<>();
     List<LiveEvent> events = new ArrayList<>();
     long held = 0;
@@ -178,6 +180,11 @@ public final class AppliedTree {
       case Payload.Reconfigure(var membership, var change) ->
           batch.applyReconfigure(membership, change, entry.stamp());
     };
+  }
+
+  /** Sets {@link KeySpaceBatch#retainChangesFrom} for the entries that follow. */
+  void retainChangesFrom(long revision) {
+    firstNeeded = revision;
   }
 
   /** Replaces the tree and position with those of an installed snapshot, which must be newer. */

@@ -51,6 +51,7 @@ public final class KeySpaceActor extends AbstractMatchingBehavior<KeySpaceActor.
   private final Published<KeySpace> published;
   private final WatchFeed feed;
   private final AppliedTree applied;
+  private final FreshRevisions fresh = new FreshRevisions();
 
   /** The messages that this actor accepts. */
   public sealed interface Command {}
@@ -159,6 +160,7 @@ public final class KeySpaceActor extends AbstractMatchingBehavior<KeySpaceActor.
   private Behavior<Command> onApply(Apply apply, int first) {
     List<LogEntry> entries = ShortLists.map(apply.entries(), Attached::entry);
     for (int done = first; done < entries.size(); ) {
+      applied.retainChangesFrom(fresh.first(firstUnpublished(), System.nanoTime()));
       AppliedTree.Applied part = applied.applyWithoutReading(entries.subList(done, entries.size()));
       if (part.outcomes().isEmpty()) {
         return read(new Reading(apply, done, 0));
@@ -173,6 +175,7 @@ public final class KeySpaceActor extends AbstractMatchingBehavior<KeySpaceActor.
    * Delivers the results of the entries from {@code first} on, and returns the next entry's place.
    */
   private int deliver(AppliedTree.Applied part, Apply apply, int first) {
+    fresh.publishing(firstUnpublished(), System.nanoTime());
     publish();
     feed.publish(part.events());
     int done = first;
@@ -255,6 +258,10 @@ public final class KeySpaceActor extends AbstractMatchingBehavior<KeySpaceActor.
           .from(lastSentIndex + 1)
           .ifPresentOrElse(events -> feed.publish(events.toList()), feed::breakOff);
     }
+  }
+
+  private long firstUnpublished() {
+    return published.get().revision() + 1;
   }
 
   private void publish() {

@@ -1,6 +1,7 @@
 package io.conclave.keyspace;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -8,9 +9,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.conclave.base.Bytes;
 import io.conclave.base.MalformedData;
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.HistoryLimits;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.key.KeyPath;
+import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.key.Ttl;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.raft.core.BootstrapEntry;
@@ -29,6 +32,10 @@ import io.conclave.watch.WatchFeed;
 import io.conclave.watch.WatchQuery;
 import io.conclave.watch.WatchRequest;
 import io.conclave.watch.WatcherHub;
+import io.conclave.watch.range.RangeWatches;
+import io.conclave.watch.range.WatchResponse;
+import io.conclave.watch.range.WatchSpec;
+import io.conclave.watch.range.WatchStream;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -38,6 +45,8 @@ import org.apache.pekko.actor.testkit.typed.javadsl.BehaviorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestInbox;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 final class KeySpaceActorTest {
   private final Published<KeySpace> published = new Published<>(KeySpace.initial(100));
@@ -52,6 +61,7 @@ final class KeySpaceActorTest {
   private final BehaviorTestKit<WatcherHub.Command> hubWithOneWatch =
       BehaviorTestKit.create(WatcherHub.create(published::get, unused -> {}, eventLog));
   private long index;
+  private long skippedMillis;
 
   /** Events are appended to the log only while a watch is open. */
   @BeforeEach
@@ -98,6 +108,31 @@ final class KeySpaceActorTest {
             List.of(new Attached<>(entry(set("/a", "1")), Optional.of(proposer))),
             member.getRef()));
     assertEquals(List.of("checked"), told);
+  }
+
+  /** The watches see only the last tree of a member that applies a minute of entries at once. */
+  @ParameterizedTest
+  @EnumSource(names = {"REVISION", "VALUE_FILES", "LARGE_DELETE"})
+  void anIdleWatchSurvivesTheCompactionsThatItsMemberCatchesUpWith(CommandVersion version) {
+    var one = new Membership.Member(new MemberId(1), "one", List.of("http://a:1"), false);
+    apply(
+        new Payload.Bootstrap(Membership.of(List.of(one))),
+        encoded(new Command.Publish(one.id(), "one", List.of(), version.number)));
+    var watches = new RangeWatches();
+    var stream = new WatchStream(watches, () -> {});
+    watches.advance(published.get());
+    var idle = new KeyRange(Bytes.utf8("/idle"), Bytes.EMPTY);
+    stream.create(new WatchSpec(0, idle, true, true, false, false, false), 0);
+    assertInstanceOf(WatchResponse.Created.class, stream.next().orElseThrow());
+
+    for (; skippedMillis <= 60_000; skippedMillis += 20_000) {
+      apply(set("/a", "1"), set("/a", "2"));
+      apply(encoded(new Command.Compact(published.get().revision())));
+    }
+    watches.advance(published.get());
+
+    assertEquals(published.get().revision(), published.get().changes().compacted());
+    assertEquals(Optional.empty(), stream.next());
   }
 
   @Test
@@ -301,7 +336,8 @@ final class KeySpaceActorTest {
   }
 
   private LogEntry entry(Payload payload) {
-    return new LogEntry(new LogPosition(1, ++index), RequestId.NONE, new Stamp(index, 0), payload);
+    return new LogEntry(
+        new LogPosition(1, ++index), RequestId.NONE, new Stamp(index + skippedMillis, 0), payload);
   }
 
   private void remember(Outcome outcome, LogPosition position) {
@@ -319,6 +355,10 @@ final class KeySpaceActorTest {
           case Outcome.Forbidden() -> "forbidden";
         };
     told.add(position + " " + what);
+  }
+
+  private static Payload encoded(Command command) {
+    return new Payload.Command(CommandCodec.encode(command));
   }
 
   private static Payload set(String key, String value) {

@@ -167,7 +167,7 @@ final class BoundedHistory extends ChangeHistory {
   }
 
   @Override
-  public ChangeHistory releasedAt(long clusterTime) {
+  public ChangeHistory releasedAt(long clusterTime, long firstNeeded) {
     if (log.oldest() == extent.oldest) {
       return this;
     }
@@ -178,7 +178,10 @@ final class BoundedHistory extends ChangeHistory {
           extent,
           new Retention(retention.first, retention.releasedBytes, extent.oldest, dueTime));
     }
-    return clusterTime < retention.dueTime ? this : with(log.from(retention.duePosition), extent);
+    return clusterTime < retention.dueTime
+            || log.at(retention.duePosition - 1).revision() >= firstNeeded
+        ? this
+        : with(log.from(retention.duePosition), extent);
   }
 
   /** Accounts for the changes that are in {@link #log} and not in {@code changed}. */

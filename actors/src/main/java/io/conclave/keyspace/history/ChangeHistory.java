@@ -151,8 +151,12 @@ public abstract sealed class ChangeHistory permits BoundedHistory, PagedHistory 
     return allowsGap && afterDropped > 0 ? afterDropped : Math.max(afterDropped, revision);
   }
 
-  /** Releases the retained changes that running watches have had enough time to read. */
-  public abstract ChangeHistory releasedAt(long clusterTime);
+  /**
+   * Releases the retained changes that running watches have had enough time to read.
+   *
+   * @param firstNeeded the changes from this revision on stay, even if their time is over
+   */
+  public abstract ChangeHistory releasedAt(long clusterTime, long firstNeeded);
 
   /** Whether the keys of an older revision can be reconstructed. */
   public final boolean reaches(long revision) {

@@ -123,7 +123,7 @@ public final class PagedHistory extends ChangeHistory {
    * entry releases them, so an idle member has them for longer than it may show them.
    */
   public boolean retains(long revision, long clusterTime) {
-    return revision >= retention.at(clusterTime).first();
+    return revision >= retention.at(clusterTime, Long.MAX_VALUE).first();
   }
 
   /**
@@ -433,8 +433,8 @@ public final class PagedHistory extends ChangeHistory {
   }
 
   @Override
-  public ChangeHistory releasedAt(long clusterTime) {
-    return retention.isEmpty() ? this : retaining(retention.at(clusterTime));
+  public ChangeHistory releasedAt(long clusterTime, long firstNeeded) {
+    return retention.isEmpty() ? this : retaining(retention.at(clusterTime, firstNeeded));
   }
 
   private PagedHistory releasedBefore(long revision) {

@@ -26,10 +26,13 @@ record RetainedRange(long first, long end, Release next, Release last) {
     return new RetainedRange(first, Math.max(end, revision), next, last);
   }
 
-  /** Releases the revisions that are due, and schedules the release of those that were added. */
-  RetainedRange at(long clusterTime) {
+  /**
+   * Releases the revisions before {@code firstNeeded} that are due, and schedules the release of
+   * those that were added.
+   */
+  RetainedRange at(long clusterTime, long firstNeeded) {
     Release due = clusterTime >= last.time ? last : next;
-    long kept = clusterTime >= due.time ? Math.max(first, due.end) : first;
+    long kept = clusterTime >= due.time ? Math.max(first, Math.min(due.end, firstNeeded)) : first;
     Release newest =
         end > last.end ? new Release(end, clusterTime + ChangeHistory.RETAINED_MILLIS) : last;
     Release pending = next.end > kept ? next : last;

@@ -87,6 +87,14 @@ public final class KeySpaceBatch {
   }
 
   /**
+   * Keeps cluster time from releasing the compacted changes from {@code revision} on, because this
+   * member's watches may still need them. The replicated state does not depend on it.
+   */
+  public void retainChangesFrom(long revision) {
+    writes.retainChangesFrom(revision);
+  }
+
+  /**
    * Prepares to apply {@code command} next, and returns whether that is certain not to read the
    * disk.
    */

@@ -68,6 +68,9 @@ final class KeyWrites {
   /** The stamp of the command that is being applied. */
   private Stamp now;
 
+  /** See {@link ChangeHistory#releasedAt}. */
+  private long firstNeeded = Long.MAX_VALUE;
+
   private boolean keepsChanges;
   private boolean syncEndsLeases;
 
@@ -199,11 +202,15 @@ final class KeyWrites {
     return events;
   }
 
+  void retainChangesFrom(long first) {
+    firstNeeded = first;
+  }
+
   KeySpace seal(Stamp stamp, ClusterState cluster, AuthState auth) {
     flushChanges();
     ChangeHistory known =
         keepsChanges
-            ? changes.releasedAt(stamp.clusterTime())
+            ? changes.releasedAt(stamp.clusterTime(), firstNeeded)
             : ChangeHistory.notKept(history, tree.root());
     return new KeySpace(
         index,
@@ -315,7 +322,10 @@ final class KeyWrites {
     flushChanges();
     changes =
         keepsLargeDeletes()
-            ? changes.paged(values).compactKeepingEvents(to).releasedAt(now.clusterTime())
+            ? changes
+                .paged(values)
+                .compactKeepingEvents(to)
+                .releasedAt(now.clusterTime(), firstNeeded)
             : changes.compact(to, version >= CommandVersion.REVISION.number);
     followHistory();
     return new Outcome.Done(revision());

@@ -370,6 +370,18 @@ final class PagedHistoryTest {
   }
 
   @Test
+  void overdueChangesAreReleasedOnceNoWatchNeedsThem() {
+    updateOften("a", 500);
+    long needed = tree.revision();
+    updateOften("a", 500);
+    long compacted = apply(new Command.Compact(tree.revision()));
+    var held = tree.changes().releasedAt(time + 10_000, needed);
+    assertEquals(needed, held.firstRetained());
+    assertEquals(501, watch(held, needed).size());
+    assertEquals(compacted, held.releasedAt(time + 10_000, compacted + 1).firstRetained());
+  }
+
+  @Test
   void onlyTwoLargeRemovalsAreRetained() {
     List<Long> removals = new ArrayList<>();
     for (int i = 0; i < 3; i++) {
