@@ -49,6 +49,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs {@code archive restore} and {@code archive verify} without a server. */
@@ -245,9 +246,10 @@ class ArchiveRestoreTest {
 
   /** The script {@code record-archive} has made these files. */
   @ParameterizedTest
-  @ValueSource(strings = {"archive", "copy"})
-  void anArchiveOfRelease120AndItsEncryptedCopyStayUsable(String part) throws IOException {
-    Path released = unpackRelease("1.2.0");
+  @CsvSource({"1.2.0,archive", "1.2.0,copy", "1.3.0,archive", "1.3.0,copy"})
+  void aReleasedArchiveAndItsEncryptedCopyStayUsable(String version, String part)
+      throws IOException {
+    Path released = unpackRelease(version);
     String from = released.resolve(part).toString();
     String key = "--decrypt-with=" + released.resolve("secret.asc");
     assertContains(run(0, List.of("archive", "verify", key, from)), "equals the next snapshot");
@@ -263,6 +265,24 @@ class ArchiveRestoreTest {
     assertTrue(node("ttl").expires());
     assertTrue(nodes().containsKey("empty"));
     assertFalse(nodes().containsKey("gone"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"archive", "copy"})
+  void anArchiveOfRelease130KeepsItsQuotas(String part) throws IOException {
+    Path released = unpackRelease("1.3.0");
+    String from = released.resolve(part).toString();
+    String key = "--decrypt-with=" + released.resolve("secret.asc");
+    run(0, List.of("archive", "restore", key, from, file.toString(), "--to=9"));
+    assertEquals(List.of("/app/ 5000000000", "/freed/ 1000"), restoredQuotas());
+    run(0, List.of("archive", "restore", key, from, file.toString()));
+    assertEquals(List.of("/app/ 5000000000", "/late/ 2000"), restoredQuotas());
+  }
+
+  private List<String> restoredQuotas() throws IOException {
+    return restored().quotas().list().stream()
+        .map(quota -> quota.name() + " " + quota.limitBytes())
+        .toList();
   }
 
   private Path unpackRelease(String version) throws IOException {
