@@ -8,6 +8,8 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigObject;
 import com.typesafe.config.ConfigValue;
+import io.conclave.cluster.ClientUse;
+import io.conclave.cluster.MemberStatus;
 import io.conclave.ctl.syntax.Command;
 import io.conclave.ctl.syntax.Option;
 import io.conclave.ctl.v3.Etcdutl;
@@ -54,6 +56,9 @@ final class ReleasedNamesTest {
   private static final Path FILE = Path.of("../src/test/resources/released-names.txt");
   private static final Path ROUTES =
       Path.of("../../http-api/src/main/java/io/conclave/api/routes/Routes.java");
+  private static final Path ARCHIVE_METRICS =
+      Path.of("src/main/java/io/conclave/ctl/archive/feed/ArchiveMetrics.java");
+  private static final Pattern GAUGE = Pattern.compile("\\bgauge\\(\\s*\"(\\w+)\"");
   private static final Pattern PATH_DIRECTIVE =
       Pattern.compile("\\b(?:at|below)\\(\\s*\"([^\"]+)\"");
 
@@ -69,6 +74,7 @@ final class ReleasedNamesTest {
   void everyListedNameWorksAndEveryNameIsListed() throws Exception {
     List<String> listed = Files.readAllLines(FILE);
     Set<String> present = declaredNames();
+    add(present, "metric", archiverMetrics());
     for (boolean servesV2 : List.of(true, false)) {
       RunningMember member = start(servesV2);
       try {
@@ -133,6 +139,8 @@ final class ReleasedNamesTest {
     addV3(names, "etcdutl", Etcdutl.allCommands().getCommandSpec());
     add(names, "file", Stream.of(DataFile.values()).map(file -> file.fileName));
     add(names, "mark", Stream.of(DifferenceRecord.Mark.values()).map(Enum::name));
+    add(names, "figure", Stream.of(MemberStatus.Figure.values()).map(MemberStatus.Figure::key));
+    add(names, "client-figure", Stream.of(ClientUse.Column.values()).map(ClientUse.Column::key));
     add(names, "grpc", EtcdApi.grpcCalls().keySet().stream());
     add(names, "gateway", EtcdApi.gatewayCalls().keySet().stream());
     add(
@@ -196,6 +204,14 @@ final class ReleasedNamesTest {
       Thread.sleep(50);
     }
     return member;
+  }
+
+  /**
+   * Reads the source, because the archiver's server would set limits for all servers of this JVM.
+   */
+  private static Stream<String> archiverMetrics() throws IOException {
+    return matches(GAUGE, Files.readString(ARCHIVE_METRICS))
+        .map(name -> "conclave_archive_" + name);
   }
 
   /** The metrics of quotas appear only with the first quota. */
