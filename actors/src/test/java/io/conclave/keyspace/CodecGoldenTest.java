@@ -21,6 +21,7 @@ import io.conclave.keyspace.command.HistoryLimits;
 import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.key.KeyRange;
+import io.conclave.keyspace.key.PrefixQuota;
 import io.conclave.keyspace.key.Ttl;
 import io.conclave.keyspace.lease.LeaseClock;
 import io.conclave.keyspace.state.ClusterState;
@@ -308,6 +309,33 @@ final class CodecGoldenTest {
     assertTrue(tree.auth().marks().isGuestPrivate());
     assertEquals(List.of(Role.GUEST, Role.ROOT), List.copyOf(tree.auth().marks().roles()));
     requireGolden("command-codec-v9.txt", commands, tree);
+  }
+
+  @Test
+  void theCommandsAndQuotasOfVersion11HaveTheBytesOfTheGoldenFile() {
+    Command prune = new Command.RevokeUnused(List.of(-1L, 7L));
+    Map<String, Command> commands = new LinkedHashMap<>();
+    commands.put("raise-version", new Command.RaiseVersion(11));
+    commands.put("set-quota", new Command.SetQuota(Bytes.utf8("/bär/"), 5_000_000_000L));
+    commands.put("set-small-quota", new Command.SetQuota(Bytes.utf8("/full/"), 1));
+    commands.put("set-root-quota", new Command.SetQuota(Bytes.utf8("/"), 300));
+    commands.put("delete-quota", new Command.SetQuota(Bytes.utf8("/"), 0));
+    commands.put("revoke-unused", prune);
+    commands.put("with-caller", new Command.WithCaller(new Caller.Guest(), false, true, prune));
+
+    KeySpaceBatch batch = KeySpace.initial(20).batch();
+    Stamp stamp = new Stamp(5_000, 1_700_000_000_000L);
+    batch.apply(new Command.RaiseVersion(10), stamp);
+    batch.apply(new Command.Grant(-1, 60), stamp);
+    batch.apply(new Command.Grant(7, 60), stamp);
+    batch.apply(put("/bär/leased", VALUE, -1), stamp);
+    commands.values().forEach(command -> batch.apply(command, stamp));
+    batch.apply(put("/full/refused", VALUE, 0), stamp);
+    KeySpace tree = batch.seal();
+    assertTrue(tree.lease(-1).isPresent() && tree.lease(7).isEmpty());
+    assertEquals(
+        List.of(0L, 1L), tree.quotas().list().stream().map(PrefixQuota::refusals).toList());
+    requireGolden("command-codec-v11.txt", commands, tree);
   }
 
   private static Command put(String key, Bytes value, long lease) {

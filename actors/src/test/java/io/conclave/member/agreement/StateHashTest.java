@@ -15,6 +15,7 @@ import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Stamp;
+import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -69,6 +70,11 @@ final class StateHashTest {
   @Test
   void theHashIsTheSameInEveryRelease() {
     assertEquals(-4133811904400185259L, StateHash.of(tree(WRITES)));
+
+    List<Command> withQuota = new ArrayList<>(WRITES);
+    withQuota.add(new Command.RaiseVersion(CommandVersion.PREFIX_QUOTA.number));
+    withQuota.add(new Command.SetQuota(Bytes.utf8("/dir/"), 300));
+    assertEquals(-434171151357449563L, StateHash.of(tree(withQuota)));
   }
 
   @Test

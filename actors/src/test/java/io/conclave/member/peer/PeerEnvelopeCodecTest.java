@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.conclave.base.Bytes;
 import io.conclave.base.MalformedData;
 import io.conclave.keyspace.key.ValueName;
+import io.conclave.member.recovery.ClientWrites;
 import io.conclave.member.recovery.Holdings;
 import io.conclave.member.recovery.NewestWrite;
 import io.conclave.metrics.Metrics;
@@ -99,6 +100,13 @@ final class PeerEnvelopeCodecTest {
     messages.put(
         "note-removal-overruled", new PeerMessage.Note(new HandshakeNote.RemovalOverruled(ONE)));
     messages.put("note-removed-too", new PeerMessage.Note(new HandshakeNote.RemovedToo(ONE)));
+    for (var change : List.of(Holdings.LastChange.RESTORE, Holdings.LastChange.WRITE)) {
+      var restored = new Holdings(new NewestWrite(5, 6), change, 0xab);
+      messages.put(
+          "refused-after-" + change,
+          new PeerMessage.Refused(
+              DATA_DIR, BOOT, IdentityRefusal.REMOVED, "gone", Optional.of(restored)));
+    }
     Map<String, PeerEnvelope> samples = new LinkedHashMap<>();
     Origin origin = new Origin(0x00ff00ff00ff00ffL, ONE, DATA_DIR, BOOT, 1L << 40);
     messages.forEach(
@@ -195,6 +203,19 @@ final class PeerEnvelopeCodecTest {
         PeerEnvelopeCodec.encode(
             new PeerEnvelope(origin, BOOT, 1, new PeerMessage.Raft(message, List.of())));
     assertTrue(encoded.length() <= Sizes.WHOLE_MAX + PeerEnvelopeCodec.HEAD_BYTES_MAX);
+  }
+
+  @Test
+  void startsAreReadBackFromTheirGoldenBytes() {
+    var starts = List.of(new Lineage.Start(BOOT, new Pins.Known(3, 200)));
+    var covered = new ClientWrites.Covered(300, new NewestWrite(5, 6), true);
+    Map<String, Lineage> samples = new LinkedHashMap<>();
+    samples.put("one", new Lineage(starts));
+    samples.put("covered", new Lineage(starts, Optional.of(covered)));
+    Map<String, Bytes> golden = GoldenValues.read("starts-v1.txt");
+    assertEquals(
+        GoldenValues.text(golden, bytes -> bytes), GoldenValues.text(samples, Lineage::encode));
+    samples.forEach((name, lineage) -> assertEquals(lineage, Lineage.decode(golden.get(name))));
   }
 
   @Test

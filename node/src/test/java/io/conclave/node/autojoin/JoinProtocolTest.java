@@ -20,7 +20,7 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Pins the reports of release 1.2.0, which later members must still send and understand. */
+/** Pins the reports of releases 1.2.0 and 1.3.0, which later members must still understand. */
 final class JoinProtocolTest {
   private static final String URL = "http://127.0.0.1:2380";
 
@@ -55,6 +55,29 @@ final class JoinProtocolTest {
   }
 
   @Test
+  void theFieldsOfRelease130KeepTheirFormat() throws IOException {
+    var report =
+        new JoinReport.Running(
+            1,
+            new MemberId(2),
+            false,
+            "",
+            List.of(),
+            Set.of(),
+            List.of(),
+            List.of(List.of(URL)),
+            true);
+    String released =
+        """
+        {"running": {"clusterId": 1, "self": {"value": 2}, "leads": false, "plan": "",
+          "members": [], "removed": [], "verdicts": [],
+          "declared": [["http://127.0.0.1:2380"]], "isBlocked": true}}
+        """;
+    assertEquals(report, JoinProtocol.decode(released).report());
+    assertJson(released, JoinProtocol.response(report));
+  }
+
+  @Test
   void theReportOfAnEmptyProcessKeepsItsPlanAndSignature(@TempDir Path home) throws Exception {
     Path secret = Files.writeString(home.resolve("secret"), "0123456789abcdef".repeat(2));
     List<String> flags =
@@ -78,7 +101,7 @@ final class JoinProtocolTest {
     assertEquals("/auto-join", JoinProtocol.PATH);
 
     // A byte order mark is part of the key only for a challenge of 1.2.0.
-    String query = JoinProtocol.CHALLENGE + "x" + JoinProtocol.ACCEPTS_TEXT;
+    String query = "challenge=x-text";
     String unmarked = body(protocol.response(report, query));
     Files.writeString(secret, "\uFEFF" + Files.readString(secret));
     assertJson(unmarked, protocol.response(report, query));

@@ -83,6 +83,16 @@ final class DataDirectoryTest {
     }
   }
 
+  /** With another digest, a repeated command line would count as a new restore after an upgrade. */
+  @Test
+  void theDigestOfARestoreIsTheSameInEveryRelease() throws Exception {
+    var flags = new OneTimeFlags(temporary);
+    flags.recordCreation(
+        settings("--restore-from=/backups/a.db", "--initial-cluster-token=second"), true);
+    assertEquals("c3f8f8c145b99818", Files.readString(temporary.resolve("restored")));
+    assertEquals(0xc3f8f8c145b99818L, flags.restoreFlags());
+  }
+
   @Test
   void onlyTheOwnerCanLookInside() throws Exception {
     try (DataDirectory directory = DataDirectory.open(settings())) {

@@ -1,0 +1,49 @@
+package io.conclave.cluster;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.conclave.base.Bytes;
+import io.conclave.cluster.ClientUse.Column;
+import io.conclave.cluster.MemberStatus.Figure;
+import io.conclave.cluster.MemberStatus.Role;
+import io.conclave.raft.codec.GoldenValues;
+import io.conclave.raft.core.MemberId;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+/** Pins the status that members of different releases send to each other. */
+final class StatusCodecTest {
+  @Test
+  void aStatusHasTheBytesOfTheGoldenFile() {
+    var plain =
+        new MemberStatus(
+            Role.LEADER, "1.3.0", Map.of(Figure.TERM, 300L), Map.of(new MemberId(2), 9L));
+    Map<Column, Long> figures =
+        Map.of(
+            Column.CONNECTIONS, 1L,
+            Column.CALLS, 2L,
+            Column.WATCHES, 3L,
+            Column.LEASE_GRANTS, 4L,
+            Column.REQUESTS, 5L,
+            Column.RECEIVED, 6L,
+            Column.SENT, 7L,
+            Column.REFUSALS, 8L);
+    var clients =
+        new ClientSummary(
+            12,
+            List.of(new ClientSummary.NearLimit("watches", "app", 70, 90, true)),
+            List.of(new ClientUse("büro", "127.0.0.1", figures)));
+    Map<String, MemberStatus> samples = new LinkedHashMap<>();
+    samples.put("plain", plain);
+    samples.put("with-clients", plain.withClients(Optional.of(clients)));
+
+    Map<String, Bytes> golden = GoldenValues.read("status-codec-v1.txt");
+    assertEquals(
+        GoldenValues.text(golden, bytes -> bytes), GoldenValues.text(samples, StatusCodec::encode));
+    samples.forEach(
+        (name, status) -> assertEquals(Optional.of(status), StatusCodec.decode(golden.get(name))));
+  }
+}
