@@ -72,6 +72,15 @@ public final class JoinCheckTest {
     check(wrongAddresses());
   }
 
+  @Test
+  @Tag("campaign")
+  void theOldVolumeReturnsAtEveryStepOfAnOperatorsReplacement() {
+    check(
+        shuffled(3, plan -> plan.admission() == JoinPlan.Admission.BY_OPERATOR, 1).stream()
+            .filter(plan -> plan.mishap() == JoinPlan.Mishap.OLD_VOLUME)
+            .toList());
+  }
+
   private static List<JoinPlan> wrongAddresses() {
     return JoinPlan.undisturbed(3).stream()
         .flatMap(plan -> plan.disturbed(0).stream())

@@ -229,9 +229,13 @@ final class JoinTrial {
   /** The operator starts over if the addition was lost, or the new member's directory. */
   private void repeatOperatorsSteps() {
     for (int place : cluster.unproven) {
+      // A returning volume is set aside, which leaves the process as empty as a wipe does.
+      boolean lostDirectory =
+          plan.hits(Mishap.WIPE, place)
+              || (plan.hits(Mishap.OLD_VOLUME, place) && cluster.empty.contains(place));
       if (entryAt(place).isEmpty()
           ? cluster.empty.contains(place)
-          : plan.hits(Mishap.WIPE, place) && !machines.running.containsKey(place)) {
+          : lostDirectory && !machines.running.containsKey(place)) {
         cluster.empty.add(place);
         cluster.start(place);
         replaceEntry(place);
