@@ -134,6 +134,7 @@ public final class ClientWrites implements Supplier<DirectoryRules.Evidence> {
   private boolean hasTracesOfClients() {
     return tree.storedNodes().hasNext()
         || tree.leaseCount() > 0
+        || !tree.quotas().isEmpty()
         || !tree.auth().equals(AuthState.NONE)
         || !tree.history().isSilent();
   }
