@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 
 /**
@@ -45,6 +46,7 @@ final class SimWatcher {
   /** The member to which the client is connected. */
   private Optional<SimMember> member = Optional.empty();
 
+  private Predicate<SimHost> isEndpoint = host -> true;
   private WatchStream stream;
   private boolean woken;
 
@@ -80,6 +82,23 @@ final class SimWatcher {
     return next > cluster.changes.newest();
   }
 
+  /** Limits the client to these running hosts, and disconnects it from any other. */
+  void useOnly(List<SimHost> hosts) {
+    isEndpoint = hosts::contains;
+    if (member.isPresent() && hosts.stream().map(SimHost::member).noneMatch(member.get()::equals)) {
+      stream.close();
+      member = Optional.empty();
+    }
+  }
+
+  @Override
+  public String toString() {
+    return "before revision %d at %s"
+        .formatted(
+            next,
+            member.map(at -> "member " + at.directory().origin().member()).orElse("no member"));
+  }
+
   private void step() {
     begin();
     if (member.isEmpty() || !member.get().isRunning() || random.nextInt(50) == 0) {
@@ -94,7 +113,7 @@ final class SimWatcher {
     member = Optional.empty();
     parts.clear();
     synced = false;
-    List<SimHost> up = cluster.up();
+    List<SimHost> up = cluster.up().stream().filter(isEndpoint).toList();
     SimHost host = up.isEmpty() ? null : up.get(random.nextInt(up.size()));
     if (host == null
         || host.member().keySpace().tree().commandVersion() < CommandVersion.LEASE.number) {

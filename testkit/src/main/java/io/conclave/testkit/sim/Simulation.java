@@ -293,10 +293,15 @@ public final class Simulation {
 
   /** Checks that all watchers catch up with the idle cluster. */
   private void expectWatchersUpToDate(long deadline) {
+    // A removed member keeps running if none of the peers that it knows is left to tell it.
+    watchers.forEach(watcher -> watcher.useOnly(members()));
     BooleanSupplier allUpToDate = () -> watchers.stream().allMatch(SimWatcher::isUpToDate);
     runUntil(deadline, allUpToDate);
     SafetyChecker.check(
-        allUpToDate.getAsBoolean(), "watchers do not catch up with the current revision");
+        allUpToDate.getAsBoolean(),
+        "watchers do not catch up with revision %d: %s",
+        cluster.changes.newest(),
+        watchers);
   }
 
   /**
