@@ -122,6 +122,9 @@ final class IdentityFaults {
                     && host.member().core().membership().equals(cluster.applied()))) {
       return; // a member with an older configuration may depend on the victim for its quorum
     }
+    if (hosts.stream().anyMatch(host -> host != victim && !hasDurableKeys(host.member()))) {
+      return; // A member without data yields to a peer with data, unlike a restored one (ADR 18).
+    }
     victim.crash(false);
     var former = new TreeMap<MemberId, Pin>();
     for (SimHost host : hosts) {
@@ -133,6 +136,10 @@ final class IdentityFaults {
     victim.disk().save(new Pins(former));
     victim.replaceDisk(victim.disk(), Set.of(IdentityRefusal.OTHER_DATA_DIR));
     startAgain(victim);
+  }
+
+  private static boolean hasDurableKeys(SimMember member) {
+    return member.keySpace().tree().keyCount() > 0 && !member.isAhead();
   }
 
   /** Removes a journal record that the witness note proves to have been synced. */
