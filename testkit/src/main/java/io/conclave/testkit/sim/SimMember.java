@@ -72,6 +72,7 @@ final class SimMember implements MemberPort {
   private int readsWaiting;
   private int readsAwaited;
   private int readIndexRequests;
+  private long lastAskedTerm;
   private boolean flushQueued;
 
   /**
@@ -462,8 +463,12 @@ final class SimMember implements MemberPort {
 
   @Override
   public void send(MemberId to, RaftMessage message) {
-    if (message instanceof RaftMessage.ReadIndexRequest) {
-      readIndexRequests++;
+    if (message instanceof RaftMessage.ReadIndexRequest request) {
+      // Each new leader must be asked again, however few reads wait.
+      if (request.term() == lastAskedTerm) {
+        readIndexRequests++;
+      }
+      lastAskedTerm = request.term();
     } else if (message instanceof RaftMessage.AppendEntriesResponse response) {
       expectDurable(response.matchIndex());
     }
