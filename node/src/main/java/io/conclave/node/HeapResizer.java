@@ -47,7 +47,13 @@ final class HeapResizer {
     RECOVER(75, 90),
     GROW(35, 50),
     KEEP(5, 50),
-    SHRINK(5, 15);
+    SHRINK(5, 15),
+    /**
+     * Returns all free heap, because the garbage alone will leave enough room. Under a light load,
+     * G1 marks with less free heap than {@link #SHRINK} keeps. The regions that G1 adds whenever a
+     * busy machine lengthens its pauses would then never be returned.
+     */
+    SHRINK_TO_USED(0, 0);
 
     private final int freeMin;
     private final int freeMax;
@@ -57,9 +63,14 @@ final class HeapResizer {
       this.freeMax = freeMax;
     }
 
-    static Resize of(long liveBytes, long heapBytes) {
-      long spare = heapBytes - liveBytes - YOUNG_BYTES;
-      return spare < liveBytes / 2 ? GROW : spare > liveBytes ? SHRINK : KEEP;
+    /** Chooses the direction. {@code oldBytes} includes the garbage among the old objects. */
+    static Resize of(long liveBytes, long oldBytes, long heapBytes) {
+      long smallest = liveBytes * 3 / 2 + YOUNG_BYTES;
+      long largest = liveBytes * 2 + YOUNG_BYTES;
+      if (heapBytes > largest) {
+        return oldBytes < smallest ? SHRINK : SHRINK_TO_USED;
+      }
+      return heapBytes < smallest ? GROW : KEEP;
     }
   }
 
@@ -107,7 +118,9 @@ final class HeapResizer {
         LockSupport.parkNanos(INTERVAL.toNanos())) {
       long liveBytes = old.getCollectionUsage().getUsed(); // 0 before the first marking
       Resize usual =
-          liveBytes == 0 ? Resize.KEEP : Resize.of(liveBytes, Runtime.getRuntime().totalMemory());
+          liveBytes == 0
+              ? Resize.KEEP
+              : Resize.of(liveBytes, old.getUsage().getUsed(), Runtime.getRuntime().totalMemory());
       Resize next =
           recovers.getAsBoolean() && Runtime.getRuntime().totalMemory() < RECOVERY_HEAP_MAX
               ? Resize.RECOVER

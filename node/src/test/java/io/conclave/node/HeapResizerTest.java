@@ -17,6 +17,18 @@ final class HeapResizerTest {
     "2000, 4100, SHRINK"
   })
   void theHeapIsSteeredTowardTheLiveData(long liveMib, long heapMib, Resize expected) {
-    assertEquals(expected, Resize.of(liveMib << 20, heapMib << 20));
+    assertEquals(expected, Resize.of(liveMib << 20, liveMib << 20, heapMib << 20));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "225, 247, SHRINK_TO_USED",
+    "156, 247, SHRINK_TO_USED",
+    "155, 247, SHRINK",
+    "175, 192, KEEP"
+  })
+  void anOversizedHeapReturnsAllFreeSpaceIfItsGarbageLeavesEnoughRoom(
+      long oldMib, long heapMib, Resize expected) {
+    assertEquals(expected, Resize.of(72 << 20, oldMib << 20, heapMib << 20));
   }
 }
