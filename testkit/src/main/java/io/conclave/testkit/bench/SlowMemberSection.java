@@ -163,7 +163,7 @@ final class SlowMemberSection {
           Locale.ROOT, "%s, %s: %s: %.1f ms%n", side, fault, call.label, clients.p90Millis(call));
     }
     if (clients.failures() > 0) {
-      notes.add("%d calls to %s failed (%s).".formatted(clients.failures(), side, fault));
+      notes.add("%d calls to %s failed (%s).".formatted(clients.failures(), side.label, fault));
     }
   }
 
