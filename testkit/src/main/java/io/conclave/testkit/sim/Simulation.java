@@ -133,6 +133,7 @@ public final class Simulation {
       expectSpaceReturned(cluster.clock.nowMicros() + SETTLED_PERIODS_MAX * settledMicros());
     }
     leases.expectEnd(members().getFirst().member().keySpace().tree());
+    expectRemovedStopped(cluster.clock.nowMicros() + pace.recoveryMicros());
     expectWatchersUpToDate(cluster.clock.nowMicros() + pace.recoveryMicros());
     if (random.nextInt(ENDS_WITHOUT_SPACE) == 0) {
       expectReadsWithoutSpace(cluster.clock.nowMicros() + pace.recoveryMicros());
@@ -291,9 +292,26 @@ public final class Simulation {
     return cluster.plan.options().timing().heartbeatTicks() * cluster.plan.pace().tickMicros();
   }
 
+  /** Checks that a removed member runs only if none of its known peers is left to tell it. */
+  private void expectRemovedStopped(long deadline) {
+    runUntil(deadline, () -> removedWithPeers().isEmpty());
+    SafetyChecker.check(
+        removedWithPeers().isEmpty(), "removed members keep running: %s", removedWithPeers());
+  }
+
+  private List<MemberId> removedWithPeers() {
+    Set<MemberId> current = cluster.applied().members().keySet();
+    return cluster.up().stream()
+        .filter(host -> cluster.applied().removed().contains(host.id))
+        .filter(
+            host ->
+                current.stream().anyMatch(host.member().core().membership().members()::containsKey))
+        .map(host -> host.id)
+        .toList();
+  }
+
   /** Checks that all watchers catch up with the idle cluster. */
   private void expectWatchersUpToDate(long deadline) {
-    // A removed member keeps running if none of the peers that it knows is left to tell it.
     watchers.forEach(watcher -> watcher.useOnly(members()));
     BooleanSupplier allUpToDate = () -> watchers.stream().allMatch(SimWatcher::isUpToDate);
     runUntil(deadline, allUpToDate);

@@ -37,6 +37,15 @@ public final class SimulationTest {
     run(FIRST_SEED, CAMPAIGN_SEEDS);
   }
 
+  /** The first seed leaves a removed member running, because all its peers have been replaced. */
+  @Test
+  @Tag("campaign")
+  void promisesHoldInRareSituations() throws InterruptedException {
+    for (long seed : List.of(1074L, 17986271570115L, 17986271571269L)) {
+      run(seed, 1);
+    }
+  }
+
   /**
    * Also shows that each fault and each rare path is really met. These seeds are fixed, because
    * others may miss the rarest paths by chance.
