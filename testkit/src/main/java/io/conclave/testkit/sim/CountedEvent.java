@@ -34,6 +34,7 @@ public enum CountedEvent {
   DISK_WIPED("fault: wiped disk"),
   OLD_COPY_STARTED("fault: old copy of a disk"),
   CLONE_STARTED("fault: clone of a disk"),
+  STALE_MEMBER_STARTED("fault: member that missed a restore"),
   CLOCK_SET("fault: wall clock set"),
   FOUNDER_LATE("fault: founder started late"),
   MESSAGE_DROPPED("fault: message dropped"),

@@ -126,6 +126,7 @@ final class IdentityFaults {
       return; // A member without data yields to a peer with data, unlike a restored one (ADR 18).
     }
     victim.crash(false);
+    cluster.tally.count(CountedEvent.STALE_MEMBER_STARTED);
     var former = new TreeMap<MemberId, Pin>();
     for (SimHost host : hosts) {
       former.put(
