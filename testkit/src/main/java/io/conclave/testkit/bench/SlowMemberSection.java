@@ -151,7 +151,8 @@ final class SlowMemberSection {
       throw new IOException(pair.side() + " does not report " + SNAPSHOTS);
     }
     if (saved == 0) {
-      notes.add("The slow member of %s finished no snapshot (%s).".formatted(pair.side(), busy));
+      notes.add(
+          "The slow member of %s finished no snapshot (%s).".formatted(pair.side().label, busy));
     }
   }
 
