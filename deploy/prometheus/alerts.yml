@@ -104,12 +104,15 @@ groups:
           summary: "{{ $labels.instance }} has had no contact with member {{ $labels.peer }} for five minutes"
           runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#a-member-is-unreachable"
       - alert: ConclaveAtRisk
-        expr: sum by (instance) (etcd_peer_active) < 1 + floor((1 + count by (instance) (etcd_peer_active)) / 2) and count by (instance) (etcd_peer_active) >= 2
+        # Only voters count. Members before 1.3.0 do not report which peers are learners.
+        expr: >-
+          sum by (instance) (etcd_peer_active unless conclave_peer_is_learner == 1)
+          < 1 + floor((1 + (count by (instance) (etcd_peer_active unless conclave_peer_is_learner == 1) >= 2)) / 2)
         for: 5m
         labels:
           severity: critical
         annotations:
-          summary: "{{ $labels.instance }} reaches {{ $value }} other members: one more failure ends the quorum, if it is not lost already"
+          summary: "{{ $labels.instance }} reaches {{ $value }} other voters: one more failure ends the quorum, if it is not lost already"
           runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#a-member-is-unreachable"
       - alert: ConclaveMemberLags
         expr: etcd_peer_lag_entries > 10000

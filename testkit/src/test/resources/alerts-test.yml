@@ -105,6 +105,62 @@ tests:
             exp_annotations:
               summary: "a stores no writes, because its disk hangs"
               runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#a-disk-is-slow-or-hangs"
+  - name: A stopped learner does not endanger the quorum
+    interval: 1m
+    input_series:
+      - {series: 'etcd_peer_active{instance="a",peer="b"}', values: 1x6}
+      - {series: 'conclave_peer_is_learner{instance="a",peer="b"}', values: 0x6}
+      - {series: 'etcd_peer_active{instance="a",peer="c"}', values: 1x6}
+      - {series: 'conclave_peer_is_learner{instance="a",peer="c"}', values: 0x6}
+      - {series: 'etcd_peer_active{instance="a",peer="d"}', values: 0x6}
+      - {series: 'conclave_peer_is_learner{instance="a",peer="d"}', values: 1x6}
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: ConclaveAtRisk
+        exp_alerts: []
+  - name: Learners do not make up for a stopped voter
+    interval: 1m
+    input_series:
+      - {series: 'etcd_peer_active{instance="a",peer="b"}', values: 1x6}
+      - {series: 'conclave_peer_is_learner{instance="a",peer="b"}', values: 0x6}
+      - {series: 'etcd_peer_active{instance="a",peer="c"}', values: 0x6}
+      - {series: 'conclave_peer_is_learner{instance="a",peer="c"}', values: 0x6}
+      - {series: 'etcd_peer_active{instance="a",peer="d"}', values: 1x6}
+      - {series: 'conclave_peer_is_learner{instance="a",peer="d"}', values: 1x6}
+      - {series: 'etcd_peer_active{instance="a",peer="e"}', values: 1x6}
+      - {series: 'conclave_peer_is_learner{instance="a",peer="e"}', values: 1x6}
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: ConclaveAtRisk
+        exp_alerts:
+          - exp_labels: {instance: a, severity: critical}
+            exp_annotations:
+              summary: "a reaches 1 other voters: one more failure ends the quorum, if it is not lost already"
+              runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#a-member-is-unreachable"
+  - name: Two voters and a learner have no failure to report
+    interval: 1m
+    input_series:
+      - {series: 'etcd_peer_active{instance="a",peer="b"}', values: 1x6}
+      - {series: 'conclave_peer_is_learner{instance="a",peer="b"}', values: 0x6}
+      - {series: 'etcd_peer_active{instance="a",peer="c"}', values: 1x6}
+      - {series: 'conclave_peer_is_learner{instance="a",peer="c"}', values: 1x6}
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: ConclaveAtRisk
+        exp_alerts: []
+  - name: A member of an older release misses a voter
+    interval: 1m
+    input_series:
+      - {series: 'etcd_peer_active{instance="a",peer="b"}', values: 1x6}
+      - {series: 'etcd_peer_active{instance="a",peer="c"}', values: 0x6}
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: ConclaveAtRisk
+        exp_alerts:
+          - exp_labels: {instance: a, severity: critical}
+            exp_annotations:
+              summary: "a reaches 1 other voters: one more failure ends the quorum, if it is not lost already"
+              runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#a-member-is-unreachable"
   - name: Refusals by a quota are no failures
     interval: 1m
     input_series:

@@ -302,6 +302,8 @@ public final class Metrics extends Declarations implements Extension {
           "etcd_peer_active",
           "1 if this member has received a message from the peer in the last few seconds.",
           "peer");
+  public final Value peerIsLearner =
+      gauge("conclave_peer_is_learner", "1 if the peer has no vote.", "peer");
 
   // Membership and the peer port.
   public final Value clusterMembers =

@@ -137,8 +137,12 @@ class EtcdThreeOperatorTest {
       assertHas(" updated in cluster ", etcdctl(first, "member", "update", id, urls));
       assertHas(", false, true, ", etcdctl(third, "endpoint", "status"));
       assertHas("is a learner", ProcessCluster.ask(third, "/v2/stats/cluster"));
+      String peer = "{peer=\"" + id + "\"} ";
+      awaitMetric(cluster, first, "etcd_peer_active" + peer + 1);
+      awaitMetric(cluster, first, "conclave_peer_is_learner" + peer + 1);
       cluster.awaitFact(
           "the promotion", () -> etcdctl(third, "member", "promote", id).contains(" promoted in "));
+      awaitMetric(cluster, first, "conclave_peer_is_learner" + peer + 0);
       assertHas(", false, false, ", etcdctl(third, "endpoint", "status"));
 
       third.kill();
@@ -155,6 +159,11 @@ class EtcdThreeOperatorTest {
       assertFalse(first.log().contains("not enough started members"), first.log());
       assertHas(" removed from cluster ", etcdctl(first, "member", "remove", id));
     }
+  }
+
+  private static void awaitMetric(ProcessCluster cluster, MemberProcess member, String line)
+      throws Exception {
+    cluster.awaitFact(line, () -> ProcessCluster.ask(member, "/metrics").contains(line));
   }
 
   /** This is how kubeadm 1.31 joins control plane nodes. */
