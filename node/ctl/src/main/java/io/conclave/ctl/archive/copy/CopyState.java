@@ -156,8 +156,9 @@ public record CopyState(
   public CopyState checked(Inventory held) {
     List<String> problems = new ArrayList<>(List.of(error));
     held.truncated()
+        .findFirst()
         .map(name -> name.text() + " is empty or truncated: " + TRUNCATION_REMEDY)
-        .forEach(problems::add);
+        .ifPresent(problems::add);
     problems.addAll(held.losses(target));
     if (!isReachedBy(held)) {
       problems.add(hasWorked() ? "its files have vanished: check its mount" : "it has no snapshot");
