@@ -92,11 +92,12 @@ final class CopyBench implements Callable<Integer> {
       load("MinIO", home.resolve("to-minio"), "s3://bucket/archive");
       if (files > 0) {
         load("empty directory", home.resolve("to-empty"), home.resolve("empty").toString());
-        // The archiver only lists a target, so these files need no content.
+        // The archiver only lists a target, but it takes an empty file for a damaged one.
         Path large = Files.createDirectory(home.resolve("large"));
         for (int i = 1; i <= files; i++) {
-          Files.createFile(
-              large.resolve(String.format(Locale.ROOT, "0001-%012d-%012d.changes", i, i)));
+          Files.write(
+              large.resolve(String.format(Locale.ROOT, "0001-%012d-%012d.changes", i, i)),
+              new byte[1]);
         }
         load("large directory", home.resolve("to-large"), large.toString());
       }
