@@ -216,7 +216,8 @@ public enum Flag {
       SIGNED_NUMBER,
       "0",
       "The limit on the size of the current keys, values and leases, in bytes. 0 means 2"
-          + " GiB, and a negative number means no limit."),
+          + " GiB, or twice the size of imported or upgraded data if that is more. A negative"
+          + " number means no limit."),
   AUTO_COMPACTION_RETENTION(
       Section.V3,
       OBEYED_IF_VALID,
@@ -622,7 +623,8 @@ public enum Flag {
       BOOLEAN,
       "false",
       "Removes all other members, and forms a cluster of one from this member's data."
-          + " Writes that only the others have are lost."),
+          + " Writes that only the others have are lost. It acts once: to force the member"
+          + " again, first start it without the flag."),
   UNSAFE_NO_FSYNC(Section.UNSAFE, UNSUPPORTED, BOOLEAN, "false", "every write is synced to disk"),
 
   FEATURE_GATES(
@@ -727,7 +729,8 @@ public enum Flag {
       OBEYED_IF_VALID,
       DURATION,
       "1m",
-      "The shortest time between two comparisons after compactions.",
+      "The shortest time between two comparisons of the members' data that follow a compaction."
+          + " It applies only with --feature-gates=CompactHashCheck=true.",
       Defaults.EXPERIMENTAL),
   EXPERIMENTAL_ENABLE_LEASE_CHECKPOINT(
       Section.INTERNALS, NO_EFFECT, BOOLEAN, "", FeatureGate.LEASES_INSTEAD),
