@@ -52,8 +52,10 @@ record ObjectSections(Servers servers, Scale scale, Origin origin) {
   private Table compare(int megabytes, Phases phases, List<Figure> figures)
       throws IOException, InterruptedException {
     servers.useTls();
-    // Otherwise the first server would share the cores with the compiler of the client.
+    // These runs warm up the client and the machine. After a shorter one, the first server loads a
+    // quarter less than the same build in second place.
     measure(Side.ETCD, 100, KubernetesRun::measureWrites);
+    measure(Side.CONCLAVE, 600, KubernetesRun::measureWrites);
     var samples = new Samples();
     for (Side side : Side.ALL) {
       Map<Figure, Double> values = measure(side, megabytes, phases);
