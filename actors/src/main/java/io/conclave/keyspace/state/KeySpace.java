@@ -588,7 +588,8 @@ public final class KeySpace implements ClientView {
         + "every member has to run a version of Conclave that supports this"
         + " request, but "
         + String.join(", ", cluster.membersBelow(wanted))
-        + "; start, upgrade or remove these members";
+        + "; start these members with a newer version and without --hold-version, or remove those"
+        + " that are lost";
   }
 
   @Override
