@@ -16,6 +16,7 @@ become() {
   echo "\$ $line" >&2
   # As in etcdctl, a flag conflicts with its variable.
   case $line in *--endpoints*) unset ETCDCTL_ENDPOINTS ;; esac
+  case $line in ETCDCTL_*) line="env $line" ;; esac
   eval "exec $line"
 }
 
