@@ -205,6 +205,7 @@ class ArchiveRunTest {
 
   @Test
   @Needs(Program.ETCD)
+  @Tag("campaign")
   void etcdGetsANewTimelineAfterALostDeleteAndAfterReusedRevisions() throws Exception {
     endpoint = "http://127.0.0.1:" + FreePort.take();
     String peer = "http://127.0.0.1:" + FreePort.take();

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Damages the value files of real processes. */
 @SuppressWarnings("try") // some resources exist only to be closed
+@Tag("campaign")
 class DamagedValuesTest {
   private static final int KEYS = 60;
   private static final String[] FLAGS = {"--snapshot-count", "20"};
@@ -132,7 +133,6 @@ class DamagedValuesTest {
   }
 
   @Test
-  @Tag("campaign")
   void aFollowerRepairsWhatWasDamagedWhileItWasDown() throws Exception {
     try (var unused = form(3)) {
       StoredTree written = fill();
@@ -155,7 +155,6 @@ class DamagedValuesTest {
   }
 
   @Test
-  @Tag("campaign")
   void theLeaderRepairsWhatIsDamagedWhileItRuns() throws Exception {
     try (var unused = form(3)) {
       StoredTree written = fill();
@@ -179,7 +178,6 @@ class DamagedValuesTest {
   }
 
   @Test
-  @Tag("campaign")
   void aSingleMemberListsTheKeysOfATruncatedOrMissingFile() throws Exception {
     try (var unused = form(1)) {
       fill();
@@ -201,7 +199,6 @@ class DamagedValuesTest {
   }
 
   @Test
-  @Tag("slow")
   void aSingleMemberNamesTheKeyAndRecoversAfterAWriteAndACompaction() throws Exception {
     try (var unused = form(1)) {
       fill();

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A real process on a file system that another process fills, or that fails. */
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
-@Tag("slow")
+@Tag("campaign")
 class DiskFullTest {
   private static final Duration EXIT = Duration.ofMinutes(3);
   private static final Duration ANSWER = Duration.ofMinutes(1);
@@ -96,7 +96,6 @@ class DiskFullTest {
   }
 
   @Test
-  @Tag("campaign")
   void endsWhenTheFileSystemTurnsReadOnlyAndGoesOnWhenItIsMended() throws Exception {
     disk.unmount();
     disk = null;
@@ -136,7 +135,6 @@ class DiskFullTest {
    * itself.
    */
   @Test
-  @Tag("campaign")
   void nothingAcknowledgedIsLostWhenTheDiskFillsWithinAWrite() throws Exception {
     prepare(
         List.of(

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
  * that covers it. Killing a process can't show this, because the page cache survives. The calls are
  * traced in two ways, from outside and from within the process, because either may be unavailable.
  */
-@Tag("slow")
+@Tag("campaign")
 @EnabledOnOs(value = OS.LINUX, disabledReason = "needs strace or LD_PRELOAD")
 class SyncBeforeSuccessTest {
   private static final int WRITES = 200;
@@ -66,7 +66,6 @@ class SyncBeforeSuccessTest {
   }
 
   @Test
-  @Tag("campaign")
   @Needs(Program.CC)
   void noSuccessLeavesBeforeItsSyncAsTheLibraryCallsIt() throws Exception {
     Path library = home.resolve("syscall_log.so");

@@ -147,6 +147,7 @@ final class DataFlagEffectsTest {
   }
 
   @Test
+  @Tag("campaign")
   void theImportFlagsChooseBetweenEtcdsStores() throws Exception {
     String source;
     try (var etcd =

@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Observes the flags of the log and of the proxy, which only a process of its own obeys. */
-@Tag("slow")
+@Tag("campaign")
 @Timeout(600)
 final class ProcessFlagEffectsTest {
   @TempDir private Path home;

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
  * A member whose v3 users are named by certificates. The user "me" has the role root and no
  * password. A proxy connects to the member with that user's certificate.
  */
-@Tag("slow")
+@Tag("campaign")
 @Timeout(180)
 @Needs(Program.ANY_OPENSSL)
 final class CertificateUsersTest {

@@ -38,7 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the commands that etcdctl lacks, against a cluster with faults. */
 @Order(2)
-@Tag("slow")
+@Tag("campaign")
 @EnabledIf(value = "isPackaged", disabledReason = "node is not packaged; run mvn verify")
 @Needs(Program.BASH)
 final class CommandLineTest {
@@ -109,7 +109,6 @@ final class CommandLineTest {
 
   /** A watch that resumed from its last event would find that index gone from the history. */
   @Test
-  @Tag("campaign")
   void aWatchOfAQuietKeyOutlivesWhatHappensToOthers() throws Exception {
     MemberProcess watched = cluster.member(3);
     Path seen = home.resolve("quiet");
@@ -161,7 +160,6 @@ final class CommandLineTest {
    * before the lock could expire.
    */
   @Test
-  @Tag("campaign")
   void aCommandEndsBeforeItsLockCanBeLost() throws Exception {
     Path out = home.resolve("lost");
     Process holder =

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** The tests share a member and run in turn, because some of them compact its history. */
-@Tag("slow")
+@Tag("campaign")
 @Timeout(120)
 @Execution(ExecutionMode.SAME_THREAD)
 final class HistoryAndUndoTest extends HistoryFixture {

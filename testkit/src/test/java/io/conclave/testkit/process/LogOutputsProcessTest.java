@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Refused starts of a member that logs to a file. */
-@Tag("slow")
+@Tag("campaign")
 final class LogOutputsProcessTest {
   @TempDir private Path home;
 

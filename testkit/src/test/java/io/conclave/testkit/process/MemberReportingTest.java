@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests what a running member reports in its metrics and in its log. */
-@Tag("slow")
+@Tag("campaign")
 final class MemberReportingTest {
   private static final Duration PATIENCE = Duration.ofMinutes(3);
 
@@ -78,7 +78,6 @@ final class MemberReportingTest {
   }
 
   @Test
-  @Tag("campaign")
   void anotherNameOnTheSameDataIsToldAndCounts() throws Exception {
     try (MemberProcess member = MemberProcess.prepare(LaunchCommand.member(), "one", home)) {
       member.start(List.of());

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The listeners of {@code --listen-metrics-urls}, in a member that lacks a quorum. */
-@Tag("slow")
+@Tag("campaign")
 final class MetricsUrlsTest {
   @TempDir private Path home;
 

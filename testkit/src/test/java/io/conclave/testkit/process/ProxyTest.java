@@ -44,7 +44,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests a proxy in front of a cluster, as {@code deploy/Procfile} starts them. */
 @Order(2)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-@Tag("slow")
+@Tag("campaign")
 final class ProxyTest {
   private static final String ENDPOINTS = "/v2/config/local/proxy";
 
@@ -170,7 +170,6 @@ final class ProxyTest {
 
   /** Clients that know only the proxy would give up, or miss what happens meanwhile. */
   @Test
-  @Tag("campaign")
   void aQuietWatchGoesOnWithAnotherMember() throws Exception {
     MemberProcess asked = firstAsked();
     awaitWatches(asked, 0);
@@ -353,7 +352,6 @@ final class ProxyTest {
    * members.
    */
   @Test
-  @Tag("campaign")
   @Order(Integer.MAX_VALUE) // the other tests need the founders
   void allMembersAreReplacedWhileAClientWrites() throws Exception {
     AtomicBoolean done = new AtomicBoolean();

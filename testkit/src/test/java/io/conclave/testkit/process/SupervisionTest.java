@@ -17,7 +17,7 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests how the process appears to supervisors and scripts that were written for etcd. */
-@Tag("slow")
+@Tag("campaign")
 final class SupervisionTest {
   private static final Map<String, String> SYSTEMD = Map.of("NOTIFY_SOCKET", "/nosuch/socket");
 
