@@ -8,6 +8,7 @@ import com.typesafe.config.ConfigFactory;
 import io.conclave.api.MemberGateways;
 import io.conclave.loopback.FreePort;
 import io.conclave.node.flags.StartRefused;
+import io.conclave.waiting.Deadline;
 import java.io.IOException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -71,12 +72,8 @@ final class ConfiguredMember implements AutoCloseable {
     return "http://127.0.0.1:" + FreePort.take();
   }
 
-  static void await(String what, Callable<Boolean> fact) throws Exception {
-    long start = System.nanoTime();
-    while (!fact.call()) {
-      assertTrue(System.nanoTime() - start < PATIENCE.toNanos(), "never: " + what);
-      Thread.sleep(20);
-    }
+  static void await(String what, Callable<Boolean> fact) {
+    Deadline.after(PATIENCE).await(what, fact);
   }
 
   MemberGateways gateways() {

@@ -3,6 +3,7 @@ package io.conclave.node;
 import io.conclave.member.Publications;
 import io.conclave.member.loop.Clocks;
 import io.conclave.node.flags.StartRefused;
+import io.conclave.waiting.Deadline;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -53,10 +54,10 @@ public final class ManualTime {
 
   private void awaitExpiry(Publications published) throws InterruptedException {
     long nanos = clocks.clusterNanos().getAsLong();
-    long deadline = System.nanoTime() + PATIENCE.toNanos();
+    var deadline = Deadline.after(PATIENCE);
     while (published.now().get().atNanos() != nanos
         || published.tree().get().wantsSync(published.now().get().known().clusterTime())) {
-      if (System.nanoTime() - deadline > 0) {
+      if (deadline.hasPassed()) {
         throw new IllegalStateException("the member does not expire its keys");
       }
       Thread.sleep(1);

@@ -24,6 +24,7 @@ import io.conclave.net.http.HttpSettings;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.programs.Needs;
 import io.conclave.programs.Program;
+import io.conclave.waiting.Deadline;
 import io.netty.handler.ssl.OpenSsl;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -302,10 +303,8 @@ final class ServerTlsTest {
       awaitRefused(served, 3);
 
       made.make("--revoke", "bob");
-      long deadline = System.nanoTime() + Duration.ofMillis(PATIENCE_MILLIS).toNanos();
-      while (isIn(served, "bob")) {
-        assertTrue(System.nanoTime() < deadline, "the new list does not count");
-      }
+      Deadline.after(Duration.ofMillis(PATIENCE_MILLIS))
+          .await("the new list to count", () -> !isIn(served, "bob"));
       assertEquals("alice", served.ask("127.0.0.1", made, "alice").body().utf8());
     }
   }
@@ -572,11 +571,10 @@ final class ServerTlsTest {
 
     /** Waits for a line that contains both texts. */
     void await(String one, String other) {
-      long deadline = System.nanoTime() + Duration.ofMillis(PATIENCE_MILLIS).toNanos();
-      while (all().stream().noneMatch(line -> line.contains(one) && line.contains(other))) {
-        assertTrue(System.nanoTime() < deadline, () -> "only " + all());
-        LockSupport.parkNanos(1_000_000);
-      }
+      Deadline.after(Duration.ofMillis(PATIENCE_MILLIS))
+          .await(
+              () -> one + " in " + all(),
+              () -> all().stream().anyMatch(line -> line.contains(one) && line.contains(other)));
     }
 
     private List<String> all() {
@@ -710,10 +708,9 @@ final class ServerTlsTest {
   }
 
   private static void awaitRefused(Served served, long count) {
-    long deadline = System.nanoTime() + Duration.ofMillis(PATIENCE_MILLIS).toNanos();
-    while (served.tls().refused() < count) {
-      assertTrue(System.nanoTime() < deadline, () -> "refused only " + served.tls().refused());
-      LockSupport.parkNanos(1_000_000);
-    }
+    Deadline.after(Duration.ofMillis(PATIENCE_MILLIS))
+        .await(
+            () -> "more refusals than " + served.tls().refused(),
+            () -> served.tls().refused() >= count);
   }
 }

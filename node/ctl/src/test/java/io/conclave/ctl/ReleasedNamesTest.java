@@ -2,7 +2,6 @@ package io.conclave.ctl;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
@@ -24,6 +23,7 @@ import io.conclave.node.flags.FlagNames;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.node.log.CapturedLog;
 import io.conclave.persistence.disk.DataFile;
+import io.conclave.waiting.Deadline;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -222,11 +222,10 @@ final class ReleasedNamesTest {
             .build();
     try (HttpClient client = HttpClient.newHttpClient()) {
       // A new cluster refuses quotas until it has agreed on its version.
-      long deadline = System.nanoTime() + Duration.ofMinutes(1).toNanos();
-      while (client.send(request, BodyHandlers.discarding()).statusCode() != 200) {
-        assertTrue(System.nanoTime() - deadline < 0, "The member accepts no quota");
-        Thread.sleep(50);
-      }
+      Deadline.after(Duration.ofMinutes(1))
+          .await(
+              "an accepted quota",
+              () -> client.send(request, BodyHandlers.discarding()).statusCode() == 200);
     }
   }
 

@@ -22,6 +22,7 @@ import io.conclave.programs.Needs;
 import io.conclave.programs.Program;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberId;
+import io.conclave.waiting.Deadline;
 import io.netty.channel.Channel;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -35,9 +36,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.Callable;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -275,15 +276,7 @@ final class MessageStreamsTest {
             false));
   }
 
-  private interface Fact {
-    boolean isTrue() throws Exception;
-  }
-
-  private static void await(Fact fact) throws Exception {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
-    while (!fact.isTrue()) {
-      assertTrue(System.nanoTime() < deadline, "waited in vain");
-      LockSupport.parkNanos(1_000_000);
-    }
+  private static void await(Callable<Boolean> fact) {
+    Deadline.after(Duration.ofSeconds(PATIENCE_SECONDS)).await("the streams", fact);
   }
 }

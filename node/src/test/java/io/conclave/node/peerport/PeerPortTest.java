@@ -17,6 +17,7 @@ import io.conclave.net.transport.EventLoops;
 import io.conclave.node.peerport.PeerPort.ResetReason;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberId;
+import io.conclave.waiting.Deadline;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -43,7 +44,6 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -554,11 +554,7 @@ final class PeerPortTest {
   }
 
   private static void await(BooleanSupplier fact, String text) {
-    long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(PATIENCE_MILLIS);
-    while (!fact.getAsBoolean()) {
-      assertTrue(System.nanoTime() < deadline, "waited in vain: " + text);
-      LockSupport.parkNanos(1_000_000);
-    }
+    Deadline.after(Duration.ofMillis(PATIENCE_MILLIS)).await(text, fact::getAsBoolean);
   }
 
   private static void assertReset(Socket socket) {

@@ -12,12 +12,14 @@ import io.conclave.node.flags.TlsRules.WrongAddress;
 import io.conclave.node.peerport.PeerPort.ResetReason;
 import io.conclave.programs.Needs;
 import io.conclave.programs.Program;
+import io.conclave.waiting.Deadline;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -325,10 +327,7 @@ final class PeerTlsTest {
   }
 
   private static void awaitRefused(ArteryMember by) {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
-    while (by.refused(ResetReason.TLS) == 0) {
-      assertTrue(System.nanoTime() < deadline, "nobody was refused");
-      LockSupport.parkNanos(1_000_000);
-    }
+    Deadline.after(Duration.ofSeconds(PATIENCE_SECONDS))
+        .await("a refusal", () -> by.refused(ResetReason.TLS) > 0);
   }
 }

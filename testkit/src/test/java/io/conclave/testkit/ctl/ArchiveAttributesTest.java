@@ -15,6 +15,7 @@ import io.conclave.junit.ConclaveCluster;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.tree.StoredNode;
 import io.conclave.testkit.process.ProcessCluster;
+import io.conclave.waiting.Deadline;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -190,8 +191,8 @@ class ArchiveAttributesTest {
   private Timeline archiveUntil(Predicate<Timeline> condition) throws Exception {
     List<String> words = List.of("archive", "run", archive.toString());
     try (var archiver = new Etcdctl.Running(variables(), InputStream.nullInputStream(), words)) {
-      long deadline = System.nanoTime() + ProcessCluster.PATIENCE.toNanos();
-      while (System.nanoTime() < deadline) {
+      var deadline = Deadline.after(ProcessCluster.PATIENCE);
+      while (!deadline.hasPassed()) {
         try {
           Timeline newest = Archive.open(archive).newest();
           if (condition.test(newest)) {

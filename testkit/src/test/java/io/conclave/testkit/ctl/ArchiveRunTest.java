@@ -19,6 +19,7 @@ import io.conclave.programs.Program;
 import io.conclave.programs.TestProcess;
 import io.conclave.testkit.process.Certificates;
 import io.conclave.testkit.process.ProcessCluster;
+import io.conclave.waiting.Deadline;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -183,7 +184,7 @@ class ArchiveRunTest {
   void aCompactionToTheCurrentRevisionOfConclaveLeavesNoGap() throws Exception {
     try (var cluster = ConclaveCluster.builder().start()) {
       endpoint = cluster.member(0).clientEndpoint().toString();
-      long deadline = System.nanoTime() + ProcessCluster.PATIENCE.toNanos();
+      var deadline = Deadline.after(ProcessCluster.PATIENCE);
       Timeline reached = archiveUntil(timeline -> true);
       Timeline before;
       boolean wasLate;
@@ -197,7 +198,7 @@ class ArchiveRunTest {
         long revision = cluster.compact();
         reached = archiveUntil(timeline -> timeline.last() >= revision);
         wasLate = System.nanoTime() - start >= RETAINED.toNanos();
-      } while (wasLate && reached.number() > before.number() && System.nanoTime() < deadline);
+      } while (wasLate && reached.number() > before.number() && !deadline.hasPassed());
       assertEquals(before.number(), reached.number());
       assertEquals(3, entries(reached).size());
     }
@@ -261,8 +262,8 @@ class ArchiveRunTest {
   }
 
   private Timeline await(Predicate<Timeline> condition) throws Exception {
-    long deadline = System.nanoTime() + ProcessCluster.PATIENCE.toNanos();
-    while (System.nanoTime() < deadline) {
+    var deadline = Deadline.after(ProcessCluster.PATIENCE);
+    while (!deadline.hasPassed()) {
       try {
         Timeline newest = Archive.open(home.resolve("archive")).newest();
         if (condition.test(newest)) {

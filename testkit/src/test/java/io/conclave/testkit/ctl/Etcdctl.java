@@ -2,6 +2,7 @@ package io.conclave.testkit.ctl;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -10,6 +11,7 @@ import io.conclave.ctl.process.Console;
 import io.conclave.programs.Program;
 import io.conclave.programs.TestProcess;
 import io.conclave.testkit.process.ProcessCluster;
+import io.conclave.waiting.Deadline;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -23,10 +25,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 
-/** Runs conclavectl in this JVM, or the machine's etcdctl. Output has one character per byte. */
+/** Runs conclavectl in this JVM, or the machine's etcdctl. */
 public final class Etcdctl {
   /** The exit status, standard output and standard error of a command. */
   public record Outcome(int status, String out, String err) {}
+
+  /** The exit status of a command, and both of its streams as a terminal shows them. */
+  public record Printed(int status, String output) {}
 
   /** A command of ours that runs on a thread. Interrupting the thread acts like a signal. */
   public static final class Running implements AutoCloseable {
@@ -49,10 +54,10 @@ public final class Etcdctl {
 
     /** Waits until the output contains the text. */
     public void awaitOutput(String text) throws InterruptedException {
-      long deadline = System.nanoTime() + ProcessCluster.PATIENCE.toNanos();
+      var deadline = Deadline.after(ProcessCluster.PATIENCE);
       for (boolean ended = false; !out().contains(text); Thread.sleep(5)) {
         assertFalse(ended, () -> "ended without printing " + text + ": " + out + err);
-        assertTrue(System.nanoTime() < deadline, () -> "did not print " + text + ": " + out + err);
+        deadline.check(() -> "did not print " + text + ": " + out + err);
         ended = status.isDone();
       }
     }
@@ -76,6 +81,35 @@ public final class Etcdctl {
 
   private Etcdctl() {}
 
+  /** Runs conclavectl on this thread, without input. */
+  public static Printed printed(Map<String, String> variables, List<String> words) {
+    var both = new ByteArrayOutputStream();
+    var stream = new PrintStream(both, true, UTF_8);
+    var console = new Console(InputStream.nullInputStream(), stream, stream, variables);
+    return new Printed(Conclavectl.run(words, console), both.toString(UTF_8));
+  }
+
+  /** Returns all that conclavectl prints. It must exit with the status. */
+  public static String expect(int status, String... words) {
+    Printed printed = printed(Map.of(), List.of(words));
+    assertEquals(status, printed.status(), printed::output);
+    return printed.output();
+  }
+
+  /** Runs conclavectl on this thread. Input and output are in UTF-8. */
+  public static Outcome withText(Map<String, String> variables, String input, List<String> words) {
+    var out = new ByteArrayOutputStream();
+    var err = new ByteArrayOutputStream();
+    var console =
+        new Console(
+            new ByteArrayInputStream(input.getBytes(UTF_8)),
+            new PrintStream(out, false, UTF_8),
+            new PrintStream(err, true, UTF_8),
+            variables);
+    return new Outcome(Conclavectl.run(words, console), out.toString(UTF_8), err.toString(UTF_8));
+  }
+
+  /** Runs conclavectl. Input and output have one character per byte. */
   public static Outcome ours(Map<String, String> variables, String input, List<String> words)
       throws Exception {
     try (var running =
@@ -84,6 +118,7 @@ public final class Etcdctl {
     }
   }
 
+  /** Runs etcdctl. Input and output have one character per byte. */
   public static Outcome real(Map<String, String> variables, String input, List<String> words)
       throws Exception {
     List<String> command = new ArrayList<>(List.of(Program.ETCDCTL.command()));

@@ -10,10 +10,12 @@ import io.conclave.junit.Member;
 import io.conclave.programs.TestProcess;
 import io.conclave.testkit.ctl.Etcdctl.Outcome;
 import io.conclave.testkit.ctl.Etcdctl.Running;
+import io.conclave.waiting.Deadline;
 import java.io.InputStream;
 import java.nio.channels.Channels;
 import java.nio.channels.Pipe;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -52,12 +54,12 @@ class LongRunningCommandsTest {
         renewal.awaitOutput("keepalived");
         try (Running waiter = start(at, "lock mutex");
             Running candidate = start(at, "elect board two")) {
-          long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
+          var deadline = Deadline.after(Duration.ofMinutes(1));
           while (watch.out().isEmpty()
               || interactive.out().isEmpty()
               || !run(at, "get mutex/ --prefix -w json").contains("\"count\":2")
               || !run(at, "get board/ --prefix").contains("two")) {
-            assertTrue(System.nanoTime() - deadline < 0, "the commands did not start");
+            deadline.check(() -> "the commands did not start");
             run(at, "put key early");
           }
           run(at, "put key before");

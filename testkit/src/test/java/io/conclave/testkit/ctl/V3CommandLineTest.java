@@ -22,6 +22,7 @@ import io.conclave.testkit.process.FreePorts;
 import io.conclave.testkit.process.LaunchCommand;
 import io.conclave.testkit.process.MemberProcess;
 import io.conclave.testkit.process.ProcessCluster;
+import io.conclave.waiting.Deadline;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.PipedInputStream;
@@ -152,9 +153,9 @@ class V3CommandLineTest {
     try (var watch =
         new Running(variables(), InputStream.nullInputStream(), words("watch news --forever"))) {
       for (String write : List.of("put", "set")) {
-        long deadline = System.nanoTime() + ProcessCluster.PATIENCE.toNanos();
+        var deadline = Deadline.after(ProcessCluster.PATIENCE);
         while (!watch.out().contains(write)) { // a watch prints nothing when it begins
-          assertTrue(System.nanoTime() < deadline, watch::out);
+          deadline.check(watch::out);
           run(write + " news " + write);
         }
       }
@@ -523,11 +524,10 @@ class V3CommandLineTest {
 
   /** Returns the diagnosis. Only a slow disk, which is reported for a minute, may delay it. */
   private static String awaitVerdict(String verdict, String endpoints) throws Exception {
-    long deadline = System.nanoTime() + ProcessCluster.PATIENCE.toNanos();
+    var deadline = Deadline.after(ProcessCluster.PATIENCE);
     String diagnosis = run("doctor", endpoints).out();
     while (!diagnosis.startsWith(verdict)) {
-      assertTrue(
-          diagnosis.contains("disk to spare") && System.nanoTime() - deadline < 0, diagnosis);
+      assertTrue(diagnosis.contains("disk to spare") && !deadline.hasPassed(), diagnosis);
       Thread.sleep(500);
       diagnosis = run("doctor", endpoints).out();
     }

@@ -13,6 +13,7 @@ import io.conclave.testkit.process.ProcessCluster;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
 import io.conclave.testkit.wire.WireResponse;
+import io.conclave.waiting.Deadline;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -159,11 +160,11 @@ class DifferingMemberTest {
    * Stops the member once it has a snapshot of its own with the key, and changes the value there.
    */
   private static void falsify(MemberProcess member) throws Exception {
-    long deadlineNanos = System.nanoTime() + ProcessCluster.PATIENCE.toNanos();
+    var deadline = Deadline.after(ProcessCluster.PATIENCE);
     for (int round = 0; round < 2; round++) {
       List<Path> before = snapshots(member);
       while (before.containsAll(snapshots(member))) {
-        assertTrue(System.nanoTime() - deadlineNanos < 0, () -> "no snapshot" + member.logTail());
+        deadline.check(() -> "no snapshot" + member.logTail());
         send(member, WireRequest.form("PUT", "/v2/keys/other", "value=v"));
       }
     }

@@ -8,6 +8,7 @@ import io.conclave.testkit.process.MemberProcess;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
 import io.conclave.testkit.wire.WireResponse;
+import io.conclave.waiting.Deadline;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -194,9 +195,9 @@ class DiskFullTest {
     Process pauser =
         new ProcessBuilder("sh", "-c", "read go && kill -STOP " + member.pid()).start();
     long enough = bytes(logs) + INSIDE_A_WRITE_BYTES;
-    long deadline = System.nanoTime() + ANSWER.toNanos();
+    var deadline = Deadline.after(ANSWER);
     while (bytes(logs) < enough) {
-      assertTrue(System.nanoTime() < deadline, member::logTail);
+      deadline.check(member::logTail);
       Thread.onSpinWait();
     }
     pauser.outputWriter().append("go\n").close();
@@ -236,9 +237,9 @@ class DiskFullTest {
 
   /** Makes keys until the member has noticed how full the disk is. */
   private void awaitStatus(int status) throws IOException {
-    long deadline = System.nanoTime() + REACTION.toNanos();
+    var deadline = Deadline.after(REACTION);
     for (int i = 0; put("try-" + status + "-" + i).head().status() != status; i++) {
-      assertTrue(System.nanoTime() < deadline, member::logTail);
+      deadline.check(member::logTail);
     }
   }
 

@@ -9,6 +9,7 @@ import io.conclave.testkit.process.MemberProcess;
 import io.conclave.testkit.process.ProcessCluster;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
+import io.conclave.waiting.Deadline;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -189,14 +190,14 @@ class ValueFileFaultsTest {
 
   /** Pauses the victim at a moment at which {@code phase} holds; false if it is missed. */
   private boolean pauseWhen(BooleanSupplier phase, BooleanSupplier missed) throws Exception {
-    long deadline = System.nanoTime() + ProcessCluster.PATIENCE.toNanos();
+    var deadline = Deadline.after(ProcessCluster.PATIENCE);
     while (!missed.getAsBoolean()) {
       // Starting the sender of the signal would take longer than some phases last.
       Process pauser =
           new ProcessBuilder("sh", "-c", "read go && kill -STOP " + victim.pid()).start();
       try {
         while (!phase.getAsBoolean() && !missed.getAsBoolean()) {
-          assertTrue(System.nanoTime() < deadline, victim::logTail);
+          deadline.check(victim::logTail);
           LockSupport.parkNanos(POLL_NANOS);
         }
         pauser.outputWriter().append("go\n").close();

@@ -8,9 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.conclave.programs.Program;
-import io.conclave.testkit.process.LaunchCommand;
-import io.conclave.testkit.process.MemberProcess;
+import io.conclave.testkit.process.RealEtcd;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
 import java.io.IOException;
@@ -150,8 +148,7 @@ final class DataFlagEffectsTest {
   @Tag("campaign")
   void theImportFlagsChooseBetweenEtcdsStores() throws Exception {
     String source;
-    try (var etcd =
-        MemberProcess.prepare(LaunchCommand.installed(Program.ETCD.path()), "etcd", home)) {
+    try (var etcd = RealEtcd.member("etcd", home)) {
       etcd.start(List.of("--enable-v2", "--heartbeat-interval=10", "--election-timeout=100"));
       etcd.awaitReady();
       // Both stores have the key /k, with the values "two" and "three".

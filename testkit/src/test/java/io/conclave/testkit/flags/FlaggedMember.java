@@ -7,12 +7,13 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.conclave.node.ManualTime;
 import io.conclave.node.RunningMember;
+import io.conclave.node.flags.StartRefused;
 import io.conclave.testkit.process.FreePorts;
-import io.conclave.testkit.process.Polling;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireHeader;
 import io.conclave.testkit.wire.WireRequest;
 import io.conclave.testkit.wire.WireResponse;
+import io.conclave.waiting.Deadline;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -23,20 +24,20 @@ import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 
 /** A member in this JVM that a test starts with flags and then observes as a client. */
-final class FlaggedMember implements AutoCloseable {
+public final class FlaggedMember implements AutoCloseable {
   private static final ObjectMapper JSON = new ObjectMapper();
 
-  private final ManualTime time = new ManualTime();
+  public final ManualTime time = new ManualTime();
   final Path data;
-  final URI client;
-  final URI peer;
+  public final URI client;
+  public final URI peer;
   private RunningMember running;
 
   FlaggedMember(Path home) throws IOException {
     this(home, "http");
   }
 
-  FlaggedMember(Path home, String scheme) throws IOException {
+  public FlaggedMember(Path home, String scheme) throws IOException {
     FreePorts ports = FreePorts.take();
     data = Files.createTempDirectory(home, "data");
     client = URI.create(scheme + "://" + ports.clientUrl().getAuthority());
@@ -49,7 +50,7 @@ final class FlaggedMember implements AutoCloseable {
   }
 
   /** Starts the member on its own directory and URLs, without waiting. */
-  FlaggedMember launch(String... flags) throws Exception {
+  public FlaggedMember launch(String... flags) throws StartRefused {
     Stream<String> own =
         Stream.of(
             "--data-dir=" + data,
@@ -60,7 +61,7 @@ final class FlaggedMember implements AutoCloseable {
     return launchWithOnly(Stream.concat(own, Stream.of(flags)).toArray(String[]::new));
   }
 
-  FlaggedMember launchWithOnly(String... flags) throws Exception {
+  FlaggedMember launchWithOnly(String... flags) throws StartRefused {
     running = time.start(List.of(flags));
     return this;
   }
@@ -68,6 +69,16 @@ final class FlaggedMember implements AutoCloseable {
   FlaggedMember awaitReady() throws Exception {
     running.awaitReady(PATIENCE);
     return this;
+  }
+
+  public RunningMember running() {
+    return running;
+  }
+
+  /** Ends the member without the orderly stop. */
+  public void kill() {
+    ManualTime.kill(running);
+    running.ended().toCompletableFuture().join();
   }
 
   /** Advances cluster time, which otherwise stands still. */
@@ -104,16 +115,8 @@ final class FlaggedMember implements AutoCloseable {
   }
 
   /** Polls until the fact holds. An exception fails the test. */
-  static void await(String what, Callable<Boolean> fact) throws Exception {
-    Polling.await(
-        () -> what,
-        () -> {
-          try {
-            return fact.call();
-          } catch (Exception failure) {
-            throw new AssertionError(what, failure);
-          }
-        });
+  static void await(String what, Callable<Boolean> fact) {
+    Deadline.after(PATIENCE).await(what, fact);
   }
 
   static void assertContains(String expected, Object actual) {

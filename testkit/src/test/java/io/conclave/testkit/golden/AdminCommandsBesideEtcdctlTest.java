@@ -1,23 +1,19 @@
 package io.conclave.testkit.golden;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.conclave.ctl.Conclavectl;
-import io.conclave.ctl.process.Console;
 import io.conclave.junit.ConclaveExtension;
 import io.conclave.node.RunningMember;
 import io.conclave.programs.Program;
 import io.conclave.programs.TestProcess;
+import io.conclave.testkit.ctl.Etcdctl;
+import io.conclave.testkit.ctl.Etcdctl.Outcome;
 import io.conclave.testkit.process.FreePorts;
 import io.conclave.testkit.process.ProcessCluster;
 import io.conclave.testkit.wire.Readiness;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -154,8 +150,6 @@ class AdminCommandsBesideEtcdctlTest {
   @RegisterExtension
   static final ConclaveExtension SERVER =
       ConclaveExtension.builder().withAdditionalArgs("--bcrypt-cost=4").build();
-
-  private record Outcome(int status, String out, String err) {}
 
   private interface Tool {
     Outcome run(List<String> words, String input) throws IOException, InterruptedException;
@@ -357,16 +351,7 @@ class AdminCommandsBesideEtcdctlTest {
   }
 
   private static Outcome ours(URI endpoint, List<String> words, String input) {
-    var out = new ByteArrayOutputStream();
-    var err = new ByteArrayOutputStream();
-    var console =
-        new Console(
-            new ByteArrayInputStream(input.getBytes(UTF_8)),
-            new PrintStream(out, false, UTF_8),
-            new PrintStream(err, true, UTF_8),
-            variables(endpoint, words));
-    int status = Conclavectl.run(words, console);
-    return new Outcome(status, out.toString(UTF_8), err.toString(UTF_8));
+    return Etcdctl.withText(variables(endpoint, words), input, words);
   }
 
   /** The timeouts are long for the sake of busy machines, unless the command has its own. */

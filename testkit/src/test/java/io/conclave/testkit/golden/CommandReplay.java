@@ -10,6 +10,7 @@ import io.conclave.testkit.golden.CommandRecording.Step;
 import io.conclave.testkit.golden.ReplayResult.Mismatch;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
+import io.conclave.waiting.Deadline;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -28,7 +29,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.BooleanSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -184,7 +184,7 @@ final class CommandReplay implements AutoCloseable {
     }
     // A member may still count the watch of a command that was just ended.
     long running = background.values().stream().filter(one -> one.process().isAlive()).count();
-    await("watches of ended commands to go", () -> watchers() <= running);
+    Deadline.after(PATIENCE).await("watches of ended commands to go", () -> watchers() <= running);
     int before = watchers();
     Background started = start(step, arguments, variables);
     if (!step.has("background")) {
@@ -192,10 +192,12 @@ final class CommandReplay implements AutoCloseable {
     }
     background.put(step.text("background"), started);
     if (step.has("waitFor") && step.text("waitFor").equals("watcher")) {
-      await("another watcher", () -> watchers() > before || !started.process().isAlive());
+      Deadline.after(PATIENCE)
+          .await("another watcher", () -> watchers() > before || !started.process().isAlive());
     } else if (step.has("waitFor")) {
       URI url = URI.create(placeholders.fill(step.text("waitFor")));
-      await(url + " to be ready", () -> ask(url, "/health").contains("true"));
+      Deadline.after(PATIENCE)
+          .await(url + " to be ready", () -> ask(url, "/health").contains("true"));
     }
     return Outcome.NOTHING;
   }
@@ -267,9 +269,9 @@ final class CommandReplay implements AutoCloseable {
   /** The next lines that it prints; fewer if it ends before. */
   private static String lines(Background from, Step step) throws Exception {
     int count = (int) step.number("lines", 1);
-    long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
+    var deadline = Deadline.after(PATIENCE);
     while (true) {
-      boolean last = !from.process().isAlive() || System.nanoTime() > deadlineNanos;
+      boolean last = !from.process().isAlive() || deadline.hasPassed();
       String unread = from.unread();
       int end = 0;
       for (int i = 0; i < count && unread.indexOf('\n', end) >= 0; i++) {
@@ -278,17 +280,6 @@ final class CommandReplay implements AutoCloseable {
       if (last || unread.substring(0, end).lines().count() == count) {
         from.read()[0] += end;
         return unread.substring(0, end);
-      }
-      Thread.sleep(POLL_MILLIS);
-    }
-  }
-
-  private static void await(String what, BooleanSupplier fact)
-      throws TimeoutException, InterruptedException {
-    long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
-    while (!fact.getAsBoolean()) {
-      if (System.nanoTime() > deadlineNanos) {
-        throw new TimeoutException("waited in vain for " + what);
       }
       Thread.sleep(POLL_MILLIS);
     }

@@ -1,18 +1,13 @@
 package io.conclave.testkit.golden;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.conclave.ctl.Conclavectl;
-import io.conclave.ctl.process.Console;
 import io.conclave.junit.ConclaveExtension;
 import io.conclave.programs.Needs;
 import io.conclave.programs.Program;
 import io.conclave.programs.TestProcess;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
+import io.conclave.testkit.ctl.Etcdctl;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -125,16 +120,9 @@ class EtcdctlBesideOursTest {
     if (words.contains("watch") || words.contains("exec-watch")) {
       return process(Path.of("../deploy/bin/conclavectl").toRealPath().toString(), words);
     }
-    var out = new ByteArrayOutputStream();
-    var err = new ByteArrayOutputStream();
-    var console =
-        new Console(
-            new ByteArrayInputStream(new byte[0]),
-            new PrintStream(out, false, UTF_8),
-            new PrintStream(err, true, UTF_8),
-            Map.of("ETCDCTL_ENDPOINTS", CLUSTER.member(0).clientEndpoint().toString()));
-    int status = Conclavectl.run(words, console);
-    return outcome(status, out.toString(UTF_8), err.toString(UTF_8));
+    var variables = Map.of("ETCDCTL_ENDPOINTS", CLUSTER.member(0).clientEndpoint().toString());
+    Etcdctl.Outcome ended = Etcdctl.withText(variables, "", words);
+    return outcome(ended.status(), ended.out(), ended.err());
   }
 
   private static Outcome process(String program, List<String> words)

@@ -9,6 +9,7 @@ import io.conclave.testkit.wire.WireHead;
 import io.conclave.testkit.wire.WireHeader;
 import io.conclave.testkit.wire.WireRequest;
 import io.conclave.testkit.wire.WireResponse;
+import io.conclave.waiting.Deadline;
 import java.io.IOException;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
@@ -187,17 +188,17 @@ final class GoldenPlayer implements AutoCloseable {
 
   /** Returns when the server has registered the watch, or has responded. */
   private void openWaiting(GoldenStep.Open step) throws IOException, InterruptedException {
-    long deadline = System.nanoTime() + TIMEOUT.toNanos();
+    var deadline = Deadline.after(TIMEOUT);
     // A watch that has just ended may still be counted.
     while (watchers() > open.values().stream().filter(body -> !body.hasHead()).count()
-        && System.nanoTime() < deadline) {
+        && !deadline.hasPassed()) {
       Thread.sleep(POLL_MILLIS);
     }
     long before = watchers();
     WireConnection connection = WireConnection.open(base(step.request()), TIMEOUT);
     open.put(step.connection(), new OpenBody(connection, step.request(), false));
     connection.send(wire(step.request()));
-    while (watchers() == before && !connection.hasResponse() && System.nanoTime() < deadline) {
+    while (watchers() == before && !connection.hasResponse() && !deadline.hasPassed()) {
       Thread.sleep(POLL_MILLIS);
     }
   }

@@ -4,6 +4,7 @@ import io.conclave.testkit.golden.ReplayResult.Mismatch;
 import io.conclave.testkit.wire.Readiness;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
+import io.conclave.waiting.Deadline;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -63,11 +64,11 @@ public final class GoldenReplay {
       for (GoldenStep step : file.steps()) {
         boolean differs = expected.reason(file.scenario(), step.number()).isPresent();
         Optional<GoldenPlayer.Played> played = play(player, step, differs);
-        long deadline = System.nanoTime() + STATISTICS_TIMEOUT.toNanos();
+        var deadline = Deadline.after(STATISTICS_TIMEOUT);
         while (!differs
             && readsStatistics(step)
             && !tally.differences(step, played).isEmpty()
-            && System.nanoTime() - deadline < 0) {
+            && !deadline.hasPassed()) {
           Thread.sleep(POLL_MILLIS);
           played = play(player, step, false);
         }
@@ -101,9 +102,9 @@ public final class GoldenReplay {
     try {
       long before = awaitReady(server);
       server.restart(kill);
-      long deadline = System.nanoTime() + READY_TIMEOUT.toNanos();
+      var deadline = Deadline.after(READY_TIMEOUT);
       // The index is 0 where authentication hides it.
-      while (awaitReady(server) == before && before > 0 && System.nanoTime() - deadline < 0) {
+      while (awaitReady(server) == before && before > 0 && !deadline.hasPassed()) {
         Thread.sleep(POLL_MILLIS);
       }
     } catch (TimeoutException e) {

@@ -57,7 +57,7 @@ class GoldenReplayTest {
   void overTlsTheSame(@TempDir Path home) throws Exception {
     Certificates certificates = Certificates.generate(home);
     certificates.use();
-    try (ServerUnderTest server = new InProcessServer().secured(certificates)) {
+    try (ServerUnderTest server = new InProcessServer(certificates)) {
       GoldenFile file = GoldenFile.read(RECORDINGS.resolve("e09-all-codes.jsonl"));
       var replay = new GoldenReplay(expected(), ignored(), Duration.ZERO);
       ReplayResult result = replay.replay(file, server);

@@ -1,11 +1,10 @@
 package io.conclave.testkit.golden;
 
-import io.conclave.node.ManualTime;
 import io.conclave.node.RunningMember;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.persistence.disk.DurableFiles;
+import io.conclave.testkit.flags.FlaggedMember;
 import io.conclave.testkit.process.Certificates;
-import io.conclave.testkit.process.FreePorts;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -14,7 +13,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 
 /**
  * Adapts an embedded member to the recordings of HTTP. Its TTLs advance only with their steps, and
@@ -24,18 +22,22 @@ final class InProcessServer implements ServerUnderTest {
   private static final String NAME = "golden";
 
   private final Path data = Files.createTempDirectory("in-process-member");
-  private final FreePorts ports = FreePorts.take();
+  private final FlaggedMember member;
+  private final List<String> tlsFlags;
   private List<String> arguments = List.of();
-  private final ManualTime time = new ManualTime();
-  private Optional<RunningMember> member = Optional.empty();
-  private Optional<Certificates> certificates = Optional.empty();
 
-  InProcessServer() throws IOException {}
+  InProcessServer() throws IOException {
+    this("http", List.of());
+  }
 
-  /** Makes it serve TLS on both ports; call it before the start. */
-  InProcessServer secured(Certificates by) {
-    certificates = Optional.of(by);
-    return this;
+  /** Prepares a member that serves TLS on both ports. */
+  InProcessServer(Certificates certificates) throws IOException {
+    this("https", certificates.flags());
+  }
+
+  private InProcessServer(String scheme, List<String> tlsFlags) throws IOException {
+    this.member = new FlaggedMember(data, scheme);
+    this.tlsFlags = tlsFlags;
   }
 
   @Override
@@ -43,55 +45,54 @@ final class InProcessServer implements ServerUnderTest {
     this.arguments = List.copyOf(arguments);
     List<String> flags = new ArrayList<>();
     flags.addAll(List.of("--name", NAME));
-    flags.addAll(List.of("--data-dir", data.toString()));
-    flags.addAll(List.of("--listen-client-urls", clientUrl().toString()));
-    flags.addAll(List.of("--advertise-client-urls", clientUrl().toString()));
-    flags.addAll(List.of("--listen-peer-urls", peerUrl().toString()));
-    flags.addAll(List.of("--initial-advertise-peer-urls", peerUrl().toString()));
     flags.addAll(List.of("--initial-cluster", NAME + "=" + peerUrl()));
     flags.add("--bcrypt-cost=4");
-    certificates.map(Certificates::flags).ifPresent(flags::addAll);
+    flags.addAll(tlsFlags);
     flags.addAll(arguments);
     try {
-      member = Optional.of(time.start(flags));
+      member.launch(flags.toArray(String[]::new));
     } catch (StartRefused e) {
       throw new IOException("the member does not start", e);
     }
   }
 
   RunningMember running() {
-    return member.orElseThrow();
+    return member.running();
   }
 
   @Override
   public URI clientUrl() {
-    return withScheme(ports.clientUrl());
+    return member.client;
   }
 
   @Override
   public URI peerUrl() {
-    return withScheme(ports.peerUrl());
+    return member.peer;
   }
 
   @Override
   public void restart(boolean kill) throws IOException {
-    stop(kill);
+    if (kill) {
+      member.kill();
+    } else {
+      member.close();
+    }
     start(arguments);
   }
 
   @Override
   public Instant now() {
-    return time.now();
+    return member.time.now();
   }
 
   @Override
   public void sleep(Duration length) throws InterruptedException {
-    time.advanceAndExpire(running(), length);
+    member.time.advanceAndExpire(running(), length);
   }
 
   @Override
   public void elapse(Duration length) {
-    time.advance(length);
+    member.time.advance(length);
   }
 
   /** Does nothing, because a stopped member shows up as failing requests. */
@@ -105,16 +106,7 @@ final class InProcessServer implements ServerUnderTest {
 
   @Override
   public void close() throws IOException {
-    stop(false);
+    member.close();
     DurableFiles.deleteTree(data);
-  }
-
-  private void stop(boolean kill) {
-    member.ifPresent(kill ? ManualTime::kill : RunningMember::close);
-    member.ifPresent(running -> running.ended().toCompletableFuture().join()); // it may still write
-  }
-
-  private URI withScheme(URI plain) {
-    return certificates.isEmpty() ? plain : URI.create("https://" + plain.getAuthority());
   }
 }

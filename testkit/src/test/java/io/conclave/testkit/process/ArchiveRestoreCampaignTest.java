@@ -371,7 +371,7 @@ class ArchiveRestoreCampaignTest {
   }
 
   private static LaunchCommand command(boolean isEtcd) throws IOException {
-    return isEtcd ? LaunchCommand.installed(Program.ETCD.path()) : LaunchCommand.member();
+    return isEtcd ? RealEtcd.command() : LaunchCommand.member();
   }
 
   private static GrpcClient connect(MemberProcess member) throws IOException {

@@ -3,6 +3,7 @@ package io.conclave.testkit.process;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.conclave.waiting.Deadline;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -11,6 +12,7 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.net.http.WebSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -57,9 +59,9 @@ final class Browser implements AutoCloseable {
             .redirectOutput(profile.resolve("log").toFile())
             .start();
     Path port = profile.resolve("DevToolsActivePort");
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
+    var deadline = Deadline.after(Duration.ofSeconds(PATIENCE_SECONDS));
     while (!Files.exists(port) || Files.readAllLines(port).size() < 2) {
-      if (!process.isAlive() || System.nanoTime() > deadline) {
+      if (!process.isAlive() || deadline.hasPassed()) {
         close();
         throw new IOException("no browser: " + Files.readString(profile.resolve("log")));
       }
@@ -77,8 +79,8 @@ final class Browser implements AutoCloseable {
   /** Returns the id of the first page, which Chromium opens only after it has begun to listen. */
   private String awaitPage(String base) throws Exception {
     HttpRequest list = HttpRequest.newBuilder(URI.create("http://" + base + "/json/list")).build();
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
-    while (System.nanoTime() < deadline) {
+    var deadline = Deadline.after(Duration.ofSeconds(PATIENCE_SECONDS));
+    while (!deadline.hasPassed()) {
       for (JsonNode target : JSON.readTree(client.send(list, BodyHandlers.ofString()).body())) {
         if (target.path("type").asText().equals("page")) {
           return target.path("id").asText();
@@ -121,9 +123,9 @@ final class Browser implements AutoCloseable {
 
   /** Waits until the script yields true. */
   void await(String script) throws Exception {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
+    var deadline = Deadline.after(Duration.ofSeconds(PATIENCE_SECONDS));
     while (!tryToAsk("Boolean(" + script + ")").equals(Optional.of("true"))) {
-      if (System.nanoTime() > deadline) {
+      if (deadline.hasPassed()) {
         throw new AssertionError(script + " does not come true; " + ask("document.body.innerText"));
       }
       TimeUnit.MILLISECONDS.sleep(50);

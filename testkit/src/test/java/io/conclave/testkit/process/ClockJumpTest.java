@@ -4,12 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.abort;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.conclave.ctl.Conclavectl;
-import io.conclave.ctl.process.Console;
-import java.io.ByteArrayOutputStream;
+import io.conclave.testkit.ctl.Etcdctl;
+import io.conclave.waiting.Deadline;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.PrintStream;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -96,13 +93,8 @@ final class ClockJumpTest {
    * second.
    */
   private static void awaitDiagnosis(MemberProcess member, String words) throws Exception {
-    var out = new ByteArrayOutputStream();
-    var printed = new PrintStream(out);
-    var console = new Console(InputStream.nullInputStream(), printed, printed, Map.of());
-    while (!out.toString().contains(words)) {
-      Thread.sleep(50);
-      String endpoint = member.clientUrl().toString();
-      Conclavectl.run(List.of("--endpoints", endpoint, "doctor"), console);
-    }
+    List<String> doctor = List.of("--endpoints", member.clientUrl().toString(), "doctor");
+    Deadline.after(ProcessCluster.PATIENCE)
+        .await(words, () -> Etcdctl.printed(Map.of(), doctor).output().contains(words));
   }
 }

@@ -5,16 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.conclave.ctl.Conclavectl;
-import io.conclave.ctl.process.Console;
 import io.conclave.loopback.FreePort;
 import io.conclave.programs.Needs;
 import io.conclave.programs.Program;
 import io.conclave.programs.TestProcess;
-import java.io.ByteArrayOutputStream;
+import io.conclave.testkit.ctl.Etcdctl;
+import io.conclave.testkit.ctl.Etcdctl.Printed;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -51,8 +48,6 @@ final class CommandLineTest {
   @TempDir private static Path home;
   private static ProcessCluster cluster;
   private final List<Process> started = new ArrayList<>();
-
-  private record Outcome(int status, String output) {}
 
   /** Without the packaged jars, the launcher would start a build within this one. */
   static boolean isPackaged() {
@@ -215,7 +210,7 @@ final class CommandLineTest {
     cluster.awaitFact(
         "all to be well",
         () -> {
-          Outcome well = ask(member, "doctor");
+          Printed well = ask(member, "doctor");
           return well.output().contains("\nthe disk of ") // it may really be slow
               || (well.status() == 0
                   && well.output()
@@ -223,14 +218,14 @@ final class CommandLineTest {
                           "Healthy: 3 of 3 members reachable, 1 may fail.\n"
                               + "(note: .* etcd 2's conventions.*\n)+"));
         });
-    var latest = new AtomicReference<Outcome>();
+    var latest = new AtomicReference<Printed>();
     cluster.awaitFact(
         "a diagnosis during which no sync hangs",
         () -> {
           latest.set(ask(member + "," + nobody, "doctor"));
           return !latest.get().output().contains("hung disk");
         });
-    Outcome dead = latest.get();
+    Printed dead = latest.get();
     assertEquals(5, dead.status());
     List<String> said =
         dead.output()
@@ -241,7 +236,7 @@ final class CommandLineTest {
     assertTrue(said.getFirst().startsWith("Needs attention: 3 of 3"), dead::output);
     assertTrue(said.getLast().startsWith("the endpoint " + nobody), dead::output);
     assertTrue(said.getLast().contains("remove it from --endpoints"), dead::output);
-    Outcome silence = ask(nobody, "doctor");
+    Printed silence = ask(nobody, "doctor");
     assertEquals(5, silence.status());
     assertEquals(1, silence.output().lines().count(), silence::output);
   }
@@ -250,7 +245,7 @@ final class CommandLineTest {
   void whatAFaultNeedsIsCollectedWithoutValues() throws Exception {
     Path file = home.resolve("report.zip");
     Keys.of(cluster.member(1)).set("hidden-name", "hidden-value");
-    Outcome outcome = ask(cluster.member(1).clientUrl().toString(), "debug", file.toString());
+    Printed outcome = ask(cluster.member(1).clientUrl().toString(), "debug", file.toString());
     assertEquals(0, outcome.status(), outcome.output());
     List<String> names = new ArrayList<>();
     try (var zip = new ZipInputStream(Files.newInputStream(file))) {
@@ -270,7 +265,7 @@ final class CommandLineTest {
     cluster.awaitFact(
         "one leader and two followers",
         () -> {
-          Outcome top = ask(member, "top", "--count", "1");
+          Printed top = ask(member, "top", "--count", "1");
           return top.status() == 0
               && top.output().contains(" of 2048M (0 %). Keys in memory: ")
               && top.output().split("\n127.0.0.1 ").length == 4
@@ -295,7 +290,7 @@ final class CommandLineTest {
     String member = cluster.member(1).clientUrl().toString();
     Path file = home.resolve("keys.backup");
     assertTrue(ask(member, "backup", file.toString()).output().startsWith("saved "));
-    Outcome again = ask(member, "backup", file.toString());
+    Printed again = ask(member, "backup", file.toString());
     assertTrue(again.output().contains("in place of an older backup"), again::output);
     Files.writeString(file, "a letter");
     assertEquals(1, ask(member, "backup", file.toString()).status());
@@ -342,15 +337,12 @@ final class CommandLineTest {
     }
   }
 
-  private static Outcome ask(String endpoints, String... words) {
-    var out = new ByteArrayOutputStream();
-    var printed = new PrintStream(out, true, UTF_8);
+  private static Printed ask(String endpoints, String... words) {
     Map<String, String> variables = Map.of("ETCDCTL_ENDPOINTS", endpoints);
     List<String> all = new ArrayList<>(PATIENT);
     all.addAll(List.of("--total-timeout", "120s"));
     all.addAll(List.of(words));
-    var console = new Console(InputStream.nullInputStream(), printed, printed, variables);
-    return new Outcome(Conclavectl.run(all, console), out.toString(UTF_8));
+    return Etcdctl.printed(variables, all);
   }
 
   private Process start(Path output, MemberProcess member, String... words) throws IOException {

@@ -1,21 +1,17 @@
 package io.conclave.testkit.process;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.conclave.ctl.Conclavectl;
-import io.conclave.ctl.process.Console;
 import io.conclave.junit.ConclaveExtension;
+import io.conclave.testkit.ctl.Etcdctl;
+import io.conclave.testkit.ctl.Etcdctl.Printed;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.PrintStream;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
@@ -125,7 +121,7 @@ class DiskUsageTest {
     assertTrue(gone.get("history_bytes").asLong() > 20_000);
     assertTrue(ctl(128, "du", "--limit=0").contains("--limit must be"));
 
-    Polling.await(() -> "the finding", () -> run("doctor").output.contains("of the quota"));
+    Polling.await(() -> "the finding", () -> run("doctor").output().contains("of the quota"));
     String finding = "the largest prefix is /registry/events/, with 8 keys and 94 % of the live";
     assertTrue(ctl(5, "doctor").contains(finding));
     WireRequest open = WireRequest.get("/v2/stats/cluster");
@@ -177,20 +173,15 @@ class DiskUsageTest {
   }
 
   private String ctl(int status, String... words) {
-    Outcome outcome = run(words);
-    assertEquals(status, outcome.status, outcome.output);
-    return outcome.output;
+    Printed outcome = run(words);
+    assertEquals(status, outcome.status(), outcome.output());
+    return outcome.output();
   }
 
-  private record Outcome(int status, String output) {}
-
-  private Outcome run(String... words) {
-    var out = new ByteArrayOutputStream();
-    var printed = new PrintStream(out, true, UTF_8);
+  private Printed run(String... words) {
     List<String> all =
         new ArrayList<>(List.of("--endpoints=" + member, "--timeout=60s", "--total-timeout=120s"));
     all.addAll(List.of(words));
-    var console = new Console(InputStream.nullInputStream(), printed, printed, Map.of());
-    return new Outcome(Conclavectl.run(all, console), out.toString(UTF_8));
+    return Etcdctl.printed(Map.of(), all);
   }
 }

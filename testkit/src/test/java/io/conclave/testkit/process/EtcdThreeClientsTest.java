@@ -11,6 +11,7 @@ import io.conclave.junit.ConclaveExtension;
 import io.conclave.programs.Needs;
 import io.conclave.programs.Program;
 import io.conclave.programs.TestProcess;
+import io.conclave.waiting.Deadline;
 import io.etcd.jetcd.Auth;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
@@ -198,8 +199,8 @@ class EtcdThreeClientsTest {
       String id = member.split(",")[0];
       String told = "";
       // A leader abandons a transfer after an election timeout, which a stall can exceed.
-      long deadline = System.nanoTime() + ProcessCluster.PATIENCE.toNanos();
-      while (!told.startsWith("Leadership") && System.nanoTime() - deadline < 0) {
+      var deadline = Deadline.after(ProcessCluster.PATIENCE);
+      while (!told.startsWith("Leadership") && !deadline.hasPassed()) {
         Process move = etcdctl("--endpoints", String.join(",", urls()), "move-leader", id);
         told = move.inputReader().lines().collect(Collectors.joining("\n"));
       }

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.waiting.Deadline;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -73,8 +74,8 @@ class FullFollowerTest {
                 .POST(HttpRequest.BodyPublishers.ofString(body.toString()))
                 .build();
         var response = client.send(request, HttpResponse.BodyHandlers.ofString());
-        long deadlineNanos = System.nanoTime() + ProcessCluster.PATIENCE.toNanos();
-        while (response.statusCode() != 200 && System.nanoTime() - deadlineNanos < 0) {
+        var deadline = Deadline.after(ProcessCluster.PATIENCE);
+        while (response.statusCode() != 200 && !deadline.hasPassed()) {
           Thread.sleep(RETRY_MILLIS); // a busy member may refuse a write or time out
           response = client.send(request, HttpResponse.BodyHandlers.ofString());
         }

@@ -1,9 +1,9 @@
 package io.conclave.testkit.process;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.conclave.waiting.Deadline;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;
@@ -67,10 +67,10 @@ class KeepAliveTest {
   private void assertProbed(URI url, byte[] first) throws Exception {
     try (Socket client = new Socket(url.getHost(), url.getPort())) {
       client.getOutputStream().write(first);
-      long deadline = System.nanoTime() + ProcessCluster.PATIENCE.toNanos();
+      var deadline = Deadline.after(ProcessCluster.PATIENCE);
       while (!isProbedSoon(timer(url.getPort(), client.getLocalPort()))) {
         member.requireAlive();
-        assertTrue(System.nanoTime() < deadline, "not probed: a connection to " + url);
+        deadline.check(() -> "not probed: a connection to " + url);
         LockSupport.parkNanos(PAUSE_NANOS);
       }
     }

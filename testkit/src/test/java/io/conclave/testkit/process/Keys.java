@@ -5,6 +5,7 @@ import io.conclave.junit.Member;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
 import io.conclave.testkit.wire.WireResponse;
+import io.conclave.waiting.Deadline;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.URI;
@@ -48,11 +49,11 @@ record Keys(URI url, Supplier<String> logTail, Duration timeout) {
 
   /** Retries while an election outlasts the request timeout, so the request must be idempotent. */
   private WireResponse answered(WireRequest request) throws IOException {
-    long deadline = System.nanoTime() + timeout.toNanos();
+    var deadline = Deadline.after(timeout);
     while (true) {
       WireResponse response = WireConnection.exchange(url, request, timeout);
       boolean isLate = response.body().utf8().contains("request timed out");
-      if (!isLate || System.nanoTime() > deadline) {
+      if (!isLate || deadline.hasPassed()) {
         return response;
       }
     }

@@ -19,7 +19,6 @@ import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.lease.Lease;
 import io.conclave.keyspace.state.KeySpace;
-import io.conclave.programs.Program;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -67,7 +66,7 @@ class KilledEtcdTest {
   @MethodSource("seeds")
   void theImportHasWhatEtcdServed(long seed) throws Exception {
     String chosen = System.getProperty("etcd", "");
-    var command = LaunchCommand.installed(chosen.isEmpty() ? Program.ETCD.path() : Path.of(chosen));
+    var command = chosen.isEmpty() ? RealEtcd.command() : LaunchCommand.installed(Path.of(chosen));
     boolean restarts = seed % 2 == 0;
     try (var etcd = MemberProcess.prepare(command, SETTINGS, "etcd", home)) {
       start(etcd);

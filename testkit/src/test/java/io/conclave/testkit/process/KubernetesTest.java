@@ -10,6 +10,7 @@ import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import io.conclave.net.tls.TlsFiles;
 import io.conclave.programs.Needs;
 import io.conclave.programs.Program;
+import io.conclave.waiting.Deadline;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -272,10 +273,10 @@ final class KubernetesTest {
   }
 
   private void await(MemberProcess process, URI url) throws InterruptedException {
-    long deadlineNanos = System.nanoTime() + ProcessCluster.PATIENCE.toNanos();
+    var deadline = Deadline.after(ProcessCluster.PATIENCE);
     while (!respondsWithSuccess(url)) {
       process.requireAlive();
-      assertTrue(System.nanoTime() - deadlineNanos < 0, () -> url + " fails" + logs());
+      deadline.check(() -> url + " fails" + logs());
       Thread.sleep(100);
     }
   }

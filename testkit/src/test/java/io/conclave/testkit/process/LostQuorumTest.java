@@ -5,21 +5,16 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.conclave.ctl.Conclavectl;
-import io.conclave.ctl.process.Console;
 import io.conclave.persistence.disk.DurableFiles;
+import io.conclave.testkit.ctl.Etcdctl;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.PrintStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
@@ -64,7 +59,8 @@ class LostQuorumTest {
     long index = index(survivor, "before");
     Path backup = home.resolve("backup");
     String endpoint = survivor.clientUrl().toString();
-    command(
+    Etcdctl.expect(
+        0,
         "--endpoints",
         endpoint,
         "--timeout=60s",
@@ -81,7 +77,7 @@ class LostQuorumTest {
             .resolve(
                 "member/snapshots/000000000000000a-0000000000000001-000000000000000a.snapshot");
     Files.writeString(damaged, "not what it was");
-    command("backup", "--data-dir", data, "--backup-dir", copy.toString());
+    Etcdctl.expect(0, "backup", "--data-dir", data, "--backup-dir", copy.toString());
     Files.delete(damaged);
     for (int number = 0; number < WRITES; number++) {
       Keys.of(survivor).set("acknowledged-" + number, "x");
@@ -146,13 +142,6 @@ class LostQuorumTest {
     lost.start(newest, "--force-new-cluster");
     newest.awaitReady();
     assertEquals(Optional.of("infra2"), Keys.of(newest).quorumGet("copied"));
-  }
-
-  private static void command(String... words) {
-    var err = new ByteArrayOutputStream();
-    var console =
-        new Console(InputStream.nullInputStream(), System.out, new PrintStream(err), Map.of());
-    assertEquals(0, Conclavectl.run(List.of(words), console), err::toString);
   }
 
   private void goOnWith(MemberProcess survivor) throws Exception {

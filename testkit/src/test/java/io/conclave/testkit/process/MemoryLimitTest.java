@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
 import io.conclave.testkit.wire.WireResponse;
+import io.conclave.waiting.Deadline;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -126,9 +127,9 @@ class MemoryLimitTest {
     } finally {
       readers.forEach(WireConnection::close);
     }
-    long deadlineNanos = System.nanoTime() + ProcessCluster.PATIENCE.toNanos();
+    var deadline = Deadline.after(ProcessCluster.PATIENCE);
     while (!keys.holds("large", large(7))) {
-      assertTrue(System.nanoTime() < deadlineNanos, "no room for a large answer");
+      deadline.check(() -> "no room for a large answer");
       member.requireAlive();
     }
     restart();

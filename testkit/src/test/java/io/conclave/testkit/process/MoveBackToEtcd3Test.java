@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.conclave.programs.Needs;
 import io.conclave.programs.Program;
 import io.conclave.programs.TestProcess;
+import io.conclave.testkit.ctl.Etcdctl;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -37,9 +38,8 @@ class MoveBackToEtcd3Test {
 
   @Test
   void etcdServesTheSameAndGoesOn() throws Exception {
-    LaunchCommand theirs = LaunchCommand.installed(Program.ETCD.path());
     try (MemberProcess ours = MemberProcess.prepare(LaunchCommand.member(), "m", home("ours"));
-        MemberProcess etcd = MemberProcess.prepare(theirs, "m", home("etcd"))) {
+        MemberProcess etcd = RealEtcd.member("m", home("etcd"))) {
       start(ours, "--v3=on");
       fill();
       long revision = revision();
@@ -47,7 +47,8 @@ class MoveBackToEtcd3Test {
       ours.terminate();
 
       String output =
-          MoveFromEtcdTest.command(
+          Etcdctl.expect(
+              0,
               "backup",
               "--for-etcd=3",
               "--data-dir=" + ours.dataDirectory(),
@@ -99,7 +100,8 @@ class MoveBackToEtcd3Test {
     etcdctl("user", "grant-role", "reader", "readers");
     Keys.of(server).set("v2", "2");
     // A directory takes a revision without changing a key.
-    MoveFromEtcdTest.command(
+    Etcdctl.expect(
+        0,
         "--endpoints=" + server.clientUrl(),
         "--timeout=60s",
         "--total-timeout=60s",

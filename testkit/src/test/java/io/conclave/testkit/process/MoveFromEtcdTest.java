@@ -1,20 +1,13 @@
 package io.conclave.testkit.process;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.conclave.ctl.Conclavectl;
-import io.conclave.ctl.process.Console;
 import io.conclave.junit.ConclaveCluster;
-import java.io.ByteArrayOutputStream;
+import io.conclave.testkit.ctl.Etcdctl;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.zip.ZipEntry;
@@ -39,7 +32,8 @@ class MoveFromEtcdTest {
   void thereAndBack() throws Exception {
     unpack(SAMPLE);
     Path moved = home.resolve("moved");
-    String taken = command("backup", "--data-dir", home.resolve("m1").toString(), to(moved));
+    String taken =
+        Etcdctl.expect(0, "backup", "--data-dir", home.resolve("m1").toString(), to(moved));
     assertTrue(taken.contains("28 keys, 5 with a TTL"), taken);
     Path back = home.resolve("back");
     try (ProcessCluster cluster =
@@ -49,11 +43,12 @@ class MoveFromEtcdTest {
       Keys.of(member).set("new", "1");
       String endpoint = member.clientUrl().toString();
       String compared =
-          command("--timeout=60s", "--total-timeout=60s", "compare", endpoint, endpoint);
+          Etcdctl.expect(0, "--timeout=60s", "--total-timeout=60s", "compare", endpoint, endpoint);
       assertTrue(compared.startsWith("the same: "), compared);
       member.terminate();
       String data = member.dataDirectory().toString();
-      String written = command("backup", "--for-etcd", "2.3", "--data-dir", data, to(back));
+      String written =
+          Etcdctl.expect(0, "backup", "--for-etcd", "2.3", "--data-dir", data, to(back));
       assertTrue(written.contains("etcd --name infra1 --data-dir " + back), written);
     }
     try (var again =
@@ -67,36 +62,22 @@ class MoveFromEtcdTest {
     unpack(V3_SAMPLES);
     Path moved = home.resolve("moved");
     String etcd = "--data-dir=" + home.resolve("auth");
-    String whole = command("backup", etcd, to(home.resolve("whole")));
+    String whole = Etcdctl.expect(0, "backup", etcd, to(home.resolve("whole")));
     assertTrue(
         whole.contains("authentication on. A new cluster continues from this revision"), whole);
     String file =
-        command("backup", "--data-dir=" + home.resolve("snapshot.db"), to(home.resolve("saved")));
+        Etcdctl.expect(
+            0, "backup", "--data-dir=" + home.resolve("snapshot.db"), to(home.resolve("saved")));
     assertTrue(file.contains("62 keys at revision 63"), file);
-    String taken = command("backup", "--drop-v3-data", etcd, to(moved));
+    String taken = Etcdctl.expect(0, "backup", "--drop-v3-data", etcd, to(moved));
     assertTrue(taken.contains("every client may read and write"), taken);
-    String misplaced = command(1, "backup", "--drop-v3-data", home.resolve("file").toString());
+    String misplaced =
+        Etcdctl.expect(1, "backup", "--drop-v3-data", home.resolve("file").toString());
     assertTrue(misplaced.contains("applies only to the --data-dir of an etcd"), misplaced);
   }
 
   private static String to(Path directory) {
     return "--backup-dir=" + directory;
-  }
-
-  static String command(String... words) {
-    return command(0, words);
-  }
-
-  private static String command(int status, String... words) {
-    var out = new ByteArrayOutputStream();
-    var console =
-        new Console(
-            InputStream.nullInputStream(),
-            new PrintStream(out, true, UTF_8),
-            new PrintStream(out, true, UTF_8),
-            Map.of());
-    assertEquals(status, Conclavectl.run(List.of(words), console), () -> out.toString(UTF_8));
-    return out.toString(UTF_8);
   }
 
   private void unpack(Path archive) throws IOException {

@@ -2,6 +2,7 @@ package io.conclave.testkit.process;
 
 import io.conclave.persistence.disk.DurableFiles;
 import io.conclave.testkit.golden.ServerUnderTest;
+import io.conclave.waiting.Deadline;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -51,10 +52,8 @@ public final class ReplayedMember implements ServerUnderTest {
     long startsBefore = completedStarts();
     member.start(arguments);
     // Other programs do not log this line.
-    long deadline = System.nanoTime() + ProcessCluster.PATIENCE.toNanos();
-    while (startsBefore > 0
-        && completedStarts() == startsBefore
-        && System.nanoTime() - deadline < 0) {
+    var deadline = Deadline.after(ProcessCluster.PATIENCE);
+    while (startsBefore > 0 && completedStarts() == startsBefore && !deadline.hasPassed()) {
       member.requireAlive();
       Thread.sleep(20);
     }

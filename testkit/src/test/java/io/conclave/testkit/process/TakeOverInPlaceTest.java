@@ -33,7 +33,7 @@ class TakeOverInPlaceTest {
 
   @Test
   void aMemberWithAnOlderLogReceivesTheAcknowledgedWrites() throws Exception {
-    try (var etcd = ProcessCluster.prepare(LaunchCommand.installed(Program.ETCD.path()), 3, home)) {
+    try (var etcd = RealEtcd.cluster(3, home)) {
       etcd.form("--enable-v2");
       etcdctl(etcd.member(1), "put", "early", "1");
       etcd.member(1).terminate();
@@ -68,7 +68,7 @@ class TakeOverInPlaceTest {
   @Test
   void aMemberWhoseSourceIsLostSaysSoAndFollowsAnother() throws Exception {
     // Two of five members elect no leader, so the first one cannot receive the data of the second.
-    try (var etcd = ProcessCluster.prepare(LaunchCommand.installed(Program.ETCD.path()), 5, home)) {
+    try (var etcd = RealEtcd.cluster(5, home)) {
       etcd.form("--enable-v2");
       for (int i = 1; i <= 2; i++) {
         etcd.member(i).terminate();
@@ -106,7 +106,7 @@ class TakeOverInPlaceTest {
 
   @Test
   void aDamagedMemberWithALongerLogReceivesTheMajoritysData() throws Exception {
-    try (var etcd = ProcessCluster.prepare(LaunchCommand.installed(Program.ETCD.path()), 3, home)) {
+    try (var etcd = RealEtcd.cluster(3, home)) {
       etcd.form("--enable-v2");
       etcdctl(etcd.member(1), "put", "balance", "amount=100");
       etcd.member(1).terminate();
@@ -135,8 +135,7 @@ class TakeOverInPlaceTest {
 
   @Test
   void theStartWaitsForAnEtcdThatKeepsWriting() throws Exception {
-    try (var cluster =
-        ProcessCluster.prepare(LaunchCommand.installed(Program.ETCD.path()), 1, home)) {
+    try (var cluster = RealEtcd.cluster(1, home)) {
       cluster.form("--enable-v2", "--backend-batch-limit=1");
       MemberProcess etcd = cluster.member(1);
       var client = new RandomEtcdClient(etcd.clientUrl(), 0, false);

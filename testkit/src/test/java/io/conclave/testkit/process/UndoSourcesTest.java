@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.ctl.archive.read.Archive;
 import io.conclave.junit.ConclaveCluster;
-import io.conclave.programs.Program;
 import io.conclave.testkit.ctl.Etcdctl;
 import io.conclave.testkit.ctl.SideBySide;
 import java.io.IOException;
@@ -217,10 +216,7 @@ class UndoSourcesTest {
 
   private MemberProcess etcd(String name) throws Exception {
     var etcd =
-        MemberProcess.prepare(
-            LaunchCommand.installed(Program.ETCD.path()),
-            name,
-            Files.createDirectory(home.resolve(name)));
+        MemberProcess.prepare(RealEtcd.command(), name, Files.createDirectory(home.resolve(name)));
     etcd.start(
         List.of(
             "--enable-v2",

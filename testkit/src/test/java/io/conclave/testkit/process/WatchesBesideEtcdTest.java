@@ -3,7 +3,6 @@ package io.conclave.testkit.process;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.conclave.junit.ConclaveCluster;
-import io.conclave.programs.Program;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.net.URI;
@@ -155,9 +154,8 @@ class WatchesBesideEtcdTest {
 
   @Test
   void bothTellTheSame() throws Exception {
-    LaunchCommand theirs = LaunchCommand.installed(Program.ETCD.path());
     try (var ours = ConclaveCluster.builder().withAdditionalArgs("--v3=on").start();
-        MemberProcess etcd = MemberProcess.prepare(theirs, "etcd", home)) {
+        MemberProcess etcd = RealEtcd.member("etcd", home)) {
       etcd.start(List.of("--enable-v2")); // by which it tells that it is ready
       etcd.awaitReady();
       Told byOurs = new Told(ours.member(0).clientEndpoint());

@@ -7,6 +7,7 @@ import io.conclave.testkit.torture.PeerRelay.Stream;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
 import io.conclave.testkit.wire.WireResponse;
+import io.conclave.waiting.Deadline;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
@@ -108,8 +109,8 @@ class ForgottenConnectionsTest {
   }
 
   private static boolean comesTrue(Callable<Boolean> fact) throws Exception {
-    long deadline = System.nanoTime() + PATIENCE.toNanos();
-    while (System.nanoTime() < deadline) {
+    var deadline = Deadline.after(PATIENCE);
+    while (!deadline.hasPassed()) {
       try {
         if (fact.call()) {
           return true;

@@ -1,13 +1,13 @@
 package io.conclave.ctl.archive;
 
+import static io.conclave.ctl.CtlOutput.assertContains;
+import static io.conclave.ctl.CtlOutput.run;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.conclave.ctl.Conclavectl;
 import io.conclave.ctl.archive.copy.Copier;
 import io.conclave.ctl.archive.copy.CopyState;
 import io.conclave.ctl.archive.format.BaseInfo;
@@ -26,14 +26,10 @@ import io.conclave.ctl.archive.read.Timeline;
 import io.conclave.ctl.archive.replay.ArchiveCheck;
 import io.conclave.ctl.archive.store.StoreOptions;
 import io.conclave.ctl.archive.write.ArchiveWriter;
-import io.conclave.ctl.process.Console;
 import io.conclave.etcd.Samples;
 import io.conclave.net.grpc.Change;
 import io.conclave.net.grpc.KeyValue;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -41,7 +37,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -409,19 +404,5 @@ final class SharedCopyTest {
 
   private String restored() throws IOException {
     return Files.readString(home.resolve("out.db"), ISO_8859_1);
-  }
-
-  private static String run(int status, String... words) {
-    var output = new ByteArrayOutputStream();
-    var out = new PrintStream(output, true, UTF_8);
-    var console = new Console(InputStream.nullInputStream(), out, out, Map.of());
-    assertEquals(status, Conclavectl.run(List.of(words), console), () -> output.toString(UTF_8));
-    return output.toString(UTF_8);
-  }
-
-  private static void assertContains(String output, String... parts) {
-    for (String part : parts) {
-      assertTrue(output.contains(part), output);
-    }
   }
 }

@@ -4,18 +4,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.sun.net.httpserver.HttpServer;
-import io.conclave.ctl.Conclavectl;
-import io.conclave.ctl.process.Console;
+import io.conclave.ctl.CtlOutput;
 import io.conclave.diagnosis.Diagnosis;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.PrintStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -62,13 +57,9 @@ final class DoctorTest {
   }
 
   private static List<String> run(int status, String endpoints, String command) {
-    var out = new ByteArrayOutputStream();
-    var printed = new PrintStream(out, true, UTF_8);
-    var console = new Console(InputStream.nullInputStream(), printed, printed, Map.of());
-    assertEquals(
-        status,
-        Conclavectl.run(List.of("--timeout", "60s", "--endpoints", endpoints, command), console));
-    return out.toString(UTF_8).lines().toList();
+    return CtlOutput.run(status, "--timeout", "60s", "--endpoints", endpoints, command)
+        .lines()
+        .toList();
   }
 
   private String serve(int status, String body) throws IOException {

@@ -1,18 +1,17 @@
 package io.conclave.ctl.v3.own;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static io.conclave.ctl.CtlOutput.assertContains;
+import static io.conclave.ctl.CtlOutput.run;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.auth.AuthChange;
 import io.conclave.base.Bytes;
-import io.conclave.ctl.Conclavectl;
 import io.conclave.ctl.archive.format.Entry;
 import io.conclave.ctl.archive.format.Origin;
 import io.conclave.ctl.archive.write.ArchiveWriter;
 import io.conclave.ctl.archive.write.Verifications;
-import io.conclave.ctl.process.Console;
 import io.conclave.etcd.v3.EtcdExport;
 import io.conclave.etcd.v3.ImportOptions;
 import io.conclave.etcd.v3.V3Import;
@@ -28,11 +27,8 @@ import io.conclave.net.grpc.KeyValue;
 import io.conclave.persistence.backup.ClusterOrigin;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.Stamp;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.OutputStream;
-import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -378,21 +374,5 @@ class ArchiveRestoreTest {
                 Stream.of("archive", "restore", archive.toString(), file.toString()),
                 Stream.of(flags))
             .toList());
-  }
-
-  private static String run(int status, List<String> words) {
-    var output = new ByteArrayOutputStream();
-    var out = new PrintStream(output, true, UTF_8);
-    assertEquals(
-        status,
-        Conclavectl.run(words, new Console(InputStream.nullInputStream(), out, out, Map.of())),
-        () -> output.toString(UTF_8));
-    return output.toString(UTF_8);
-  }
-
-  private static void assertContains(String output, String... parts) {
-    for (String part : parts) {
-      assertTrue(output.contains(part), output);
-    }
   }
 }

@@ -1,15 +1,10 @@
 package io.conclave.ctl.v3.own;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
-
 import io.conclave.base.Bytes;
-import io.conclave.ctl.Conclavectl;
+import io.conclave.ctl.CtlOutput;
 import io.conclave.ctl.archive.copy.CopyState;
 import io.conclave.ctl.archive.format.Origin;
 import io.conclave.ctl.archive.write.ArchiveWriter;
-import io.conclave.ctl.process.Console;
 import io.conclave.etcd.v3.EtcdExport;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.key.KeyPath;
@@ -18,18 +13,14 @@ import io.conclave.keyspace.state.KeySpace;
 import io.conclave.persistence.backup.ClusterOrigin;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.Stamp;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.OutputStream;
-import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -183,14 +174,6 @@ class ArchiveStatusTest {
   private void expect(String command, int status, String... parts) {
     List<String> words = new ArrayList<>(List.of(("archive " + command).split(" ", -1)));
     words.add(archive.toString());
-    var bytes = new ByteArrayOutputStream();
-    var out = new PrintStream(bytes, true, UTF_8);
-    int actual =
-        Conclavectl.run(words, new Console(InputStream.nullInputStream(), out, out, Map.of()));
-    String output = bytes.toString(UTF_8).replace('"', '\'');
-    assertEquals(status, actual, output);
-    for (String part : parts) {
-      assertTrue(output.contains(part), output);
-    }
+    CtlOutput.assertContains(CtlOutput.run(status, words).replace('"', '\''), parts);
   }
 }

@@ -1,0 +1,2 @@
+/** Limits how long the tests wait. */
+package io.conclave.waiting;
