@@ -17,7 +17,7 @@ jobs:
   test:
     uses: ./.github/workflows/parts.yml
 
-  # Most campaigns need Debian's programs, so the other platforms run the ordinary tests and those of the packages.
+  # Most campaigns need Debian's programs, so the other platforms run the ordinary and portable tests, and those of the packages.
   platform:
     strategy:
       fail-fast: false
@@ -37,7 +37,7 @@ jobs:
       - name: Add the loopback addresses that Linux has by default
         if: runner.os == 'macOS'
         run: for host in {2..20}; do sudo ifconfig lo0 alias "127.0.0.$host" up; done
-      - run: ./dev test -ntp
+      - run: ./dev test -ntp -DexcludedGroups='(campaign & !portable) | nightly'
       - run: ./dev campaigns -ntp -Dtest=PackageTest -Dsurefire.failIfNoSpecifiedTests=false
       - name: Keep the test reports
         if: failure()

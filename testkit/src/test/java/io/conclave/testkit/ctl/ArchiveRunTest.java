@@ -207,6 +207,7 @@ class ArchiveRunTest {
   @Test
   @Needs(Program.ETCD)
   @Tag("campaign")
+  @Tag("portable")
   void etcdGetsANewTimelineAfterALostDeleteAndAfterReusedRevisions() throws Exception {
     endpoint = "http://127.0.0.1:" + FreePort.take();
     String peer = "http://127.0.0.1:" + FreePort.take();

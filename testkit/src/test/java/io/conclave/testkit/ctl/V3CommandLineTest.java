@@ -49,6 +49,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** The choice between v2 and v3, connections, and the v3 commands that keep running. */
 @Tag("campaign")
+@Tag("portable")
 @Order(3)
 class V3CommandLineTest {
   private static final String PATIENT = "--total-timeout 60s --timeout 60s ";

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Damages the value files of real processes. */
 @SuppressWarnings("try") // some resources exist only to be closed
 @Tag("campaign")
+@Tag("portable")
 class DamagedValuesTest {
   private static final int KEYS = 60;
   private static final String[] FLAGS = {"--snapshot-count", "20"};

@@ -33,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** A real process on a file system that another process fills, or that fails. */
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
 @Tag("campaign")
+@Tag("portable")
 class DiskFullTest {
   private static final Duration EXIT = Duration.ofMinutes(3);
   private static final Duration ANSWER = Duration.ofMinutes(1);

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests starts that can't succeed: each prints one sentence, exits with code 1 and changes nothing.
  */
 @Tag("campaign")
+@Tag("portable")
 class StartRefusedTest {
   private static final Duration PATIENCE = Duration.ofMinutes(3);
   private static final int REFUSED = 1;

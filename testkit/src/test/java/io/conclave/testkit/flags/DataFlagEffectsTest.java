@@ -146,6 +146,7 @@ final class DataFlagEffectsTest {
 
   @Test
   @Tag("campaign")
+  @Tag("portable")
   void theImportFlagsChooseBetweenEtcdsStores() throws Exception {
     String source;
     try (var etcd = RealEtcd.member("etcd", home)) {

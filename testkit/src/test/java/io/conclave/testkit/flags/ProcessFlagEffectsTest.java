@@ -38,6 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Observes the flags of the log and of the proxy, which only a process of its own obeys. */
 @Tag("campaign")
+@Tag("portable")
 @Timeout(600)
 final class ProcessFlagEffectsTest {
   @TempDir private Path home;

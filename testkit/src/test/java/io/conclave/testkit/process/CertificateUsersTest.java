@@ -36,6 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
  * password. A proxy connects to the member with that user's certificate.
  */
 @Tag("campaign")
+@Tag("portable")
 @Timeout(180)
 @Needs(Program.ANY_OPENSSL)
 final class CertificateUsersTest {

@@ -36,6 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests the commands that etcdctl lacks, against a cluster with faults. */
 @Order(2)
 @Tag("campaign")
+@Tag("portable")
 @EnabledIf(value = "isPackaged", disabledReason = "node is not packaged; run mvn verify")
 @Needs(Program.BASH)
 final class CommandLineTest {

@@ -22,6 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Linux shows which of a member's connections it is going to probe, and when. */
 @Tag("campaign")
+@Tag("portable")
 class KeepAliveTest {
   private static final List<Path> TABLES =
       List.of(Path.of("/proc/net/tcp"), Path.of("/proc/net/tcp6"));

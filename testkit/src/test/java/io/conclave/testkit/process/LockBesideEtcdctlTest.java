@@ -39,6 +39,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** {@code conclavectl lock} and the real {@code etcdctl lock} of v3, with authentication on. */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("campaign")
+@Tag("portable")
 @Needs(Program.ETCDCTL)
 final class LockBesideEtcdctlTest {
   private static final String ROOT = "root:secret";

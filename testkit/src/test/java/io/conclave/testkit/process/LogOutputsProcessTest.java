@@ -13,6 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Refused starts of a member that logs to a file. */
 @Tag("campaign")
+@Tag("portable")
 final class LogOutputsProcessTest {
   @TempDir private Path home;
 

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests what a running member reports in its metrics and in its log. */
 @Tag("campaign")
+@Tag("portable")
 final class MemberReportingTest {
   private static final Duration PATIENCE = Duration.ofMinutes(3);
 

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The listeners of {@code --listen-metrics-urls}, in a member that lacks a quorum. */
 @Tag("campaign")
+@Tag("portable")
 final class MetricsUrlsTest {
   @TempDir private Path home;
 

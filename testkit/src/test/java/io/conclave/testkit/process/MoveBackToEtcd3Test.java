@@ -26,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Starts a real etcd on the output of {@code backup --for-etcd 3}, and compares the responses. */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("campaign")
+@Tag("portable")
 @Needs({Program.ETCD, Program.ETCDCTL})
 class MoveBackToEtcd3Test {
   private static final ObjectMapper JSON = new ObjectMapper();

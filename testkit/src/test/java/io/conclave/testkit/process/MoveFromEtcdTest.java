@@ -20,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The commands of docs/migrate.md, on a data directory that etcd 2.3 wrote. */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("campaign")
+@Tag("portable")
 class MoveFromEtcdTest {
   private static final Path SAMPLE =
       Path.of("..", "node", "src", "test", "resources", "etcd", "v2.3-snapshots.zip");

@@ -45,6 +45,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Order(2)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag("campaign")
+@Tag("portable")
 final class ProxyTest {
   private static final String ENDPOINTS = "/v2/config/local/proxy";
 

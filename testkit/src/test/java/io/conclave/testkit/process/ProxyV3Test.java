@@ -37,6 +37,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** A proxy between v3 clients and two fake members, whose connections the tests control. */
 @Tag("campaign")
+@Tag("portable")
 @Timeout(120)
 final class ProxyV3Test {
   private static final byte[] PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(US_ASCII);

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests how the process appears to supervisors and scripts that were written for etcd. */
 @Tag("campaign")
+@Tag("portable")
 final class SupervisionTest {
   private static final Map<String, String> SYSTEMD = Map.of("NOTIFY_SOCKET", "/nosuch/socket");
 
