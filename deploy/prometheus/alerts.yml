@@ -177,6 +177,14 @@ groups:
         annotations:
           summary: "The data of {{ $labels.instance }} differs, or recently differed, from that of other members"
           runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#members-differ"
+      - alert: ConclaveRepairedItself
+        # increase() of the counter would miss a repair that precedes the member's first scrape.
+        expr: conclave_repair_age_seconds < 3600
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} has repaired itself within the last hour ({{ $labels.kind }}); conclavectl doctor names the remedy"
+          runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#a-member-has-repaired-itself"
       - alert: ConclaveMembersReplaced
         expr: increase(conclave_member_replacements_total[1h]) > 1.5
         labels:

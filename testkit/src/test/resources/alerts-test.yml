@@ -201,3 +201,18 @@ tests:
             exp_annotations:
               summary: "50% of the v3 calls Put fail on a"
               runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#clients-are-refused"
+  - name: A member has set its files aside before its first scrape
+    interval: 1m
+    input_series:
+      - {series: 'conclave_repair_age_seconds{instance="a", kind="files_set_aside"}', values: 20+60x70}
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: ConclaveRepairedItself
+        exp_alerts:
+          - exp_labels: {instance: a, kind: files_set_aside, severity: warning}
+            exp_annotations:
+              summary: "a has repaired itself within the last hour (files_set_aside); conclavectl doctor names the remedy"
+              runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#a-member-has-repaired-itself"
+      - eval_time: 61m
+        alertname: ConclaveRepairedItself
+        exp_alerts: []

@@ -5,6 +5,7 @@ import io.conclave.member.MemberView;
 import io.conclave.member.Publications;
 import io.conclave.member.peer.ArteryConnections;
 import io.conclave.member.peer.PeerAddress;
+import io.conclave.metrics.CountedSupervision;
 import io.conclave.raft.core.MemberId;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -97,10 +98,10 @@ public final class ClusterLink extends AbstractMatchingBehavior<ClusterLink.Comm
 
   /** To be spawned once per actor system, whose provider must be {@code cluster}. */
   public static Behavior<Command> create(Setup setup) {
-    return Behaviors.supervise(
-            Behaviors.<Command>withTimers(
-                timers -> Behaviors.setup(context -> new ClusterLink(context, timers, setup))))
-        .onFailure(SupervisorStrategy.restart());
+    return CountedSupervision.of(
+        Behaviors.<Command>withTimers(
+            timers -> Behaviors.setup(context -> new ClusterLink(context, timers, setup))),
+        SupervisorStrategy.restart());
   }
 
   /** Returns the Pekko Cluster roles of a process that runs {@code member}. */

@@ -1,5 +1,6 @@
 package io.conclave.cluster;
 
+import io.conclave.metrics.Repair;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Stall;
 import java.util.Arrays;
@@ -99,6 +100,17 @@ public record MemberStatus(
      * absent until the member has caught up.
      */
     NEW_FORMATS("newFormats"),
+    // For each kind of repair that has occurred: its count, and the seconds since the last one.
+    RESTARTED_ACTORS("restartedActors"),
+    RESTARTED_ACTOR_AGE("restartedActorAge"),
+    REPAIRED_VALUES("repairedValues"),
+    REPAIRED_VALUE_AGE("repairedValueAge"),
+    SKIPPED_SNAPSHOTS("skippedSnapshots"),
+    SKIPPED_SNAPSHOT_AGE("skippedSnapshotAge"),
+    REPLACED_STATES("replacedStates"),
+    REPLACED_STATE_AGE("replacedStateAge"),
+    FILES_SET_ASIDE("filesSetAside"),
+    FILES_SET_ASIDE_AGE("filesSetAsideAge"),
     REQUESTS("requests"),
     WRITES("writes"),
     PROPOSALS("proposals"),
@@ -136,6 +148,28 @@ public record MemberStatus(
       return switch (stall) {
         case JOURNAL -> JOURNAL_STALLS;
         case SNAPSHOT -> SNAPSHOT_STALLS;
+      };
+    }
+
+    /** Returns the figure that counts these repairs. */
+    public static Figure countOf(Repair kind) {
+      return switch (kind) {
+        case RESTARTED_ACTOR -> RESTARTED_ACTORS;
+        case REPAIRED_VALUE -> REPAIRED_VALUES;
+        case SKIPPED_SNAPSHOT -> SKIPPED_SNAPSHOTS;
+        case REPLACED_STATE -> REPLACED_STATES;
+        case FILES_SET_ASIDE -> FILES_SET_ASIDE;
+      };
+    }
+
+    /** Returns the figure with the seconds since the last of these repairs. */
+    public static Figure ageOf(Repair kind) {
+      return switch (kind) {
+        case RESTARTED_ACTOR -> RESTARTED_ACTOR_AGE;
+        case REPAIRED_VALUE -> REPAIRED_VALUE_AGE;
+        case SKIPPED_SNAPSHOT -> SKIPPED_SNAPSHOT_AGE;
+        case REPLACED_STATE -> REPLACED_STATE_AGE;
+        case FILES_SET_ASIDE -> FILES_SET_ASIDE_AGE;
       };
     }
 

@@ -34,8 +34,12 @@ final class StatusCodec {
         out.writeUTF(figure.getKey().key());
         out.writeLong(figure.getValue());
       }
+      int room = (StatusTable.STATUS_BYTES_MAX - out.size() - 1) / (2 * Long.BYTES);
       List<MemberId> peers =
-          status.peerLag().keySet().stream().sorted().limit(StatusTable.ENTRIES_MAX).toList();
+          status.peerLag().keySet().stream()
+              .sorted()
+              .limit(Math.min(room, StatusTable.ENTRIES_MAX))
+              .toList();
       out.writeByte(peers.size());
       for (MemberId peer : peers) {
         out.writeLong(peer.value());

@@ -1,6 +1,7 @@
 package io.conclave.cluster;
 
 import io.conclave.base.Bytes;
+import io.conclave.metrics.CountedSupervision;
 import io.conclave.raft.core.MemberId;
 import java.time.Duration;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -39,7 +40,7 @@ final class StatusExchange {
               timers.startTimerWithFixedDelay(Clock.PUBLISH, Duration.ZERO, PUBLISH_INTERVAL);
               return Behaviors.setup(context -> running(context, board));
             });
-    return Behaviors.supervise(exchange).onFailure(SupervisorStrategy.resume());
+    return CountedSupervision.of(exchange, SupervisorStrategy.resume());
   }
 
   private static Behavior<Command> running(ActorContext<Command> context, StatusBoard board) {

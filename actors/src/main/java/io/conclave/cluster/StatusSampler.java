@@ -99,8 +99,17 @@ public final class StatusSampler implements Supplier<MemberStatus> {
     addDurations(metrics.journalAppends, Figure.SYNCS, Figure.SYNC_MICROS, figures);
     figures.put(Figure.SLOW_SYNC_MICROS, syncs.slowMicros());
     raft.stall().get().ifPresent(stall -> figures.put(Figure.ofStall(stall), 1L));
+    addRepairs(figures);
     Role role = view.isLeader() ? Role.LEADER : view.hasLeader() ? Role.FOLLOWER : Role.NO_LEADER;
     return new MemberStatus(role, version, figures, peerLag(raft.progress().get()));
+  }
+
+  private void addRepairs(Map<Figure, Long> figures) {
+    long now = System.currentTimeMillis();
+    for (var tally : metrics.repairs.tallies().entrySet()) {
+      figures.put(Figure.countOf(tally.getKey()), tally.getValue().count());
+      figures.put(Figure.ageOf(tally.getKey()), tally.getValue().ageSeconds(now));
+    }
   }
 
   private static void addDurations(

@@ -1,6 +1,7 @@
 package io.conclave.keyspace;
 
 import io.conclave.keyspace.state.KeySpace;
+import io.conclave.metrics.CountedSupervision;
 import java.time.Duration;
 import java.util.function.LongSupplier;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -50,6 +51,6 @@ public final class ExpiryScheduler {
                     return Behaviors.same();
                   });
             });
-    return Behaviors.supervise(scheduler).onFailure(SupervisorStrategy.restart());
+    return CountedSupervision.of(scheduler, SupervisorStrategy.restart());
   }
 }

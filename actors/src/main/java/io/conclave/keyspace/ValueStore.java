@@ -38,6 +38,14 @@ public interface ValueStore {
     return "";
   }
 
+  /**
+   * Returns for how many values damage has ended since the last call, in whatever way. Never
+   * blocks.
+   */
+  default long takeHealed() {
+    return 0;
+  }
+
   /** Removes values that are no longer needed from {@link #damaged}. Never blocks. */
   default void forget(List<DiskValue> unused) {}
 

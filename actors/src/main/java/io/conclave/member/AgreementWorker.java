@@ -8,6 +8,8 @@ import io.conclave.member.agreement.AgreementPort;
 import io.conclave.member.agreement.CheckSchedule;
 import io.conclave.member.agreement.StateHash;
 import io.conclave.metrics.Metrics;
+import io.conclave.metrics.Repair;
+import io.conclave.metrics.RepairTrace;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -123,6 +125,7 @@ final class AgreementWorker implements AgreementPort {
     }
     if (result.problem().isPresent()) {
       metrics.stateMismatches.increment();
+      RepairTrace.write(Repair.REPLACED_STATE, result.problem().get());
       LOG.atError()
           .addKeyValue("index", result.index())
           .log("alarm CORRUPT: " + result.problem().get());
@@ -145,6 +148,11 @@ final class AgreementWorker implements AgreementPort {
           files.set(Mark.DISPUTED, result.lacksMajority());
         },
         unused -> {});
+  }
+
+  @Override
+  public void replaced() {
+    metrics.repairs.add(Repair.REPLACED_STATE, "installed the leader's snapshot");
   }
 
   private void onRecord(String failureMessage, RecordTask task, Consumer<Boolean> done) {

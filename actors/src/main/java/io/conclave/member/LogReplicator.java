@@ -1,6 +1,7 @@
 package io.conclave.member;
 
 import io.conclave.member.peer.PeerDirectory;
+import io.conclave.metrics.CountedSupervision;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.RaftMessage;
 import org.apache.pekko.actor.typed.Behavior;
@@ -22,6 +23,6 @@ final class LogReplicator {
               directory.send(follower, message);
               return Behaviors.same();
             });
-    return Behaviors.supervise(carrier).onFailure(SupervisorStrategy.restart());
+    return CountedSupervision.of(carrier, SupervisorStrategy.restart());
   }
 }

@@ -22,6 +22,7 @@ import io.conclave.member.peer.PeerTransport;
 import io.conclave.member.peer.SnapshotTransferActor;
 import io.conclave.member.repair.ValueRepair;
 import io.conclave.member.repair.ValueRepairActor;
+import io.conclave.metrics.CountedSupervision;
 import io.conclave.metrics.Metrics;
 import io.conclave.watch.WatchFeed;
 import java.lang.ref.WeakReference;
@@ -172,9 +173,9 @@ final class RaftSubtree {
                             setup.published().reachable()::get,
                             index -> discardHistory(setup, index))))
             .orElseGet(Behaviors::ignore);
-    return Behaviors.supervise(actor)
-        .onFailure(
-            SupervisorStrategy.restartWithBackoff(Duration.ofSeconds(1), Duration.ofMinutes(1), 0));
+    return CountedSupervision.of(
+        actor,
+        SupervisorStrategy.restartWithBackoff(Duration.ofSeconds(1), Duration.ofMinutes(1), 0));
   }
 
   private static void discardHistory(MemberSetup setup, long index) {
@@ -212,7 +213,7 @@ final class RaftSubtree {
         context -> {
           for (PeerLane lane : lanes) {
             var restarting =
-                Behaviors.supervise(receiver.apply(lane)).onFailure(SupervisorStrategy.restart());
+                CountedSupervision.of(receiver.apply(lane), SupervisorStrategy.restart());
             streams.receive(boot, lane, context.spawn(restarting, lane.name(boot), dispatcher));
           }
           return Behaviors.empty();

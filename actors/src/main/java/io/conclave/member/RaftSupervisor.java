@@ -6,6 +6,8 @@ import io.conclave.base.UnreadableValue;
 import io.conclave.member.peer.Boot;
 import io.conclave.member.peer.IdentityRefusal;
 import io.conclave.member.peer.PeerTransport;
+import io.conclave.metrics.Metrics;
+import io.conclave.metrics.Repair;
 import io.conclave.raft.core.JournalEvent;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.ProposalTracker.Failure;
@@ -184,6 +186,7 @@ public final class RaftSupervisor extends AbstractMatchingBehavior<RaftSuperviso
         log(LOG.atError())
             .addKeyValue("reply", unexpected)
             .log("received an unexpected reply from the journal");
+        countRestart("journal: unexpected " + unexpected.getClass().getSimpleName());
         fail();
       }
     }
@@ -333,12 +336,19 @@ public final class RaftSupervisor extends AbstractMatchingBehavior<RaftSuperviso
   }
 
   private void report(Terminated ended) {
-    LoggingEventBuilder event =
-        log(LOG.atError()).addKeyValue("actor", ended.getRef().path().name());
+    String actor = ended.getRef().path().name();
+    LoggingEventBuilder event = log(LOG.atError()).addKeyValue("actor", actor);
+    String cause = "stopped";
     if (ended instanceof ChildFailed failure) {
       event = event.setCause(failure.cause());
+      cause = failure.cause().toString();
     }
     event.log("a Raft actor has terminated; stopping the other Raft actors");
+    countRestart(actor + ": " + cause);
+  }
+
+  private void countRestart(String cause) {
+    Metrics.of(getContext().getSystem()).repairs.add(Repair.RESTARTED_ACTOR, cause);
   }
 
   private void startAgain() {

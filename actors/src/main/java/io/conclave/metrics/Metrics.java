@@ -40,6 +40,7 @@ public final class Metrics extends Declarations implements Extension {
   public final GrpcMetrics grpc = new GrpcMetrics(registry);
   public final V3Metrics v3 = new V3Metrics(registry);
   public final PeerMetrics peers = new PeerMetrics(registry);
+  public final Repairs repairs = new Repairs();
 
   // The versions of /version, the feature gates and the alarms.
   public final Value serverVersion =
@@ -351,6 +352,16 @@ public final class Metrics extends Declarations implements Extension {
   private Metrics() {
     super(new PrometheusRegistry());
     RuntimeMetrics.register(registry);
+    total(
+            "conclave_repairs_total",
+            "Faults that this member has healed, also before its last start.",
+            "kind")
+        .readAll(repairs::counts);
+    gauge(
+            "conclave_repair_age_seconds",
+            "Time since the last repair of each kind that has occurred.",
+            "kind")
+        .readAll(repairs::ages);
     addNamesOfEtcd3();
   }
 

@@ -4,6 +4,7 @@ import io.conclave.keyspace.command.KeyEvent;
 import io.conclave.keyspace.history.EventHistory;
 import io.conclave.keyspace.history.LiveEvent;
 import io.conclave.keyspace.state.KeySpace;
+import io.conclave.metrics.CountedSupervision;
 import io.conclave.watch.WatchRequest.Reply;
 import java.time.Duration;
 import java.util.Collections;
@@ -93,7 +94,7 @@ public final class WatcherHub extends AbstractMatchingBehavior<WatcherHub.Comman
         Behaviors.withTimers(
             timers ->
                 Behaviors.setup(context -> new WatcherHub(context, timers, tree, stats, log)));
-    return Behaviors.supervise(hub).onFailure(SupervisorStrategy.restart());
+    return CountedSupervision.of(hub, SupervisorStrategy.restart());
   }
 
   @Override

@@ -26,8 +26,8 @@ import java.util.stream.Stream;
  *     findings
  * @param summary a sentence on how many members are reachable, and how many more may fail
  * @param findings the problems with their remedies, the most urgent first
- * @param notes remarks that do not make the cluster unhealthy: learners, members that could not be
- *     checked fully, and settings that protect less than they seem to
+ * @param notes remarks that do not make the cluster unhealthy: learners, repairs, members that
+ *     could not be checked fully, and settings that protect less than they seem to
  */
 public record Diagnosis(
     Verdict verdict, String summary, List<String> findings, List<String> notes) {
@@ -208,6 +208,7 @@ public record Diagnosis(
           "%s is a learner: it has no vote and is not counted for the quorum."
               .formatted(member.title()));
     }
+    notes.addAll(RepairFindings.notes(member));
     member.gap().ifPresent(gap -> notes.add(note(member, gap)));
     if (member.current(Figure.CLIENT_CA_UNENFORCED).orElse(0) > 0) {
       notes.add(
@@ -274,6 +275,7 @@ public record Diagnosis(
       findings.add(Rollback.lateHold(name));
     }
     member.current().ifPresent(status -> checkStatus(name, status, findings));
+    findings.addAll(RepairFindings.findings(member));
   }
 
   private static String because(MemberReport member) {

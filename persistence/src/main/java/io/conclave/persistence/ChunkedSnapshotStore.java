@@ -5,6 +5,7 @@ import static io.conclave.base.Require.require;
 import io.conclave.base.Bytes;
 import io.conclave.base.Value;
 import io.conclave.metrics.Metrics;
+import io.conclave.metrics.Repair;
 import io.conclave.persistence.disk.DataFile;
 import io.conclave.persistence.disk.DiskReserve;
 import io.conclave.persistence.disk.PersistenceSettings;
@@ -49,11 +50,17 @@ public final class ChunkedSnapshotStore extends SnapshotStore {
   }
 
   @Override
+  public void postRestart(Throwable cause) throws Exception {
+    metrics.repairs.add(Repair.RESTARTED_ACTOR, "snapshot store: " + cause);
+    super.postRestart(cause);
+  }
+
+  @Override
   public Future<Optional<SelectedSnapshot>> doLoadAsync(
       String persistenceId, SnapshotSelectionCriteria criteria) {
     return onFilesDispatcher(
         () -> {
-          Optional<Loaded> loaded = directory.load(criteria.maxSequenceNr());
+          Optional<Loaded> loaded = directory.load(criteria.maxSequenceNr(), metrics.repairs);
           return loaded.isEmpty()
               ? Optional.empty()
               : Optional.of(

@@ -5,6 +5,7 @@ import static scala.jdk.javaapi.FutureConverters.asScala;
 
 import io.conclave.base.ShortLists;
 import io.conclave.metrics.Metrics;
+import io.conclave.metrics.Repair;
 import io.conclave.persistence.disk.DamagedData;
 import io.conclave.persistence.disk.DiskReserve;
 import io.conclave.persistence.disk.DurableFiles;
@@ -77,6 +78,12 @@ public class SegmentedLeveldbJournal extends AsyncWriteJournal {
    * Opens the journal. An error is stored and returned to every request, because throwing here
    * would leave the requests hanging.
    */
+  @Override
+  public void postRestart(Throwable cause) throws Exception {
+    metrics.repairs.add(Repair.RESTARTED_ACTOR, "journal plugin: " + cause);
+    super.postRestart(cause);
+  }
+
   @Override
   public void preStart() {
     try {

@@ -197,6 +197,9 @@ public final class AgreementCheck {
 
   /** Reports that a snapshot replaces the tree, so that the open checks no longer describe it. */
   public void snapshotInstalled() {
+    if (result.problem().isPresent() || gate.hasKeptFiles()) {
+      port.replaced();
+    }
     applying.clear();
     rounds.clear();
     waiting = Optional.empty();

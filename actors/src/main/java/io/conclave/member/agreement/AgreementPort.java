@@ -60,4 +60,7 @@ public interface AgreementPort {
   void keepFiles(Consumer<Boolean> done);
 
   void publish(Agreement result);
+
+  /** Reports that a snapshot has replaced a state that was wrong or disputed. */
+  default void replaced() {}
 }

@@ -29,6 +29,7 @@ final class SnapshotGate {
   private long retryNanos;
   private boolean isHeld;
   private boolean isCopy;
+  private boolean hasKeptFiles;
 
   /** The checks up to this index concern the state before the copy. */
   private long copiedIndex;
@@ -84,6 +85,7 @@ final class SnapshotGate {
     arrived = Optional.empty();
     Runnable install =
         () -> {
+          hasKeptFiles = keepsFiles;
           isCopy = true;
           copiedIndex = snapshot.meta().position().index();
           port.recordCopy(true, orHold(snapshot, () -> loop.step(snapshot)));
@@ -113,6 +115,11 @@ final class SnapshotGate {
       isCopy = false;
       port.recordCopy(false, unused -> {});
     }
+  }
+
+  /** Whether the state before the last snapshot was disputed, so that its files were kept. */
+  boolean hasKeptFiles() {
+    return hasKeptFiles;
   }
 
   boolean isCopy() {

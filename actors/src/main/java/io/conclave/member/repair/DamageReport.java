@@ -1,6 +1,8 @@
 package io.conclave.member.repair;
 
 import io.conclave.keyspace.ValueStore;
+import io.conclave.metrics.Repair;
+import io.conclave.metrics.RepairTrace;
 import io.conclave.raft.core.MemberId;
 import java.io.BufferedWriter;
 import java.io.IOException;
@@ -67,6 +69,7 @@ final class DamageReport implements ValueRepair.Report {
         .forEach(
             (file, damage) -> {
               if (repairedByFile.putIfAbsent(file, 0L) == null) {
+                RepairTrace.write(Repair.REPAIRED_VALUE, file + " " + store.finding(file));
                 about(file, LOG.atError())
                     .addKeyValue("finding", store.finding(file))
                     .addKeyValue("values", damage.values())

@@ -3,6 +3,8 @@ package io.conclave.member.repair;
 import io.conclave.keyspace.ValueStore;
 import io.conclave.member.peer.PeerEnvelope;
 import io.conclave.member.peer.PeerLane;
+import io.conclave.metrics.Metrics;
+import io.conclave.metrics.Repair;
 import java.time.Duration;
 import java.util.SplittableRandom;
 import org.apache.pekko.actor.typed.Behavior;
@@ -22,6 +24,7 @@ public final class ValueRepairActor extends AbstractMatchingBehavior<ValueRepair
 
   private final TimerScheduler<Command> timers;
   private final ValueRepair repair;
+  private final ValueStore store;
 
   /** A message to this actor. */
   public sealed interface Command {}
@@ -46,6 +49,7 @@ public final class ValueRepairActor extends AbstractMatchingBehavior<ValueRepair
       ValueRepair.Environment member) {
     super(context);
     this.timers = timers;
+    this.store = member.store();
     var report =
         new DamageReport(member.directory().origin().member(), member.store(), settings.list());
     this.repair = new ValueRepair(member, settings.scrub(), new SplittableRandom(), report);
@@ -58,6 +62,9 @@ public final class ValueRepairActor extends AbstractMatchingBehavior<ValueRepair
       case FromPeer(PeerEnvelope envelope) -> repair.received(envelope);
       case Tick.NOW -> {
         repair.tick();
+        Metrics.of(getContext().getSystem())
+            .repairs
+            .add(Repair.REPAIRED_VALUE, store.takeHealed(), "values were damaged");
         timers.startSingleTimer(Tick.NOW, TICK);
       }
     }

@@ -81,6 +81,7 @@ final class InPlaceTakeover {
     }
     if (better.isPresent()) {
       log.warn(succession.explanation(better.get()));
+      succession.countRepair(better.get());
       return new Restoring(
           layout.root(),
           Optional.empty(),

@@ -2,11 +2,14 @@ package io.conclave.node.bootstrap;
 
 import io.conclave.etcd.EtcdImport;
 import io.conclave.etcd.v3.StoreDigest;
+import io.conclave.metrics.Repair;
+import io.conclave.metrics.Repairs;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.node.directory.DataDirectory;
 import io.conclave.node.directory.DataLayout;
 import io.conclave.node.directory.Identity;
 import io.conclave.node.directory.PeerUrls;
+import io.conclave.node.directory.RepairFile;
 import io.conclave.node.directory.TakeoverNote;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
@@ -133,6 +136,7 @@ public final class Succession {
     directory.abandon();
     before.own.following(source.note()).write(directory.member());
     source.joining().initialize(directory, random);
+    before.countRepair(source);
     return Optional.of(before.explanation(source));
   }
 
@@ -350,6 +354,14 @@ public final class Succession {
 
   private MemberId idWith(TakeoverNote note) {
     return MemberIds.ofFounder(ownUrls.stream().map(MemberUrl::toString).toList(), note.token());
+  }
+
+  /** Counts a repair if this member gives up damaged data, and not just an older log. */
+  void countRepair(Source source) {
+    if (contradicts(source.note())) {
+      RepairFile.load(DataDirectory.layoutOf(settings).member(), new Repairs())
+          .add(Repair.REPLACED_STATE, "the data of etcd was damaged");
+    }
   }
 
   String explanation(Source source) {

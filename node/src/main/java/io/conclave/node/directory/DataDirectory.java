@@ -7,6 +7,8 @@ import static io.conclave.node.directory.MemberFiles.names;
 import static io.conclave.node.directory.MemberFiles.readIdentity;
 
 import io.conclave.base.Bytes;
+import io.conclave.metrics.Repair;
+import io.conclave.metrics.Repairs;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.persistence.disk.DataFile;
@@ -345,10 +347,12 @@ public final class DataDirectory implements AutoCloseable {
     Path kept =
         FileSteps.unused(
             layout.root().resolve("removed-" + identity.orElseThrow().member()).toString());
+    RepairFile repairs = RepairFile.load(member, new Repairs());
     FileSteps.PLAIN.moveInto(kept, List.of(member));
     FileSteps.PLAIN.moveInto(
         FileSteps.unused(journal.resolve(kept.getFileName()).toString()),
         MemberFiles.journalFiles(journal));
+    repairs.add(Repair.FILES_SET_ASIDE, kept.toString());
     return kept;
   }
 

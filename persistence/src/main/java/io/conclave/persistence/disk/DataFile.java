@@ -24,6 +24,7 @@ public enum DataFile {
   SNAPSHOTS("snapshots"),
   VALUES("values"), // the files of large values
   DAMAGED_KEYS("damaged-keys"), // the keys whose values are damaged, while there are any
+  REPAIRS("repairs"), // how often and when the member has healed itself, if it ever has
   WITNESS("witness"), // how far the journal was synced
   INSPECTION("inspection"), // the data that differed from the majority's
   TAKEOVER("takeover"), // if the member took over etcd's directory in place

@@ -2,6 +2,8 @@ package io.conclave.persistence.snapshot;
 
 import io.conclave.base.Bytes;
 import io.conclave.member.peer.PeerMessage.SnapshotOffer;
+import io.conclave.metrics.Repair;
+import io.conclave.metrics.Repairs;
 import io.conclave.persistence.disk.DamagedData;
 import io.conclave.persistence.values.ValueLog;
 import io.conclave.raft.core.LogPosition;
@@ -30,6 +32,7 @@ final class ServedSnapshots {
 
   private final Path directory;
   private final ValueLog values;
+  private final Repairs repairs;
   private final Map<LogPosition, Open> open = new HashMap<>();
 
   /** Held while a snapshot is verified, which must not delay the chunks of other transfers. */
@@ -49,7 +52,8 @@ final class ServedSnapshots {
     }
   }
 
-  ServedSnapshots(Path directory, ValueLog values) {
+  ServedSnapshots(Path directory, ValueLog values, Repairs repairs) {
+    this.repairs = repairs;
     this.directory = directory;
     this.values = values;
   }
@@ -111,6 +115,7 @@ final class ServedSnapshots {
     } catch (NoSuchFileException deletedMeanwhile) {
       // The leader offers a newer snapshot instead.
     } catch (DamagedData damage) {
+      repairs.add(Repair.SKIPPED_SNAPSHOT, damage.finding());
       // Its advice to replace the member does not apply, because a new snapshot is enough.
       throw new IOException(name + ": " + damage.finding());
     }

@@ -3,6 +3,8 @@ package io.conclave.persistence.snapshot;
 import static io.conclave.persistence.values.Reclamation.KEPT_MIN;
 
 import io.conclave.keyspace.state.KeySpace;
+import io.conclave.metrics.Repair;
+import io.conclave.metrics.Repairs;
 import io.conclave.persistence.disk.DamagedData;
 import io.conclave.persistence.disk.DiskReserve;
 import io.conclave.persistence.disk.DurableFiles;
@@ -76,6 +78,11 @@ public final class SnapshotDirectory {
    * @throws IOException if such a snapshot cannot be read, which does not mean that it is damaged
    */
   public Optional<Loaded> load(long cutMax) throws IOException {
+    return load(cutMax, new Repairs());
+  }
+
+  /** Like {@link #load(long)}, and counts the snapshots that it skips. */
+  public Optional<Loaded> load(long cutMax, Repairs repairs) throws IOException {
     deleteTemporary(directory);
     for (SnapshotName name : names(directory).reversed()) {
       if (name.cut() > cutMax) {
@@ -109,6 +116,7 @@ public final class SnapshotDirectory {
             .addKeyValue("file", name)
             .addKeyValue("reason", reason)
             .log("snapshot is damaged, trying an older one");
+        repairs.add(Repair.SKIPPED_SNAPSHOT, reason);
       }
     }
     return Optional.empty();

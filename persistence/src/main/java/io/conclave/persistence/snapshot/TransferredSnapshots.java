@@ -10,6 +10,8 @@ import io.conclave.member.peer.BacklogStore;
 import io.conclave.member.peer.PeerMessage.SnapshotOffer;
 import io.conclave.member.peer.SnapshotFiles;
 import io.conclave.member.peer.TreeNotLoaded;
+import io.conclave.metrics.Repair;
+import io.conclave.metrics.Repairs;
 import io.conclave.persistence.disk.DamagedData;
 import io.conclave.persistence.disk.DiskReserve;
 import io.conclave.persistence.disk.DurableFiles;
@@ -42,6 +44,7 @@ public final class TransferredSnapshots implements SnapshotFiles {
   private final Path directory;
   private final DiskReserve reserve;
   private final ValueLog values;
+  private final Repairs repairs;
   private final ServedSnapshots served;
   private final BacklogStore backlog;
 
@@ -62,11 +65,18 @@ public final class TransferredSnapshots implements SnapshotFiles {
   }
 
   public TransferredSnapshots(Path directory, DiskReserve reserve, ValueLog values) {
+    this(directory, reserve, values, new Repairs());
+  }
+
+  /** Creates an instance that counts damaged snapshots in {@code repairs}. */
+  public TransferredSnapshots(
+      Path directory, DiskReserve reserve, ValueLog values, Repairs repairs) {
+    this.repairs = repairs;
     this.values = values;
     this.directory = directory;
     this.reserve = reserve.floor();
     this.backlog = new BacklogFiles(directory, reserve);
-    this.served = new ServedSnapshots(directory, values);
+    this.served = new ServedSnapshots(directory, values, repairs);
   }
 
   @Override
@@ -283,6 +293,7 @@ public final class TransferredSnapshots implements SnapshotFiles {
               "reason",
               unusable instanceof DamagedData damage ? damage.finding() : unusable.getMessage())
           .log("a snapshot from another member is damaged");
+      repairs.add(Repair.SKIPPED_SNAPSHOT, "the download " + path + " is damaged");
       return Optional.empty();
     }
   }

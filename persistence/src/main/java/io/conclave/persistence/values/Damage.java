@@ -23,6 +23,7 @@ final class Damage {
   private volatile int count;
 
   private long findings;
+  private long healed;
 
   /** Returns whether the value was not known to be damaged. */
   synchronized boolean add(StoredValue value) {
@@ -39,6 +40,7 @@ final class Damage {
     }
     synchronized (this) {
       boolean removed = values.remove(value);
+      healed += removed ? 1 : 0;
       count = values.size();
       return removed;
     }
@@ -87,6 +89,17 @@ final class Damage {
 
   synchronized long findings() {
     return findings;
+  }
+
+  /** Counts a value that is copied out of a damaged file. {@link #remove} counts a listed one. */
+  synchronized void copied(StoredValue value) {
+    healed += values.contains(value) ? 0 : 1;
+  }
+
+  synchronized long takeHealed() {
+    long taken = healed;
+    healed = 0;
+    return taken;
   }
 
   synchronized void clear() {

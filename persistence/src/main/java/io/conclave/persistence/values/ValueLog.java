@@ -379,6 +379,11 @@ public final class ValueLog implements ValueStore {
   }
 
   @Override
+  public long takeHealed() {
+    return damage.takeHealed();
+  }
+
+  @Override
   public long findings() {
     return damage.findings();
   }
@@ -434,6 +439,7 @@ public final class ValueLog implements ValueStore {
 
   /** Writes a value again, and asks for a snapshot that records its new place. */
   void copy(StoredValue value, Bytes bytes) {
+    damage.copied(value);
     queue(new Appender.Item(value, bytes, value.fileOrNull().lastIndex()));
     liveness.repaired();
   }

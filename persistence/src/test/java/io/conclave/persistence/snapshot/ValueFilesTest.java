@@ -22,6 +22,7 @@ import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.member.peer.PeerMessage.SnapshotOffer;
 import io.conclave.member.peer.SnapshotFiles.Incoming;
 import io.conclave.member.peer.TreeNotLoaded;
+import io.conclave.metrics.Repairs;
 import io.conclave.persistence.FreeSpace;
 import io.conclave.persistence.backup.Backup;
 import io.conclave.persistence.disk.DiskReserve;
@@ -347,7 +348,9 @@ final class ValueFilesTest {
 
     assertThrows(
         IOException.class,
-        () -> new ServedSnapshots(member.snapshots, member.values).offer(meta.position()));
+        () ->
+            new ServedSnapshots(member.snapshots, member.values, new Repairs())
+                .offer(meta.position()));
 
     assertEquals(List.of(file.toString()), member.values.takeSuspectedFiles());
     assertEquals(DiskValue.Check.DAMAGED, ((DiskValue) member.value(0)).verify());
