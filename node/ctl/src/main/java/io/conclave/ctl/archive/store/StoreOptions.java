@@ -64,10 +64,13 @@ public sealed class StoreOptions {
     return URL.matcher(location).lookingAt();
   }
 
-  /** Refuses a target that is neither a bucket nor clearly meant as a local directory. */
+  /** Refuses a target that is neither a bucket, an existing directory, nor clearly a local path. */
   public static void checkTarget(String location) throws IOException {
     requireNamed(location);
-    if (REMOTE.matcher(location).lookingAt() && !S3Options.LOCATION.matcher(location).matches()) {
+    boolean exists = !isUrl(location) && Files.isDirectory(Path.of(location));
+    if (!exists
+        && REMOTE.matcher(location).lookingAt()
+        && !S3Options.LOCATION.matcher(location).matches()) {
       throw new IOException(
           "the target looks remote, but is not s3://BUCKET/PREFIX: name a bucket and its"
               + " --s3-endpoint, or a mounted directory; for a local directory of this name, put ./"

@@ -2,6 +2,9 @@ package io.conclave.ctl.archive.store;
 
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -23,6 +26,17 @@ final class StoreOptionsTest {
     }
     for (String target : List.of("s3://b", "s3://b/a:b/", "copy", "/mnt/12:00")) {
       assertDoesNotThrow(() -> StoreOptions.checkTarget(target));
+    }
+  }
+
+  @Test
+  void anExistingDirectoryIsLocalWhateverItsName() throws IOException {
+    // Only a relative path can look remote.
+    Path directory = Files.createTempDirectory(Path.of(""), "vault:");
+    try {
+      assertDoesNotThrow(() -> StoreOptions.checkTarget(directory.toString()));
+    } finally {
+      Files.delete(directory);
     }
   }
 }
