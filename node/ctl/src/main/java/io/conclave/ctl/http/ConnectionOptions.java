@@ -132,19 +132,10 @@ public final class ConnectionOptions {
       return v3Credentials(console);
     }
     if (user.indexOf(':') < 0) {
-      user += ":" + password(user, console);
+      user += ":" + new MissingPassword(user, arguments, console).find();
       arguments.options().put(Option.USERNAME, List.of(user));
     }
     int colon = user.indexOf(':');
     return Optional.of(new Credentials(user.substring(0, colon), user.substring(colon + 1)));
-  }
-
-  /** If {@code ETCDCTL_USER} names somebody else, its password applies only for lack of input. */
-  private static String password(String user, Console console) throws Failure {
-    String variable = console.variable("ETCDCTL_PASSWORD");
-    String owner = console.variable("ETCDCTL_USER").split(":", 2)[0];
-    return !variable.isEmpty() && (owner.isEmpty() || owner.equals(user) || console.lacksInput())
-        ? variable
-        : console.secret("Password: ");
   }
 }

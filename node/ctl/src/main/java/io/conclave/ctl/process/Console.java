@@ -34,6 +34,7 @@ public record Console(
   private static final int INPUT_BYTES_MAX = 64 << 20;
 
   private static final int ANSWER_BYTES_MAX = 100;
+  private static final int PASSWORD_BYTES_MAX = 4096;
 
   public Console(InputStream in, PrintStream out, PrintStream err, Map<String, String> variables) {
     this(in, out, err, variables, false);
@@ -101,7 +102,7 @@ public record Console(
 
   /** Returns whether standard input has ended. It waits for a pipe, but consumes nothing. */
   public boolean lacksInput() {
-    if (!in.markSupported() || terminal()) {
+    if (!in.markSupported()) {
       return false;
     }
     try {
@@ -111,6 +112,27 @@ public record Console(
       return hasEnded;
     } catch (IOException closed) {
       return true;
+    }
+  }
+
+  /**
+   * Returns the line that {@link #secret} would read, but consumes nothing.
+   *
+   * @return empty if no input follows that line, or if it is too long for a password
+   */
+  public Optional<String> peekFirstOfSeveralLines() throws Failure {
+    try {
+      in.mark(PASSWORD_BYTES_MAX + 2);
+      var line = new ByteArrayOutputStream();
+      int next = in.read();
+      for (; next >= 0 && next != '\n' && line.size() < PASSWORD_BYTES_MAX; next = in.read()) {
+        line.write(next);
+      }
+      boolean hasMore = next == '\n' && in.read() >= 0;
+      in.reset();
+      return hasMore ? Optional.of(line.toString(UTF_8).strip()) : Optional.empty();
+    } catch (IOException broken) {
+      throw Failure.error(Failure.REFUSED, "cannot read the input: " + broken.getMessage());
     }
   }
 

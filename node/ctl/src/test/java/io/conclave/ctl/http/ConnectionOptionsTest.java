@@ -9,17 +9,30 @@ import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.syntax.Arguments;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.io.PrintStream;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 final class ConnectionOptionsTest {
+  /** This endpoint never responds, so it confirms no password. */
+  @AutoClose private final ServerSocket silent;
+
+  ConnectionOptionsTest() throws IOException {
+    silent = new ServerSocket(0, 10, InetAddress.getLoopbackAddress());
+  }
+
   @ParameterizedTest
   @CsvSource({
     "root,       app,      variable, piped|value, piped,    value",
     "root,       app:own,  variable, piped|value, piped,    value",
+    "root,       app,      variable, value,       variable, value",
+    "root,       app,      piped,    piped|value, piped,    value",
     "root,       root:own, '',       piped|value, piped,    value",
     "root,       app,      variable, '',          variable, ''",
     "root,       root,     variable, value,       variable, value",
@@ -38,7 +51,19 @@ final class ConnectionOptionsTest {
             out,
             out,
             Map.of("ETCDCTL_USER", user, "ETCDCTL_PASSWORD", password));
-    Arguments arguments = Arguments.parse(List.of("-u", flag, "set", "/key"));
+    Arguments arguments =
+        Arguments.parse(
+            List.of(
+                "--endpoints",
+                "http://127.0.0.1:" + silent.getLocalPort(),
+                "--timeout",
+                "200ms",
+                "--total-timeout",
+                "200ms",
+                "-u",
+                flag,
+                "set",
+                "/key"));
     for (int connection = 0; connection < 2; connection++) {
       assertEquals(
           new Credentials("root", chosen),
