@@ -42,6 +42,7 @@ import java.util.TreeMap;
  *
  * @param tree the keys, index, events, users and roles; its stamp is the time at which the log ends
  * @param position the position of the last log entry
+ * @param term the newest Raft term that the source records
  * @param version the cluster version
  * @param clusterId the cluster id, unsigned; 0 for etcd 0.4, which has none
  * @param memberId the member id, unsigned; 0 for etcd 0.4
@@ -56,6 +57,7 @@ import java.util.TreeMap;
 public record EtcdData(
     KeySpace tree,
     LogPosition position,
+    long term,
     String version,
     long clusterId,
     long memberId,
@@ -86,8 +88,8 @@ public record EtcdData(
    * @throws IOException if the file is damaged or not etcd's; the message is one sentence
    */
   public static EtcdData ofSnapshotFile(Path file, ImportOptions options) throws IOException {
-    return of(
-        V3Import.ofSnapshotFile(file, options), new LogPosition(1, 1), "3", 0, 0, List.of(), false);
+    V3Import.Imported imported = V3Import.ofSnapshotFile(file, options);
+    return of(imported, new LogPosition(1, 1), imported.term(), "3", 0, 0, List.of(), false);
   }
 
   /** Returns this data with the tree that results from joining it with a v3 store. */
@@ -96,6 +98,7 @@ public record EtcdData(
     return of(
         both,
         position,
+        Math.max(term, both.term()),
         version.startsWith("2.") ? "3" : version,
         clusterId,
         memberId,
@@ -106,6 +109,7 @@ public record EtcdData(
   private static EtcdData of(
       V3Import.Imported imported,
       LogPosition position,
+      long term,
       String version,
       long clusterId,
       long memberId,
@@ -121,6 +125,7 @@ public record EtcdData(
     return new EtcdData(
         tree,
         position,
+        term,
         version,
         clusterId,
         memberId,
@@ -147,6 +152,7 @@ public record EtcdData(
     return new EtcdData(
         tree,
         position,
+        term,
         version,
         clusterId,
         memberId,
@@ -212,6 +218,7 @@ public record EtcdData(
     return new EtcdData(
         restore.finish(),
         position,
+        position.term(),
         version,
         clusterId,
         memberId,

@@ -21,12 +21,6 @@ import java.util.function.Consumer;
  */
 public record EtcdImport(EtcdData data, ImportOptions options) {
   /**
-   * The position at which the new log begins. It does not depend on etcd's, because members with
-   * equal data may have logs of different lengths.
-   */
-  private static final LogPosition START = new LogPosition(1, 1);
-
-  /**
    * Returns the options of an import.
    *
    * @param winner {@code v2} or {@code v3}
@@ -84,7 +78,7 @@ public record EtcdImport(EtcdData data, ImportOptions options) {
 
   /**
    * Returns whether the source is the output of {@code etcdctl snapshot restore} on which no etcd
-   * has run. The first election would have begun term 2.
+   * has run. The first election would have added an entry of a later term.
    */
   public static boolean isFreshRestore(LogPosition end) {
     return end.term() == 1;
@@ -103,13 +97,20 @@ public record EtcdImport(EtcdData data, ImportOptions options) {
   }
 
   /**
-   * Returns the data as a backup that continues at its revision.
+   * Returns the data as a backup that continues at its revision, and above etcd's term.
    *
    * @param clusterId the id of the new cluster, or 0 for a new id
    */
   public Backup continuing(long clusterId) {
+    LogStart start = LogStart.after(data.position());
     return new Backup(
-        data.tree(), START, data.fingerprint(), Optional.of(clusterId), true, origin());
+        data.tree(),
+        start.position(),
+        start.mark(data.fingerprint()),
+        Optional.of(clusterId),
+        true,
+        origin(),
+        data.term());
   }
 
   /** Returns the origin of a cluster that continues this data of etcd 3. */

@@ -7,6 +7,7 @@ import io.conclave.base.UnreadableValue;
 import io.conclave.etcd.format.BoltFile;
 import io.conclave.etcd.format.BoltWriter;
 import io.conclave.etcd.format.BoltWriter.Bucket;
+import io.conclave.etcd.v3.ConclaveBucket;
 import io.conclave.etcd.v3.EtcdExport;
 import io.conclave.etcd.v3.RestoredDatabase;
 import io.conclave.etcd.v3.V3Replay;
@@ -60,6 +61,10 @@ public final class EtcdWriter {
   private final KeySpace v2Tree;
 
   private final LogPosition position;
+
+  /** The term above which the first election is held. */
+  private final long term;
+
   private final Version version;
   private final ClusterMember self;
   private final List<ClusterMember> members;
@@ -107,7 +112,7 @@ public final class EtcdWriter {
 
   /**
    * @param position the position of the last entry applied to {@code tree}
-   * @param jumps whether the index and the revision jump above any that clients may have seen
+   * @param jumps whether the indexes and the revision jump above any that clients may have seen
    *     since. The v2 events are then dropped; the v3 history is kept
    * @param progress receives a line every few seconds
    */
@@ -119,7 +124,9 @@ public final class EtcdWriter {
       Consumer<String> progress) {
     this.tree = tree;
     this.v2Tree = jumps ? tree.restoredFor(tree.membership()) : tree;
-    this.position = new LogPosition(Math.max(1, position.term()), Math.max(1, position.index()));
+    this.term = Math.max(1, position.term());
+    long jump = jumps ? KeySpace.RESTORED_INDEX_JUMP : 0;
+    this.position = new LogPosition(term, Math.max(1, position.index()) + jump);
     this.version = version;
     this.self = v2Tree.members().getFirst();
     this.members = List.of(self);
@@ -129,12 +136,14 @@ public final class EtcdWriter {
   /** Creates a writer whose v2 store has only the members. */
   private EtcdWriter(
       LogPosition position,
+      long term,
       ClusterMember self,
       List<ClusterMember> members,
       Consumer<String> progress) {
     this.tree = KeySpace.initial(EtcdStore.HISTORY);
     this.v2Tree = tree;
     this.position = position;
+    this.term = term;
     this.version = Version.THREE;
     this.self = self;
     this.members = members;
@@ -143,8 +152,8 @@ public final class EtcdWriter {
 
   /**
    * Writes the data directory of one member of a new cluster, with a copy of a database. The log
-   * begins at the database's own index. The {@code member} directory appears only when it is
-   * complete.
+   * begins at the database's own index, and elections continue above its term. The {@code member}
+   * directory appears only when it is complete.
    *
    * @param source a file of {@code snapshot save}, or a copy of {@code member/snap/db}
    * @param logDirectory the member's {@code --wal-dir}, which must be empty or missing
@@ -161,7 +170,8 @@ public final class EtcdWriter {
       throws IOException {
     try (BoltFile database = BoltFile.open(source)) {
       var position = new LogPosition(1, Math.max(1, V3Replay.consistentIndex(database)));
-      var writer = new EtcdWriter(position, self, members, progress);
+      var writer =
+          new EtcdWriter(position, ConclaveBucket.newestTerm(database), self, members, progress);
       BoltWriter copy =
           RestoredDatabase.plan(
               database, writer.membersBucket(), position.index(), writer.raftState(), bump);
@@ -259,10 +269,7 @@ public final class EtcdWriter {
             .map(member -> Long.toUnsignedString(member.id().value()))
             .collect(Collectors.joining(",", "{\"voters\":[", "]}"));
     return Map.of(
-        Bytes.utf8("term"),
-        EtcdExport.number(position.term()),
-        Bytes.utf8("confState"),
-        Bytes.utf8(voters));
+        Bytes.utf8("term"), EtcdExport.number(term), Bytes.utf8("confState"), Bytes.utf8(voters));
   }
 
   /**
@@ -351,7 +358,7 @@ public final class EtcdWriter {
     crc = record(log, EtcdLog.METADATA, crc, identity);
     crc = record(log, EtcdLog.SNAPSHOT, crc, numbers(0, 0));
     crc = record(log, EtcdLog.SNAPSHOT, crc, numbers(position.index(), position.term()));
-    record(log, EtcdLog.STATE, crc, numbers(position.term(), 0, position.index()));
+    record(log, EtcdLog.STATE, crc, numbers(term, 0, position.index()));
     DurableFiles.write(file, Bytes.adopt(log.toByteArray()));
   }
 

@@ -12,6 +12,7 @@ import io.conclave.base.Bytes;
 import io.conclave.base.UnreadableValue;
 import io.conclave.base.Value;
 import io.conclave.etcd.EtcdWriter.Version;
+import io.conclave.etcd.v3.EtcdExport;
 import io.conclave.etcd.v3.ImportOptions;
 import io.conclave.fake.FakeDiskValue;
 import io.conclave.keyspace.command.Command;
@@ -24,6 +25,7 @@ import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.keyspace.state.KeySpaceImport;
 import io.conclave.keyspace.tree.StoredNode;
+import io.conclave.persistence.backup.ClusterOrigin;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
@@ -89,6 +91,29 @@ class EtcdWriterTest {
         assertEquals(onWallClock(nodes.next(), before), onWallClock(written.next(), after));
       }
     }
+  }
+
+  @Test
+  void theTermOutlastsASnapshotFileAndItsRestore() throws Exception {
+    KeySpace tree = KeySpace.initial(10).continuedFor(Membership.of(List.of(SELF)));
+    Path file = scratch.resolve("saved.db");
+    try (var export = EtcdExport.of(tree, new LogPosition(17, 90), ClusterOrigin.NEW, scratch);
+        var out = Files.newOutputStream(file)) {
+      export.writeTo(out);
+    }
+    var options = EtcdImport.options(false, Optional.empty(), scratch, line -> {});
+    assertEquals(17, EtcdImport.ofFile(file, options).continuing(0).term());
+    Path directory = scratch.resolve("restored");
+    EtcdWriter.restore(
+        file,
+        0,
+        tree.members().getFirst(),
+        tree.members(),
+        directory,
+        Optional.empty(),
+        line -> {});
+    assertEquals(17, read(directory).term());
+    assertEquals(new LogPosition(1, 90), read(directory).position());
   }
 
   /** etcd's v2 store can't represent these keys. */

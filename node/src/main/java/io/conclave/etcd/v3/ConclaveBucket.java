@@ -14,6 +14,7 @@ import io.conclave.persistence.backup.ClusterOrigin;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.function.BiConsumer;
+import java.util.stream.Stream;
 
 /**
  * The bucket in which a snapshot file carries what only v2 has, the quotas, and who made each
@@ -25,7 +26,8 @@ import java.util.function.BiConsumer;
  * entry {@code revision} is the revision of the file, and {@code ttls/N} is a part of the {@link
  * StoredTtls}. The entry {@code cluster} is the {@link ClusterOrigin#code}. The entry {@code
  * only-v3} exists if {@link ClusterOrigin#servedOnlyV3} holds. The entry {@code quotas/PREFIX} is
- * the limit of that prefix, in bytes.
+ * the limit of that prefix, in bytes. The entry {@code term} is the Raft term. It is not in the
+ * bucket {@code meta}, as with etcd 3.5, because etcd 3.4 would then refuse the file.
  *
  * @param revision the revision of the file when the bucket was written
  */
@@ -40,9 +42,14 @@ public record ConclaveBucket(KeySpace outline, long revision) {
   private static final Bytes TTLS = Bytes.utf8("ttls/");
   private static final Bytes QUOTAS = Bytes.utf8("quotas/");
   private static final String REVISION = "revision";
+  private static final String TERM = "term";
+
+  /** No cluster reaches this term, and later elections cannot overflow from it. */
+  private static final long TERM_MAX = 1L << 56;
 
   /** Passes the entries of the bucket on, in the order of their keys. */
-  public static void write(KeySpace tree, ClusterOrigin origin, BiConsumer<Bytes, Bytes> entries) {
+  public static void write(
+      KeySpace tree, long term, ClusterOrigin origin, BiConsumer<Bytes, Bytes> entries) {
     entries.accept(Bytes.utf8(CLUSTER), number(origin.code()));
     if (origin.servedOnlyV3()) {
       entries.accept(Bytes.utf8(ONLY_V3), number(1));
@@ -55,6 +62,7 @@ public record ConclaveBucket(KeySpace outline, long revision) {
       entries.accept(QUOTAS.concat(quota.prefix()), number(quota.limitBytes()));
     }
     entries.accept(Bytes.utf8(REVISION), number(tree.revision()));
+    entries.accept(Bytes.utf8(TERM), number(term));
     StoredTtls.write(tree.changes(), part -> entries.accept(TTLS.concat(number(parts[0]++)), part));
   }
 
@@ -80,6 +88,16 @@ public record ConclaveBucket(KeySpace outline, long revision) {
         .filter(code -> code.length() == Long.BYTES)
         .flatMap(code -> ClusterOrigin.ofCode(new BinaryReader(code).readLong()))
         .orElse(ClusterOrigin.UNRECORDED);
+  }
+
+  /** Returns the newest Raft term that Conclave or etcd has recorded in a database, or else 1. */
+  public static long newestTerm(BoltFile database) throws IOException {
+    return Stream.of(database.get(NAME, TERM), database.get("meta", TERM))
+        .flatMap(Optional::stream)
+        .filter(stored -> stored.length() == Long.BYTES)
+        .mapToLong(stored -> new BinaryReader(stored).readLong())
+        .filter(term -> term <= TERM_MAX)
+        .reduce(1, Math::max);
   }
 
   /** Adds what the bucket of a database records about the history, if there is such a bucket. */

@@ -54,7 +54,7 @@ public final class EtcdExport implements Closeable {
   public static EtcdExport of(
       KeySpace tree, LogPosition position, ClusterOrigin origin, Path scratch) throws IOException {
     Map<String, Bucket> own =
-        Map.of(ConclaveBucket.NAME, entries -> writeOwn(tree, origin, entries));
+        Map.of(ConclaveBucket.NAME, entries -> writeOwn(tree, position.term(), origin, entries));
     return plan(tree, tree.revision(), position, Map.of(), own, scratch);
   }
 
@@ -110,11 +110,13 @@ public final class EtcdExport implements Closeable {
     }
   }
 
-  private static void writeOwn(KeySpace tree, ClusterOrigin origin, BoltWriter.Entries entries)
+  private static void writeOwn(
+      KeySpace tree, long term, ClusterOrigin origin, BoltWriter.Entries entries)
       throws IOException {
     try {
       ConclaveBucket.write(
           tree,
+          term,
           origin,
           (key, value) -> {
             try {

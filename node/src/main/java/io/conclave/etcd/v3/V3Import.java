@@ -48,14 +48,16 @@ public final class V3Import {
   private Optional<ConclaveBucket> bucket = Optional.empty();
   private String clusterVersion = "";
   private boolean isFromEtcd = true;
+  private long term = 1;
 
   /**
    * The result of an import.
    *
    * @param fingerprint a digest of {@code tree} without its wall time
+   * @param term see {@link ConclaveBucket#newestTerm}
    * @param warnings sentences for the operator about what did not arrive unchanged
    */
-  public record Imported(KeySpace tree, String fingerprint, List<String> warnings) {}
+  public record Imported(KeySpace tree, String fingerprint, long term, List<String> warnings) {}
 
   private V3Import(KeySpaceImport store, ImportOptions options) {
     this.store = store;
@@ -85,6 +87,7 @@ public final class V3Import {
       ConclaveBucket.readQuotas(database, read.store);
       read.isFromEtcd = ConclaveBucket.clusterOrigin(database).fromEtcd3();
       read.clusterVersion = database.get("cluster", "clusterVersion").map(Bytes::utf8).orElse("");
+      read.term = ConclaveBucket.newestTerm(database);
       read.auth = AuthRecords.read(database);
       read.store.setAuth(V3Auth.state(read.auth, warning -> {})); // This detects malformed records.
       read.alarms.addAll(V3Replay.readAlarms(database));
@@ -227,7 +230,7 @@ public final class V3Import {
       TreeOutline.writeForDigest(
           store.finish(0), FileValue::checksumOf, part -> digest.update(part.unsafeArray()));
       String fingerprint = HexFormat.of().formatHex(digest.digest(), 0, 16);
-      return new Imported(store.finish(wallTime), fingerprint, List.copyOf(warnings));
+      return new Imported(store.finish(wallTime), fingerprint, term, List.copyOf(warnings));
     } catch (UnreadableValue unreadable) {
       throw new IOException(unreadable.getMessage(), unreadable);
     } catch (UncheckedIOException unwritten) {

@@ -5,6 +5,7 @@ import io.conclave.etcd.EtcdDirectory;
 import io.conclave.etcd.EtcdImport;
 import io.conclave.etcd.EtcdLockProbe;
 import io.conclave.etcd.EtcdShutdownCheck;
+import io.conclave.etcd.LogStart;
 import io.conclave.etcd.v3.ImportOptions;
 import io.conclave.etcd.v3.ImportRefused;
 import io.conclave.net.http.MemberUrl;
@@ -20,6 +21,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * Reads a snapshot file or a data directory of etcd as the initial state of a new cluster. If that
@@ -74,6 +77,19 @@ final class EtcdTakeover {
       log.info("the other initial members must start with the same data as " + directory.root());
     }
     return backup;
+  }
+
+  /**
+   * Returns an import in the form of an earlier release if a peer has begun the move with that one,
+   * and otherwise unchanged.
+   *
+   * @param ownId gives this member's id in a cluster that is founded from a backup
+   */
+  static Backup asBegunBy(
+      Supplier<List<Succession.Peer>> peers, Backup backup, Function<Backup, MemberId> ownId) {
+    return LogStart.ofEarlierReleases(backup)
+        .filter(earlier -> peers.get().stream().anyMatch(peer -> peer.knows(ownId.apply(earlier))))
+        .orElse(backup);
   }
 
   static ImportOptions options(NodeSettings settings, StartupLog log) {

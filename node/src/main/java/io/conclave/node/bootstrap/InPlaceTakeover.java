@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
@@ -66,13 +67,21 @@ final class InPlaceTakeover {
     String options = settings.importFlags().text();
     // A learner cannot be elected, so no cluster could begin from its data alone.
     LogPosition rank = self.learner() ? LogPosition.ORIGIN : data.position();
-    String token = TakeoverNote.tokenOf(data.fingerprint(), text(founders), options);
+    List<List<MemberUrl>> others =
+        known.stream().filter(one -> !one.isSelf()).map(Founder::peerUrls).toList();
+    List<Succession.Peer> peers = Succession.ask(others, settings);
+    Function<Backup, String> tokenOf =
+        one -> TakeoverNote.tokenOf(one.mark(), text(founders), options);
+    Backup backup =
+        EtcdTakeover.asBegunBy(
+            () -> peers,
+            imported.continuing(data.clusterId()),
+            one -> MemberIds.ofFounder(self.texts(), tokenOf.apply(one)));
+    String token = tokenOf.apply(backup);
     var note = new TakeoverNote(files, token, rank, options, data.digest().stream().toList());
     Bootstrap own = bootstrap(founders, note.token(), data.clusterId());
     var succession = new Succession(settings, note, own.clusterId(), self.peerUrls());
-    List<List<MemberUrl>> others =
-        known.stream().filter(one -> !one.isSelf()).map(Founder::peerUrls).toList();
-    Optional<Succession.Source> better = succession.atFirstStart(others);
+    Optional<Succession.Source> better = succession.atFirstStart(peers, others.size());
     if (!EtcdImport.isFreshRestore(data.position())) {
       log.info(new KeptEtcdFiles(layout).description());
       log.warn(
@@ -93,7 +102,6 @@ final class InPlaceTakeover {
     if (founders.size() > 1) {
       log.info("the cluster serves when a majority of these members has started: " + text(known));
     }
-    Backup backup = imported.continuing(data.clusterId());
     return new Restoring(
         layout.root(),
         Optional.of(settings.importFlags().bumpRevision() ? backup.asCopy() : backup),

@@ -20,10 +20,12 @@ import io.conclave.persistence.disk.DataFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.random.RandomGenerator;
 
 /**
@@ -133,11 +135,18 @@ public record Restoring(
     }
     boolean continues =
         EtcdShutdownCheck.continues(given) && !settings.importFlags().bumpRevision();
-    Backup backup = continues ? given : given.asCopy();
     // Founders that disagree on whether the indexes continue must not form one cluster.
-    String token =
-        settings.clusterToken() + (continues ? "/continued/" : "/restored/") + backup.mark();
-    Bootstrap bootstrap = Bootstrap.of(founders, settings.name(), token);
+    String token = settings.clusterToken() + (continues ? "/continued/" : "/restored/");
+    Function<Backup, Bootstrap> founding =
+        one -> Bootstrap.of(founders, settings.name(), token + one.mark());
+    List<List<MemberUrl>> others = new ArrayList<>(founders.values());
+    others.remove(founders.get(settings.name()));
+    Backup backup =
+        EtcdTakeover.asBegunBy(
+            () -> Succession.ask(others, settings),
+            continues ? given : given.asCopy(),
+            founding.andThen(Bootstrap::self));
+    Bootstrap bootstrap = founding.apply(backup);
     if (given.keepsRevisions()) {
       // This is the id that etcd's restore gives. As it does not depend on the data, founders with
       // different files get the refusal that names --restore-from.

@@ -60,14 +60,17 @@ public final class Succession {
   private final TakeoverNote own;
   private final long clusterId;
   private final List<MemberUrl> ownUrls;
-  private final RemoteCluster.Client client;
 
   /**
    * The response of another member.
    *
    * @param note empty if that member has not taken over a directory in place
    */
-  record Peer(List<MemberUrl> urls, Optional<TakeoverNote> note, RemoteCluster cluster) {}
+  record Peer(List<MemberUrl> urls, Optional<TakeoverNote> note, RemoteCluster cluster) {
+    boolean knows(MemberId id) {
+      return cluster.member(id).isPresent();
+    }
+  }
 
   /**
    * A member from whose data this one should continue.
@@ -91,7 +94,6 @@ public final class Succession {
     this.own = own;
     this.clusterId = clusterId;
     this.ownUrls = ownUrls;
-    this.client = new RemoteCluster.Client(TIMEOUT, settings.peerTls(), ignored -> {});
   }
 
   /**
@@ -116,7 +118,7 @@ public final class Succession {
     List<List<MemberUrl>> others =
         known.byMember().keySet().stream().filter(id -> !id.equals(self)).map(known::of).toList();
     return succession
-        .choose(succession.ask(others), others.size(), waited, warnings)
+        .choose(ask(others, settings), others.size(), waited, warnings)
         .filter(source -> source.admits(hasEntries));
   }
 
@@ -151,12 +153,12 @@ public final class Succession {
   }
 
   /**
-   * Asks the other members before this one has written anything.
+   * Decides before this member has written anything.
    *
+   * @param others the number of other members, of which {@code peers} have responded
    * @throws StartRefused if etcd still runs, or a cluster has formed that this member cannot join
    */
-  Optional<Source> atFirstStart(List<List<MemberUrl>> others) throws StartRefused {
-    List<Peer> peers = ask(others);
+  Optional<Source> atFirstStart(List<Peer> peers, int others) throws StartRefused {
     for (Peer peer : peers) {
       if (settings.forceNewCluster() && peer.cluster().clusterId() == clusterId) {
         throw StartRefused.because(
@@ -180,10 +182,12 @@ public final class Succession {
     }
     return settings.forceNewCluster()
         ? Optional.empty()
-        : choose(peers, others.size(), Duration.ZERO, message -> {});
+        : choose(peers, others, Duration.ZERO, message -> {});
   }
 
-  private List<Peer> ask(List<List<MemberUrl>> others) {
+  /** Returns the responses of those members that run. */
+  static List<Peer> ask(List<List<MemberUrl>> others, NodeSettings settings) {
+    var client = new RemoteCluster.Client(TIMEOUT, settings.peerTls(), ignored -> {});
     List<Peer> peers = new ArrayList<>();
     for (List<MemberUrl> urls : others) {
       client
@@ -348,8 +352,7 @@ public final class Succession {
   }
 
   private boolean hasOwnData(Peer peer) {
-    return peer.cluster().clusterId() == clusterId
-        && peer.cluster().member(idWith(own)).isPresent();
+    return peer.cluster().clusterId() == clusterId && peer.knows(idWith(own));
   }
 
   private MemberId idWith(TakeoverNote note) {

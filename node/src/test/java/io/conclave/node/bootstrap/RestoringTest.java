@@ -139,6 +139,22 @@ final class RestoringTest {
   }
 
   @Test
+  void theTermAndTheIndexOfADirectoryContinue() throws Exception {
+    Path etcd = home.resolve("keys");
+    Backup copied = begin("--restore-from=" + etcd).backup().orElseThrow();
+    copied.asCopy().write(home.resolve("backup"));
+    data = etcd;
+    Restoring inPlace = begin();
+    LogPosition end = inPlace.note().orElseThrow().position();
+    assertTrue(end.term() > 1);
+    for (Backup backup :
+        List.of(copied, Backup.read(home.resolve("backup")), inPlace.backup().orElseThrow())) {
+      assertEquals(end.term(), backup.term());
+      assertTrue(backup.position().index() > end.index());
+    }
+  }
+
+  @Test
   void aTakeoverThatWasInterruptedBeginsAgain() throws Exception {
     data = home.resolve("keys");
     start();

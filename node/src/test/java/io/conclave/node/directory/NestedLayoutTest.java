@@ -35,6 +35,7 @@ final class NestedLayoutTest {
     return new EtcdData(
         KeySpace.initial(10),
         END,
+        END.term(),
         "3",
         1,
         1,

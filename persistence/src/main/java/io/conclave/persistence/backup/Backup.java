@@ -64,6 +64,8 @@ import java.util.function.Consumer;
  * @param keepsRevisions whether a new cluster continues from it whatever its age, because it has
  *     etcd's v3 data. {@code endedCluster} is then present
  * @param origin the origin of the source cluster, which a restored cluster inherits
+ * @param term the Raft term above which a new cluster continues; at least that of {@code position}.
+ *     Founders may differ in it, because their first election exceeds the terms of a majority
  */
 public record Backup(
     KeySpace tree,
@@ -71,7 +73,8 @@ public record Backup(
     String mark,
     Optional<Long> endedCluster,
     boolean keepsRevisions,
-    ClusterOrigin origin) {
+    ClusterOrigin origin,
+    long term) {
   /**
    * The {@link SnapshotOwner#cut} that stands for {@link ClusterOrigin#servedOnlyV3}. Release 1.1.0
    * treats it like 0, whereas an unknown origin code would weaken its TLS rules.
@@ -82,6 +85,17 @@ public record Backup(
    * Maximum number of attempts to read the files of a running member, which may change meanwhile.
    */
   private static final int ATTEMPTS = 20;
+
+  /** Creates a backup with the term of its position. */
+  public Backup(
+      KeySpace tree,
+      LogPosition position,
+      String mark,
+      Optional<Long> endedCluster,
+      boolean keepsRevisions,
+      ClusterOrigin origin) {
+    this(tree, position, mark, endedCluster, keepsRevisions, origin, position.term());
+  }
 
   /** Returns whether a file that begins with {@code head} is meant to be a backup. */
   public static boolean hasMagic(byte[] head) {
@@ -316,11 +330,11 @@ public record Backup(
 
   /** Returns this backup marked as a copy, whose source cluster may have kept running. */
   public Backup asCopy() {
-    return new Backup(tree, position, mark, Optional.empty(), false, origin);
+    return new Backup(tree, position, mark, Optional.empty(), false, origin, term);
   }
 
   public Backup withOrigin(ClusterOrigin other) {
-    return new Backup(tree, position, mark, endedCluster, keepsRevisions, other);
+    return new Backup(tree, position, mark, endedCluster, keepsRevisions, other, term);
   }
 
   /** Describes the backup: {@code 43 keys (index 57, last change 2026-01-31T12:00:00Z)}. */
@@ -346,9 +360,9 @@ public record Backup(
     long commit = keepsRevisions ? 0 : position.index(); // the file has no other place for the flag
     HardState end =
         endedCluster
-            .map(id -> new HardState(position.term(), new MemberId(id), commit))
+            .map(id -> new HardState(term, new MemberId(id), commit))
             .orElse(HardState.INITIAL);
-    write(handle(tree, position, end, origin), target, progress);
+    write(handle(tree, new LogPosition(term, position.index()), end, origin), target, progress);
   }
 
   /**
@@ -372,7 +386,7 @@ public record Backup(
         handle(
             restored,
             position,
-            new HardState(position.term(), MemberId.NONE, position.index()),
+            new HardState(term, MemberId.NONE, position.index()),
             BootstrapEntry.hash(restored.membership()));
     if (TreeCodec.separatesValues(restored)) {
       RestoredSnapshot.write(restored, handle, snapshots, progress);

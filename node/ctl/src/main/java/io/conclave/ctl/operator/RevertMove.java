@@ -30,6 +30,7 @@ public record RevertMove(Arguments arguments, Console console) {
                   kept ->
                       """
                       etcd can start on %s again, with the data from before the move. Do the same on all members.
+                      Then restart the clients, because revisions, indexes and Raft's term go back too.
                       The writes since the move are kept in %s. To give them to etcd instead, run:
                         conclavectl backup --for-etcd 3 %s --backup-dir NEW
                       """
