@@ -39,6 +39,16 @@ enter history/http-routes-2 '"bGl2ZQ=="'
 enter history/http-routes-3 '"revision"'
 enter history/http-routes-4 '"L2FwcC8="'
 enter history/sizes-by-prefix-1 /app/ 's|\[PREFIX]|/|'
+enter history/sizes-by-prefix-2 total s/registry/app/
+enter troubleshooting/something-is-full-5 /app/
+enter embedding/in-your-pekko-http-server-1 '"value":"hello"' "s|localhost:[0-9]*/etcd|$URL|"
+
+enter quotas/top-1
+enter quotas/top-2 /registry/events/
+enter quotas/top-3
+enter noisy-clients/top-2 127.0.0.1
+conclavectl lease grant 600
+enter noisy-clients/stop-it-1 'revoked 1 lease' 's/$/ --yes/'
 
 # A slow disk is a finding of doctor, so these commands may need another attempt.
 await enter monitoring/the-state-of-the-cluster-1 ^Healthy
@@ -46,7 +56,7 @@ await enter migrate-reference/a-move-that-waits-1 ^Healthy "s|URL|$URL|"
 background top become monitoring/the-state-of-the-cluster-2
 await grep default top.log
 stop top KILL || :
-enter recovery/top-2
+enter troubleshooting/top-2
 [ -s report.zip ] || fail "there is no report"
 enter monitoring/logging-1
 

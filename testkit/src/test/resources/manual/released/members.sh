@@ -24,13 +24,17 @@ done
 use 1 2 3
 stop registry KILL
 enter tls/certificates-7
-await enter recovery/top-1 '^Healthy: 3 of 3'
+await enter troubleshooting/top-1 '^Healthy: 3 of 3'
 await enter recovery/no-majority-agrees-1 'Leadership transferred' "s/ID/$(id_of a)/"
 enter tls/from-http-to-https-between-members-1 updated "s/ID/$(id_of a)/"
 
+stop_all
+background member with_tls 1 tls/certificates-8 's|var/lib/conclave|&-alone|'
+await enter tls/certificates-9 ^Healthy
+stop member KILL
+
 enter tls/revocation-1
 openssl crl -in certs/revoked.crl -noout -text | grep "$(openssl x509 -in certs/alice.crt -noout -serial | cut -d= -f2)"
-stop_all
 
 # A member with --auto-join and the secret grows to three, although authentication is on.
 unset ETCDCTL_CACERT ETCDCTL_CERT ETCDCTL_KEY

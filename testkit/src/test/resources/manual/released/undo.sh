@@ -9,8 +9,8 @@ curl "$URL/v2/auth/enable" -XPUT
 export ETCDCTL_USER=root:p
 echo 'user = root:p' >>.curlrc
 good=$(change /app/shop/db -XPUT -d value=kept)
-enter upgrade/roll-back-1 '' s/FILE/nightly.db/
-enter command-line/top-2 '^[0-9a-f]+, ' 's/$/ snapshot status nightly.db/'
+enter upgrade/roll-back-2 '' "s|URL|$URL|; s/FILE/nightly.db/"
+conclavectl etcdutl snapshot status nightly.db | grep -E '^[0-9a-f]+, '
 background archiver conclavectl archive run var/lib/conclave-archive
 await eval 'ls var/lib/conclave-archive/*.info'
 
@@ -21,8 +21,9 @@ undoes() {
   holds /app/shop/db kept
 }
 
-undoes history/select-keys-and-changes-1
-undoes history/select-keys-and-changes-3 "s/13/$good/"
+undoes history/select-keys-and-changes-1 s/14/REVISION/
+undoes history/select-keys-and-changes-2
+undoes history/select-keys-and-changes-4 "s/13/$good/"
 undoes history/top-4 s/14/REVISION/
 undoes recovery/undo-a-mistake-2 s/PREFIX/app/
 undoes undo-sources/top-2 s/1200/REVISION/
@@ -30,6 +31,7 @@ undoes undo-sources/top-3
 enter history/top-3 'bob +delete +/app/shop/db'
 enter recovery/undo-a-mistake-1 'bob +delete +/app/shop/db' s/PREFIX/app/
 enter undo-sources/top-1 'bob +delete +/app/shop/db'
+enter troubleshooting/data-is-wrong-1 'bob +delete +/app/shop/db' s/shop/app/
 enter values/top-1 '\+kept' 's|$| /app/shop/db|'
 stop archiver KILL
 
@@ -40,7 +42,7 @@ next_second() {
 }
 since=$(next_second)
 change /app/shop/db -XPUT -d value=wrong
-enter history/select-keys-and-changes-2 '1 to revert' "s/14:30 --until 14:35/'$since' --until '$(next_second)'/; $YES"
+enter history/select-keys-and-changes-3 '1 to revert' "s/14:30 --until 14:35/'$since' --until '$(next_second)'/; $YES"
 holds /app/shop/db kept
 
 # Each kind of backup restores the key.

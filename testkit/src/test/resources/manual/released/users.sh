@@ -50,6 +50,17 @@ enable_through_v2
 expect_closed_store
 admit_readers
 
+# With v2's requests.
+begin_again
+enter v2/authentication-1
+enter v2/authentication-2
+enter v2/authentication-3
+enter v2/authentication-4
+enter v2/authentication-5
+enter v2/authentication-6
+enter v2/authentication-7
+enter v2/authentication-8
+
 # With the commands of etcd 3.
 begin_again
 conclavectl put /public/a 1
@@ -64,6 +75,17 @@ enter users/top-8 '^OK$'
 expect_closed_store
 enter_as_root users/anonymous-clients-1
 admit_readers
+enter troubleshooting/clients-are-refused-2 /app/ 's/NAME/app --user root:R00t/'
+
+# The input is the value if the variable has root's password, and otherwise begins with that password.
+set_as_root() {
+  ETCDCTL_USER=app ETCDCTL_PASSWORD=$1 conclavectl -u root set /piped
+}
+printf 'one\ntwo' | set_as_root R00t
+holds /piped 'one\\ntwo' -u root:R00t
+printf 'R00t\nthree' | set_as_root s3same
+holds /piped three -u root:R00t
+echo four | ETCDCTL_API=2 ETCDCTL_USER=app ETCDCTL_PASSWORD=R00t conclavectl -u root lock /lock -- cat | grep -x four
 
 # replace_password COMMAND PASSWORD
 replace_password() {

@@ -169,7 +169,7 @@ public final class TreeCodec {
    * Writes format 2 with a choice of the nodes.
    *
    * @param isWhole whether users, quotas, leases and the v3 history are included. Without them, the
-   *     result is a {@link TreeOutline}, which the previous release must be able to read
+   *     result is a {@link TreeOutline}, which earlier releases must be able to read
    */
   static void writePartly(
       KeySpace tree,
@@ -187,7 +187,7 @@ public final class TreeCodec {
   private static void write(
       KeySpace tree, Iterator<StoredNode> nodes, boolean isWhole, Blocks blocks, int version) {
     blocks.records.writeByte(HEADER).writeByte(version);
-    int versionMax = isWhole ? Integer.MAX_VALUE : CommandCodec.PREVIOUS_RELEASE_VERSION;
+    int versionMax = isWhole ? Integer.MAX_VALUE : CommandCodec.ROLLBACK_VERSION;
     StoredParts.write(blocks.records, tree.storedHeader().limitedTo(versionMax));
     if (version > INLINE_VERSION) {
       blocks.close(); // an older program must see the version before the first large value

@@ -19,7 +19,8 @@ public final class TreeOutline {
    * {@link TreeCodec.Reader} reads it as a key space with empty values. Keys whose indexes equal
    * their revisions, and that have no TTL, are left out. Only the values of v2 events are read.
    *
-   * <p>The outline has the format of the previous release, so that it can restore a snapshot file.
+   * <p>The outline has the format of {@link CommandCodec#ROLLBACK_VERSION}, so that earlier
+   * releases can restore a snapshot file.
    */
   public static void write(KeySpace tree, Consumer<Bytes> chunks) {
     Iterator<StoredNode> all = tree.storedNodes();

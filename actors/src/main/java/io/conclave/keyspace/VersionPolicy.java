@@ -9,20 +9,26 @@ import java.util.OptionalInt;
  *
  * @param latest the latest command version that this program reads
  * @param previous the latest command version that the previous release reads
- * @param isHeld whether the member keeps the cluster at {@code previous}
+ * @param oldest the version that a held member publishes. A cluster's version never falls, so this
+ *     keeps it where it is, also in an upgrade that skips a release
+ * @param isHeld whether the member keeps the cluster's version from rising above {@code oldest}
  */
-public record VersionPolicy(int latest, int previous, boolean isHeld) {
+public record VersionPolicy(int latest, int previous, int oldest, boolean isHeld) {
   /** The policy of this build without {@code --hold-version}. */
   public static final VersionPolicy DEFAULT = of(false);
 
   /** Returns the policy of this build. */
   public static VersionPolicy of(boolean isHeld) {
-    return new VersionPolicy(CommandCodec.VERSION, CommandCodec.PREVIOUS_RELEASE_VERSION, isHeld);
+    return new VersionPolicy(
+        CommandCodec.VERSION,
+        CommandCodec.PREVIOUS_RELEASE_VERSION,
+        CommandCodec.ROLLBACK_VERSION,
+        isHeld);
   }
 
   /** Returns the version that the member publishes at each start. */
   public int published() {
-    return isHeld ? previous : latest;
+    return isHeld ? oldest : latest;
   }
 
   /**
@@ -30,16 +36,18 @@ public record VersionPolicy(int latest, int previous, boolean isHeld) {
    * hold, because any other founder may be held.
    */
   public boolean isFounding(KeySpace tree) {
-    return tree.isFounding(latest) || tree.isFounding(previous);
+    return tree.isFounding(latest) || tree.isFounding(oldest);
   }
 
   /** Returns the version to which this member, as the leader, must raise a new cluster now. */
   public OptionalInt dueRaise(KeySpace tree) {
-    int wanted = tree.isFounding(published()) ? published() : previous;
+    int wanted = tree.isFounding(published()) ? published() : oldest;
     return tree.wantsVersion(wanted) ? OptionalInt.of(wanted) : OptionalInt.empty();
   }
 
-  /** Whether the member is held, but the cluster's version has already risen. */
+  /**
+   * Whether the member is held, but the cluster's version has already risen above {@code previous}.
+   */
   public boolean isHeldTooLate(KeySpace tree) {
     return isHeld && usesNewFormats(tree);
   }

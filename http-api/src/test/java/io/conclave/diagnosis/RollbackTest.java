@@ -17,7 +17,8 @@ final class RollbackTest {
   private static final MemberReport OLD = member("a", Role.FOLLOWER, Map.of());
 
   private static MemberReport member(String name, Role role, Map<Figure, Long> figures) {
-    var status = new KnownStatus(new MemberStatus(role, "", figures, Map.of()), Duration.ZERO);
+    String version = figures.isEmpty() ? "1.1.0" : "1.3.0";
+    var status = new KnownStatus(new MemberStatus(role, version, figures, Map.of()), Duration.ZERO);
     return new MemberReport(
         name,
         name,
@@ -49,6 +50,7 @@ final class RollbackTest {
 
   @Test
   void aNewClusterGetsNoNote() {
+    assertEquals(Optional.empty(), Rollback.note(List.of(upgraded(Role.LEADER, 0, 0))));
     assertEquals(Optional.empty(), Rollback.note(List.of(upgraded(Role.LEADER, 0, 1))));
     assertEquals(Optional.empty(), Rollback.note(List.of(upgraded(Role.NO_LEADER, 0, 1))));
   }

@@ -14,8 +14,8 @@ import java.util.concurrent.TimeUnit;
 
 /** Builds the member of the previous release from this repository's history. */
 public final class ReleasedBuild {
-  /** Release 1.2.0. A clone need not have tags. */
-  private static final String COMMIT = "01119d879924fadea7d26ed154246b718669c3ce";
+  /** Release 1.3.0. A clone need not have tags. */
+  private static final String COMMIT = "0f6bf0831912f1e1b4658e904604382588e2b8c2";
 
   private static final String JDK = System.getProperty("java.home");
 

@@ -2,13 +2,11 @@ package io.conclave.testkit.process;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.conclave.base.Bytes;
-import io.conclave.keyspace.CommandCodec;
 import io.conclave.node.flags.BuildVersion;
 import io.conclave.programs.TestProcess;
 import io.conclave.testkit.wire.WireConnection;
@@ -89,7 +87,7 @@ final class UpgradeFromReleaseTest {
         awaitWritesOnEachMember();
         upgradeWithHold(current);
         for (int i = 0; i < members.size(); i++) {
-          restart(i, released, HOLD); // The variable may stay set, unlike the flag.
+          restart(i, released, HOLD);
           awaitWritesOnEachMember();
         }
         requireData(acknowledged());
@@ -97,7 +95,7 @@ final class UpgradeFromReleaseTest {
           restart(i, current, Map.of());
         }
         awaitWritesOnEachMember();
-        useQuota();
+        requireCountedRefusals();
         saved = acknowledged();
         ctl("snapshot", "save", file.toString());
       } finally {
@@ -109,7 +107,12 @@ final class UpgradeFromReleaseTest {
     requireAgreement("history/changes", "{'key':'AA==','range_end':'AA==','limit':10000}");
     requireKeysEndWithTheirLease();
 
-    requireReleaseRefusesNewData(released);
+    // This build has no newer format, so the way back needs no hold.
+    restart(0, released, Map.of());
+    awaitReadiness();
+    requireAgreement("kv/range", ALL_KEYS);
+    requireAgreement("quota/list", "{}");
+
     stopMembers();
     members.clear();
     members.add(
@@ -119,28 +122,26 @@ final class UpgradeFromReleaseTest {
     awaitReadiness();
     requireData(saved);
     requireKeysEndWithTheirLease();
-    call(members.getFirst(), "kv/put", PUT_OVER_QUOTA); // The release skips the file's quotas.
+    requireQuota(members.getFirst());
   }
 
-  /** The first command that the release cannot read works once no member is held. */
-  private void useQuota() throws Exception {
-    Polling.await(
-        () -> "the quota" + members.getFirst().logTail(),
-        () -> succeeds(members.getFirst().clientUrl(), v3("quota/set", QUOTA)));
+  private int requireQuota(MemberProcess one) throws Exception {
+    return requireRefusal(one, "kv/put", PUT_OVER_QUOTA, "the prefix /q/ would exceed");
+  }
+
+  private int refusals() throws IOException {
+    return requireAgreement("quota/list", "{}").at("/quotas/0/refusals").asInt();
+  }
+
+  private void requireCountedRefusals() throws Exception {
+    int before = refusals();
     int attempts = 0;
     for (MemberProcess member : members) {
-      attempts += requireRefusal(member, "kv/put", PUT_OVER_QUOTA, "the prefix /q/ would exceed");
+      attempts += requireQuota(member);
     }
     // An attempt that timed out may have been counted too.
-    int refusals = requireAgreement("quota/list", "{}").at("/quotas/0/refusals").asInt();
+    int refusals = refusals() - before;
     assertTrue(members.size() <= refusals && refusals <= attempts, refusals + " of " + attempts);
-  }
-
-  private void requireReleaseRefusesNewData(LaunchCommand released) throws Exception {
-    restart(0, released, Map.of());
-    MemberProcess old = members.getFirst();
-    assertNotEquals(0, old.awaitExit(ProcessCluster.PATIENCE).orElseThrow());
-    assertTrue(old.log().contains("commands of version " + CommandCodec.VERSION), old::logTail);
   }
 
   /** Repeats a request while the member is unavailable, and returns the number of attempts. */
@@ -171,6 +172,7 @@ final class UpgradeFromReleaseTest {
     awaitReadiness();
     MemberProcess first = members.getFirst();
     call(first, "lease/grant", "{'ID':1,'TTL':%d}".formatted(TTL_SECONDS));
+    call(first, "quota/set", QUOTA);
     call(first, "auth/user/add", ROOT);
     call(first, "auth/user/grant", "{'user':'root','role':'root'}");
     call(first, "auth/enable", "{}");
@@ -188,7 +190,8 @@ final class UpgradeFromReleaseTest {
       }
       restart(i, current, HOLD);
       awaitWritesOnEachMember();
-      requireRefusal(members.get(i), "quota/set", QUOTA, "older version or --hold-version");
+      requireQuota(members.get(i));
+      call(members.get(i), "quota/set", QUOTA); // The hold takes no feature of the release away.
       changeUsersThrough(members.get(i));
       requireAgreement("auth/role/get", "{'role':'%s'}".formatted(members.get(i).name()));
       // Each version leads the other one at least once.
