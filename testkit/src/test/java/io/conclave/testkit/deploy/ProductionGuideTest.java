@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.conclave.loopback.FreePort;
 import io.conclave.programs.Needs;
 import io.conclave.programs.Program;
+import io.conclave.testkit.process.ReleasedBuild;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,9 +33,9 @@ import org.junit.jupiter.api.io.TempDir;
 })
 final class ProductionGuideTest {
   private static final Path ROOT = ShellScript.root();
-  private static final Path SCRIPTS = ROOT.resolve("testkit/src/test/resources/manual");
+  private static final Path SCRIPTS = Path.of("testkit/src/test/resources/manual");
   private static final List<Path> PAGES =
-      List.of(ROOT.resolve("docs/production.md"), ROOT.resolve("docs/troubleshooting.md"));
+      List.of(Path.of("docs/production.md"), Path.of("docs/troubleshooting.md"));
   private static final Pattern PORT = Pattern.compile(":\\d{4}\\b");
 
   private final Map<String, String> ports = new HashMap<>();
@@ -43,15 +44,30 @@ final class ProductionGuideTest {
 
   @Test
   void theCommandsPrintWhatThePagesShow() throws Exception {
+    Path steps = follow(ROOT);
+    for (Path page : PAGES) {
+      compareOutputs(ROOT.resolve(page), steps);
+    }
+  }
+
+  /** The release's script checks the results. The wording of the output may have changed. */
+  @Test
+  void theCommandsOfThePreviousReleaseStillWork(@TempDir Path release) throws Exception {
+    ReleasedBuild.unpack(release);
+    follow(release);
+  }
+
+  /** Runs the pages of a source tree with this build, and returns the directory of the outputs. */
+  private Path follow(Path tree) throws Exception {
     Path steps = Files.createDirectory(home.resolve("steps"));
     for (Path page : PAGES) {
-      for (GuidePage.Step step : new GuidePage(Files.readString(page)).steps()) {
+      for (GuidePage.Step step : new GuidePage(Files.readString(tree.resolve(page))).steps()) {
         Files.writeString(steps.resolve(step.name()), onThisMachine(step.commands()));
       }
     }
     var script = new StringBuilder();
     for (String part : List.of("processes.sh", "machines.sh", "guide.sh")) {
-      script.append(Files.readString(SCRIPTS.resolve(part)));
+      script.append(Files.readString(tree.resolve(SCRIPTS).resolve(part)));
     }
     Path file = Files.writeString(home.resolve("guide"), withFreePorts(script.toString()));
     Map<String, String> variables =
@@ -68,9 +84,7 @@ final class ProductionGuideTest {
             "UTC");
     ShellScript.Outcome outcome = ShellScript.run(List.of(file.toString()), home, variables);
     assertEquals(0, outcome.exitCode(), outcome::output);
-    for (Path page : PAGES) {
-      compareOutputs(page, steps);
-    }
+    return steps;
   }
 
   private void compareOutputs(Path file, Path steps) throws IOException {
