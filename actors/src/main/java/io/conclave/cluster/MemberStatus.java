@@ -100,6 +100,8 @@ public record MemberStatus(
      * absent until the member has caught up.
      */
     NEW_FORMATS("newFormats"),
+    /** The command version of that earlier release. Members up to 1.3.0 do not report it. */
+    PREVIOUS_FORMAT("previousFormat"),
     // For each kind of repair that has occurred: its count, and the seconds since the last one.
     RESTARTED_ACTORS("restartedActors"),
     RESTARTED_ACTOR_AGE("restartedActorAge"),

@@ -84,6 +84,7 @@ public final class StatusSampler implements Supplier<MemberStatus> {
       figures.put(Figure.WAITS, Wait.toBits(raft.waits()));
     }
     figures.put(Figure.HOLDS_VERSION, versions.isHeld() ? 1L : 0L);
+    figures.put(Figure.PREVIOUS_FORMAT, (long) versions.previous());
     if (view.ready()) {
       figures.put(Figure.NEW_FORMATS, versions.usesNewFormats(raft.tree().get()) ? 1L : 0L);
     }

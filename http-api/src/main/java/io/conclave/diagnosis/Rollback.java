@@ -80,8 +80,14 @@ public final class Rollback {
     return reports(member, Figure.NEW_FORMATS, 0)
         && member.current().filter(status -> status.role() != Role.NO_LEADER).isPresent()
         && members.stream()
-            .filter(other -> other.version().equals(member.version()))
+            .filter(other -> isOfSameRelease(other, member))
             .noneMatch(other -> reports(other, Figure.NEW_FORMATS, 1));
+  }
+
+  /** A build keeps the number of the previous release until it is released itself. */
+  private static boolean isOfSameRelease(MemberReport one, MemberReport other) {
+    return one.version().equals(other.version())
+        && one.current(Figure.PREVIOUS_FORMAT).equals(other.current(Figure.PREVIOUS_FORMAT));
   }
 
   private static boolean reports(MemberReport member, Figure figure, long value) {

@@ -63,4 +63,12 @@ final class RollbackTest {
     assertEquals(List.of(), Diagnosis.of(List.of(upgraded(Role.LEADER, 1, 0))).findings());
     assertEquals(List.of(), Diagnosis.of(List.of(upgraded(Role.LEADER, 0, 1))).findings());
   }
+
+  @Test
+  void aMemberOfThePreviousReleaseDoesNotCloseTheWayBack() {
+    var figures =
+        Map.of(Figure.HOLDS_VERSION, 1L, Figure.NEW_FORMATS, 0L, Figure.PREVIOUS_FORMAT, 11L);
+    assertNote(
+        "on a keeps it open", member("a", Role.FOLLOWER, figures), upgraded(Role.LEADER, 0, 1));
+  }
 }
