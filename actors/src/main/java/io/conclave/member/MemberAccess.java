@@ -6,6 +6,7 @@ import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.loop.Request;
 import io.conclave.member.peer.PeerMessage.LeaseResponse;
+import io.conclave.member.recovery.Conflict;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
@@ -24,6 +25,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
  * The entry point through which the API gateways send requests to the member. It counts pending
@@ -158,6 +160,18 @@ public final class MemberAccess {
    */
   public void peerSilent(MemberId peer) {
     session.send(new Request.PeerSilent(peer));
+  }
+
+  /** See {@link Request.FoundConflict}. */
+  public void found(Conflict conflict) {
+    session.send(new Request.FoundConflict(conflict));
+  }
+
+  /** See {@link Request.GiveUp}. */
+  public CompletionStage<Optional<List<Conflict>>> giveUp(Predicate<Conflict> chosen) {
+    var ended = new CompletableFuture<Optional<List<Conflict>>>();
+    session.send(new Request.GiveUp(chosen, ended::complete));
+    return ended;
   }
 
   /** For tests; see {@link Request.Campaign}. */

@@ -5,6 +5,7 @@ import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.agreement.Agreement;
 import io.conclave.member.loop.ClusterNow;
 import io.conclave.member.peer.PeerMessage.AlarmReport;
+import io.conclave.member.recovery.Conflict;
 import io.conclave.member.recovery.Wait;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.PeerProgress;
@@ -36,6 +37,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * @param agreement the result of the latest comparison with the other members
  * @param stall why this member makes no progress, if one of its disks is the cause
  * @param waits the states in which this member waits for an operator or a peer; thread-safe
+ * @param conflicts the open and settled conflicts with other data directories
  * @param awaitsPromotion whether this member has been added, and has not caught up because it has
  *     no vote yet
  * @param replication replication statistics
@@ -57,6 +59,7 @@ public record Publications(
     Published<Agreement> agreement,
     Published<Optional<Stall>> stall,
     Set<Wait> waits,
+    Published<List<Conflict>> conflicts,
     Published<Boolean> awaitsPromotion,
     ReplicationStats replication,
     CompletableFuture<Void> caughtUp,
@@ -78,6 +81,7 @@ public record Publications(
         new Published<>(Agreement.UNCHECKED),
         new Published<>(Optional.empty()),
         ConcurrentHashMap.newKeySet(),
+        new Published<>(List.of()),
         new Published<>(false),
         new ReplicationStats(),
         new CompletableFuture<>(),

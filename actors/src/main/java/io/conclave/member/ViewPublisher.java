@@ -4,6 +4,8 @@ import io.conclave.keyspace.Published;
 import io.conclave.member.loop.MemberLoop;
 import io.conclave.member.peer.PeerDirectory;
 import io.conclave.member.peer.PeerLink;
+import io.conclave.member.recovery.Conflict;
+import io.conclave.member.recovery.Conflicts;
 import io.conclave.member.recovery.Wait;
 import io.conclave.raft.core.Effect;
 import io.conclave.raft.core.Input;
@@ -35,7 +37,9 @@ final class ViewPublisher {
   private final long recoveredCommit;
   private final boolean joins;
   private final Supplier<Set<Wait>> waits;
+  private final Conflicts conflicts;
   private Set<Wait> publishedWaits = Set.of();
+  private List<Conflict> loggedConflicts = List.of();
 
   /**
    * @param loop the member loop, just after its start
@@ -44,6 +48,8 @@ final class ViewPublisher {
     this.setup = setup;
     this.directory = directory;
     this.waits = loop::waits;
+    this.conflicts = loop.conflicts();
+    publishConflicts();
     this.reachability =
         new ReachabilityMonitor(setup.identity().self(), setup.raft().electionTimeout(), nanos());
     this.published = setup.published().view();
@@ -66,7 +72,25 @@ final class ViewPublisher {
     }
     if (input instanceof Input.Tick) {
       publishStall(core);
+      publishConflicts();
     }
+  }
+
+  private void publishConflicts() {
+    setup.published().conflicts().set(conflicts.all());
+    List<Conflict> reported = conflicts.reported();
+    for (Conflict conflict : reported) {
+      if (!loggedConflicts.contains(conflict)) {
+        LOG.atWarn()
+            .addKeyValue("peer", conflict.member())
+            .addKeyValue("address", conflict.address())
+            .log("this member " + Wait.OVERRULED_PEER.advice());
+      }
+    }
+    if (reported.isEmpty() && !loggedConflicts.isEmpty()) {
+      LOG.info("all conflicts with overruled peers are settled");
+    }
+    loggedConflicts = reported;
   }
 
   /** Leaves the states that other parts of the member have published. */

@@ -6,6 +6,8 @@ import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.MemberReply;
 import io.conclave.member.StrictReconfiguration;
+import io.conclave.member.peer.PeerAddress;
+import io.conclave.member.recovery.Conflict;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.raft.core.MemberIds;
 import io.conclave.raft.core.Membership;
@@ -22,8 +24,21 @@ import java.util.concurrent.CompletionStage;
 public final class MemberChanges {
   private final MemberGateways gateways;
 
+  private final boolean isOfOperator;
+
+  /** Makes an operator's changes. The removal of a member also gives up its overruled writes. */
   public MemberChanges(MemberGateways gateways) {
+    this(gateways, true);
+  }
+
+  private MemberChanges(MemberGateways gateways, boolean isOfOperator) {
     this.gateways = gateways;
+    this.isOfOperator = isOfOperator;
+  }
+
+  /** Makes the changes that the cluster decides on by itself. */
+  public static MemberChanges automatic(MemberGateways gateways) {
+    return new MemberChanges(gateways, false);
   }
 
   /** The result of a membership change. */
@@ -94,12 +109,33 @@ public final class MemberChanges {
     Optional<String> problem = gateways.strictReconfigCheck() ? problem(change) : Optional.empty();
     Optional<Result> refusal =
         problem.<Result>map(Result.TooFew::new).or(() -> unhealthy(proposal));
+    Optional<ClusterMember> entry =
+        gateways.published().tree().get().members().stream()
+            .filter(member -> member.id().equals(change.id()))
+            .findAny();
     return refusal.isPresent()
         ? CompletableFuture.completedFuture(refusal.get())
         : gateways
             .member()
             .change(proposal, gateways.deadlineNanos())
-            .thenApply(reply -> result(change, reply));
+            .thenApply(reply -> result(change, reply))
+            .thenCompose(
+                result ->
+                    isOfOperator
+                            && change instanceof Change.Remove
+                            && result instanceof Result.Done
+                            && entry.isPresent()
+                        ? gateways
+                            .member()
+                            .giveUp(conflict -> isOf(entry.get(), conflict))
+                            .thenApply(settled -> result)
+                        : CompletableFuture.completedFuture(result));
+  }
+
+  /** After a restore, the entry of an overruled member has another id, and has never started. */
+  private static boolean isOf(ClusterMember entry, Conflict conflict) {
+    return conflict.member().equals(entry.id())
+        || (entry.clientUrls().isEmpty() && PeerAddress.isIn(entry.peerUrls(), conflict.address()));
   }
 
   /** Refuses a strict removal without asking the leader if too many voters are known to be down. */

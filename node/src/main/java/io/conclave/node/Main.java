@@ -5,7 +5,7 @@ import io.conclave.client.DnsCache;
 import io.conclave.member.ExitCode;
 import io.conclave.net.http.HostWhitelist;
 import io.conclave.net.http.MemberUrl;
-import io.conclave.node.autojoin.JoinDirectory;
+import io.conclave.node.autojoin.RefusedStart;
 import io.conclave.node.bootstrap.Discovery.ClusterIsFull;
 import io.conclave.node.bootstrap.Founders;
 import io.conclave.node.bootstrap.OriginSearch;
@@ -248,10 +248,9 @@ public final class Main {
 
     @Override
     public void exit(ExitCode code, String reason) {
-      // An operator who removes a serving member and adds its URL expects this process to be gone.
-      boolean hasServed = member.isDone() && member.join().hasBecomeReady();
+
       if (settings.autoJoin().isPresent()
-          && (code == ExitCode.IDENTITY_REFUSED || (code == ExitCode.REMOVED && !hasServed))) {
+          && (code == ExitCode.IDENTITY_REFUSED || code == ExitCode.REMOVED)) {
         Thread.ofPlatform()
             .name("join-again")
             .daemon(false)
@@ -263,10 +262,15 @@ public final class Main {
 
     /** systemd does not restart a refused member, so the process itself begins the next start. */
     private void joinAgainOrEnd(ExitCode code, String reason) {
+      LOG.atLevel(code == ExitCode.REMOVED ? Level.INFO : Level.WARN).log(reason);
       try {
+        var moment =
+            member.join().hasBecomeReady()
+                ? RefusedStart.Moment.REFUSED_WHILE_SERVING
+                : RefusedStart.Moment.REFUSED_WHILE_STARTING;
         member.join().closeWithinGrace();
         member.join().ended().toCompletableFuture().orTimeout(1, TimeUnit.MINUTES).join();
-        if (JoinDirectory.setAsideIfRefused(settings, startup)) {
+        if (RefusedStart.await(moment, settings, config(), startup, this::listening)) {
           stop = new ServerHost(flags, settings, startup).start()::closeWithinGrace;
           return;
         }
@@ -283,7 +287,8 @@ public final class Main {
       if (code == ExitCode.REMOVED) {
         LOG.info(
             settings.autoJoin().isPresent()
-                ? "this member joins again at its next start if the cluster declares it"
+                ? "the cluster does not expect this member: to bring it back, run 'conclavectl"
+                      + " member add' and start it again"
                 : "the data-dir used by this member must be removed.");
       } else {
         StartupLog.copyToStderr(reason);

@@ -5,6 +5,7 @@ import io.conclave.net.http.MemberUrl;
 import io.conclave.net.tls.UnusableFile;
 import io.conclave.node.autojoin.EmptyStart;
 import io.conclave.node.autojoin.JoinDirectory;
+import io.conclave.node.autojoin.RefusedStart;
 import io.conclave.node.bootstrap.ArteryAddress;
 import io.conclave.node.bootstrap.Bootstrap;
 import io.conclave.node.bootstrap.Discovery.ClusterIsFull;
@@ -51,7 +52,8 @@ final class MemberStart {
     prepareTls(values, settings, log);
     DescriptorBudget.check();
     if (settings.autoJoin().isPresent() && content == DataDirectory.Content.MEMBER) {
-      JoinDirectory.setAsideIfRefused(settings, log);
+      RefusedStart.await(
+          RefusedStart.Moment.BEFORE_START, settings, host.config(), log, host::listening);
       content = DataDirectory.contentOf(settings);
     }
     boolean restoresAlone = settings.forceNewCluster() && settings.restoreFrom().isPresent();

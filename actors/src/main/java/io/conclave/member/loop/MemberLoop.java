@@ -18,7 +18,10 @@ import io.conclave.member.peer.PeerMessage.LeaseRequest;
 import io.conclave.member.peer.PeerMessage.LeaseResponse;
 import io.conclave.member.peer.PeerMessage.SnapshotOffer;
 import io.conclave.member.peer.Pins;
+import io.conclave.member.recovery.Ancestry;
 import io.conclave.member.recovery.ClientWrites;
+import io.conclave.member.recovery.Conflict;
+import io.conclave.member.recovery.Conflicts;
 import io.conclave.member.recovery.Wait;
 import io.conclave.raft.core.Effect;
 import io.conclave.raft.core.Input;
@@ -75,6 +78,7 @@ public final class MemberLoop {
   private final FitnessExchange fitness;
   private final Succession succession;
   private final ClientWrites writes;
+  private final Ancestry ancestry;
   private final PeerHandshakes handshakes;
   private final BulkIntake bulk = new BulkIntake();
   private final Interval heartbeats;
@@ -189,6 +193,7 @@ public final class MemberLoop {
     this.writes =
         new ClientWrites(
             start.log(), start.tree(), start.restoreFlags(), start.pins().lineage().covered());
+    this.ancestry = new Ancestry(start.pins().ancestry(), start.log());
     this.agreement =
         new AgreementCheck(
             core,
@@ -206,7 +211,13 @@ public final class MemberLoop {
             start.address());
     this.handshakes =
         new PeerHandshakes(
-            directory, start.pins(), introduction, writes, handshakeEffects, this::probePeer);
+            directory,
+            start.pins(),
+            introduction,
+            writes,
+            ancestry,
+            handshakeEffects,
+            this::probePeer);
     this.heartbeats =
         new Interval(settings.core().timing().heartbeatTicks() * intervals.tick(), clock.nanos());
     var quorum = new CompactionQuorum(core.self(), heartbeats.nanos, clock.nanos(), this::send);
@@ -224,6 +235,9 @@ public final class MemberLoop {
       case Request.HandOver transfer -> handOver(transfer);
       case Request.PeerSilent(MemberId peer) -> probePeer(peer);
       case Request.ConnectionLost() -> connectionLost();
+      case Request.FoundConflict(Conflict conflict) -> handshakes.found(conflict);
+      case Request.GiveUp choice ->
+          choice.ended().accept(Optional.of(handshakes.giveUp(choice.chosen())));
       case Request.Campaign() -> campaign();
       case Request.SkipTime(long until) ->
           leading().ifPresent(term -> term.skipTime(until, clock.wallMillis(), applied));
@@ -442,6 +456,7 @@ public final class MemberLoop {
     updatePeers();
     requests.applied(tree);
     writes.applied(tree, position.index());
+    ancestry.applied(position.index());
     agreement.applied(tree, position.index());
     introduce();
     expire(); // one Sync expires a limited number of keys; the rest follow at once
@@ -631,6 +646,7 @@ public final class MemberLoop {
       case Effect.Persist(JournalEvent event) -> {
         delays.writeBegan(clock.nanos());
         writes.persisting(event);
+        ancestry.persisting(event);
         port.append(event);
       }
       case Effect.Send(MemberId to, RaftMessage message) -> port.send(to, message);
@@ -712,6 +728,11 @@ public final class MemberLoop {
       waits.add(Wait.KEEPS_DISPUTED_DATA);
     }
     return waits;
+  }
+
+  /** Returns the conflicts with other data directories, which callers must only read. */
+  public Conflicts conflicts() {
+    return handshakes.conflicts();
   }
 
   /** Cluster time as far as this member knows. */

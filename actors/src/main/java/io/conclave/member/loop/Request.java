@@ -6,11 +6,15 @@ import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.peer.PeerMessage.LeaseResponse;
+import io.conclave.member.recovery.Conflict;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Proposal;
 import io.conclave.raft.core.ProposalTracker.Failure;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /** A request to the member from within its own process. Deadlines are on its monotonic clock. */
 public sealed interface Request {
@@ -102,6 +106,22 @@ public sealed interface Request {
 
   /** A connection from another member broke. The member should check that its leader is alive. */
   record ConnectionLost() implements Request {}
+
+  /** A refused member with these writes waits to join again. */
+  record FoundConflict(Conflict conflict) implements Request {}
+
+  /**
+   * The operator gives up the writes of the chosen open conflicts.
+   *
+   * @param ended receives these conflicts, or nothing if the member does not run
+   */
+  record GiveUp(Predicate<Conflict> chosen, Consumer<Optional<List<Conflict>>> ended)
+      implements Request {
+    @Override
+    public void failed(Failure why) {
+      ended.accept(Optional.empty());
+    }
+  }
 
   /**
    * Makes a member that knows no leader ask for votes now instead of after its election timeout.

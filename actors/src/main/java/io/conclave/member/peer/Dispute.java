@@ -86,6 +86,11 @@ record Dispute(
     return new Dispute(objector, next, why, text, theirs, contact, heardAt);
   }
 
+  /** Whether the objector has writes of clients, as far as this member can tell. */
+  boolean objectorHasWrites() {
+    return theirs.map(Holdings::hasWrites).orElse(true);
+  }
+
   boolean isStoredRemoval() {
     return state == State.STORED && why == IdentityRefusal.REMOVED;
   }

@@ -10,7 +10,6 @@ import io.conclave.member.recovery.DirectoryRules.Evidence;
 import io.conclave.member.recovery.DirectoryRules.Objection;
 import io.conclave.member.recovery.DirectoryRules.Sides;
 import io.conclave.member.recovery.Holdings;
-import io.conclave.member.recovery.NewestWrite;
 import io.conclave.member.recovery.Wait;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
@@ -274,6 +273,25 @@ final class Disputes {
                     isBehind(dispute) && (objectorRuns(dispute) || dispute.isStoredRemoval()));
   }
 
+  /** Whether a majority continues without {@code objector}, which has writes of clients. */
+  boolean overrulesWritesOf(MemberId objector) {
+    Dispute dispute = byObjector.get(objector);
+    return dispute != null && dispute.state() == State.OVERRULED && dispute.objectorHasWrites();
+  }
+
+  /**
+   * Whether {@code peer} refuses this member, and has or had a place in this cluster. A member of
+   * an unrelated cluster, to which a stale name leads, has an address of its own.
+   */
+  boolean isRival(MemberId peer, String address) {
+    Dispute dispute = byObjector.get(peer);
+    return dispute != null
+        && (dispute.why().endsProcess()
+            || (isStranger(dispute)
+                && peers.membership().members().values().stream()
+                    .anyMatch(member -> PeerAddress.isIn(member.peerUrls(), address))));
+  }
+
   /** Whether no refusal concerns this member, which is cheap to find out. */
   boolean isUndisputed() {
     return byObjector.isEmpty();
@@ -327,10 +345,7 @@ final class Disputes {
     for (Dispute dispute : byObjector.values()) {
       if (!action(dispute).votes()) {
         waits.add(Wait.REFUSED_BY_PEER);
-      } else if (peers.hasQuorum()
-          && dispute.theirs().map(Holdings::newest).orElse(NewestWrite.SOME).exists()) {
-        waits.add(Wait.OVERRULED_PEER);
-      } else {
+      } else if (!peers.hasQuorum() || !dispute.objectorHasWrites()) {
         waits.add(Wait.REFUSES_PEER);
       }
     }

@@ -1,5 +1,6 @@
 package io.conclave.member.peer;
 
+import io.conclave.member.recovery.Conflict;
 import io.conclave.raft.core.MemberId;
 
 /**
@@ -28,4 +29,10 @@ public sealed interface HandshakeNote {
 
   /** The sender's directory has had these starts. */
   record Starts(Lineage lineage) implements HandshakeNote {}
+
+  /** The sender refuses a peer or is refused, and its directory has this newest write. */
+  record Holds(Conflict own) implements HandshakeNote {}
+
+  /** The sender knows this conflict with a third directory. */
+  record Knows(Conflict conflict) implements HandshakeNote {}
 }

@@ -1,6 +1,7 @@
 package io.conclave.member.peer;
 
 import java.net.URI;
+import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -37,6 +38,11 @@ public final class PeerAddress {
     } catch (IllegalArgumentException noUrl) {
       return Optional.empty();
     }
+  }
+
+  /** Whether one of the peer URLs has this address. */
+  public static boolean isIn(List<String> peerUrls, String address) {
+    return peerUrls.stream().map(PeerAddress::ofUrl).anyMatch(Optional.of(address)::equals);
   }
 
   private static String escaped(String address) {

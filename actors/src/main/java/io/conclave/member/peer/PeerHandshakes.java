@@ -4,8 +4,10 @@ import io.conclave.member.peer.PeerIdentity.Verdict;
 import io.conclave.member.peer.PeerMessage.Greeting;
 import io.conclave.member.peer.PeerMessage.Refused;
 import io.conclave.member.peer.PeerMessage.Welcome;
+import io.conclave.member.recovery.Ancestry;
 import io.conclave.member.recovery.ClientWrites;
-import io.conclave.member.recovery.DirectoryRules.Action;
+import io.conclave.member.recovery.Conflict;
+import io.conclave.member.recovery.Conflicts;
 import io.conclave.member.recovery.DirectoryRules.Contact;
 import io.conclave.member.recovery.DirectoryRules.Evidence;
 import io.conclave.member.recovery.Wait;
@@ -41,6 +43,9 @@ public final class PeerHandshakes {
   private final PeerIdentity identity;
   private final Acceptances acceptances;
   private final Disputes disputes;
+  private final Ancestry ancestry;
+  private final Conflicts conflicts;
+  private final ConflictExchange exchange;
   private final Effects effects;
   private final Consumer<MemberId> onTrusted;
   private final Map<MemberId, PeerContact> contacts = new TreeMap<>();
@@ -121,6 +126,7 @@ public final class PeerHandshakes {
       Pins recovered,
       Introduction introduction,
       Supplier<Evidence> own,
+      Ancestry ancestry,
       Effects effects,
       Consumer<MemberId> onTrusted) {
     this.own = own;
@@ -132,6 +138,9 @@ public final class PeerHandshakes {
     this.acceptances = new Acceptances(directory.origin().member());
     this.disputes =
         new Disputes(directory.origin().member(), acceptances, recovered.refusals(), own);
+    this.ancestry = ancestry;
+    this.conflicts = new Conflicts(recovered.conflicts(), ancestry);
+    this.exchange = new ConflictExchange(conflicts, acceptances, disputes, this::sendToAll);
     var start = new Lineage.Start(directory.origin().boot(), introduction.recovered());
     this.identity =
         new PeerIdentity(
@@ -175,6 +184,7 @@ public final class PeerHandshakes {
       return;
     }
     Origin origin = envelope.origin();
+    exchange.greetedBy(origin, theirs.address());
     learnDurable();
     switch (identity.greeted(origin, theirs, removed)) {
       case Verdict.Ignored() -> {}
@@ -185,6 +195,7 @@ public final class PeerHandshakes {
                 origin.incarnation(), origin.boot(), why, text, Optional.of(own.get().data()));
         boolean confirmed = why.endsProcess() && acceptances.refuse(origin.member(), origin.boot());
         effects.send(theirs.address(), confirmed ? origin.boot() : Boot.NONE, response);
+        newestWrite().ifPresent(note -> send(theirs.address(), note));
       }
       case Verdict.Accepted(boolean pinsChanged) -> {
         if (envelope.message() instanceof Welcome) {
@@ -215,6 +226,7 @@ public final class PeerHandshakes {
     if ((sameCluster && refused.why().endsProcess()) || disputes.heeds(dispute)) {
       boolean confirmed = envelope.receiver().equals(refused.boot());
       disputes.refusedBy(dispute, confirmed);
+      newestWrite().ifPresent(this::sendToAll);
       saveThenRespond();
     }
   }
@@ -253,11 +265,25 @@ public final class PeerHandshakes {
       case HandshakeNote.RefusedToo(MemberId objector) when isTrusted ->
           disputes.shared(objector, peer);
       case HandshakeNote.Behind() when isTrusted -> disputes.reportedBehind(peer);
+      case HandshakeNote.Holds(Conflict theirs) -> exchange.peerHolds(sender, theirs);
+      case HandshakeNote.Knows(Conflict conflict) when isTrusted ->
+          exchange.peerKnows(peer, conflict);
       default -> {}
     }
-    if (disputes.stop().isPresent()) {
+    if (disputes.stop().isPresent() || !conflicts.all().equals(identity.pins().conflicts())) {
       saveThenRespond();
     }
+  }
+
+  private Optional<HandshakeNote> newestWrite() {
+    Origin self = directory.origin();
+    return ancestry
+        .markOf(own.get().data())
+        .map(
+            mark ->
+                Conflict.open(
+                    self.member(), self.incarnation().low(), introduction.address(), mark))
+        .map(HandshakeNote.Holds::new);
   }
 
   private void sendNotes() {
@@ -284,7 +310,29 @@ public final class PeerHandshakes {
 
   /** Returns the states in which refusals keep this member. */
   public Set<Wait> waits() {
-    return disputes.waits();
+    Set<Wait> waits = disputes.waits();
+    if (!conflicts.reported().isEmpty()) {
+      waits.add(Wait.OVERRULED_PEER);
+    }
+    return waits;
+  }
+
+  /** Returns the known conflicts, which callers must only read. */
+  public Conflicts conflicts() {
+    return conflicts;
+  }
+
+  /** Records the directory of a refused member that waits to join again. */
+  public void found(Conflict conflict) {
+    exchange.found(conflict);
+    saveThenRespond();
+  }
+
+  /** Settles the chosen open conflicts for the operator, and returns them. */
+  public List<Conflict> giveUp(Predicate<Conflict> chosen) {
+    List<Conflict> settled = exchange.giveUp(chosen);
+    saveThenRespond();
+    return settled;
   }
 
   /**
@@ -405,11 +453,13 @@ public final class PeerHandshakes {
   public void tick(MemberId leader) {
     learnDurable();
     unsaved |= identity.takeFirstProgress();
+    identity.recordAncestry(ancestry.committed());
     retrying = false;
     saveThenRespond();
     boolean isDue =
         ++ticks % PROGRESS_TICKS == 0 || !identity.pins().lineage().equals(lastSaved.lineage());
-    if (isDue && !saving && !contacts.isEmpty() && !identity.pins().equals(lastSaved)) {
+    boolean hasHadPeers = !contacts.isEmpty() || !removed.isEmpty();
+    if (isDue && !saving && hasHadPeers && !identity.pins().equals(lastSaved)) {
       save();
     }
     directory.publish(identity.knownPeers());
@@ -432,16 +482,13 @@ public final class PeerHandshakes {
       reconnectUnlisted();
     }
     disputes.tick();
+    exchange.tick();
     sendNotes();
-    report(action -> !action.votes(), Wait.REFUSED_BY_PEER);
-    report(Action.OVERRULE::equals, Wait.OVERRULED_PEER);
-  }
-
-  private void report(Predicate<Action> reaction, Wait state) {
     disputes
-        .refusals(reaction)
+        .refusals(action -> !action.votes())
         .forEach(
-            (objector, why) -> effects.refusedBy(objector, why, "this member " + state.advice()));
+            (objector, why) ->
+                effects.refusedBy(objector, why, "this member " + Wait.REFUSED_BY_PEER.advice()));
   }
 
   /**
@@ -487,6 +534,7 @@ public final class PeerHandshakes {
    */
   private void saveThenRespond() {
     unsaved |= identity.refusedBy(disputes.lastingRefusals());
+    unsaved |= identity.recordConflicts(conflicts.all());
     boolean isDurable = !unsaved && !awaitsSave;
     if (isDurable) {
       List.copyOf(pendingHandshakes.values()).forEach(this::completeHandshake);
@@ -503,6 +551,7 @@ public final class PeerHandshakes {
   private void exit(Stop stop) {
     if (!hasExited) {
       hasExited = true;
+      newestWrite().ifPresent(this::sendToAll);
       sendNotes();
       effects.exit(stop.why(), stop.message());
     }

@@ -2,7 +2,9 @@ package io.conclave.member.peer;
 
 import io.conclave.member.peer.Pins.Known;
 import io.conclave.member.peer.Pins.Pin;
+import io.conclave.member.recovery.Ancestry;
 import io.conclave.member.recovery.ClientWrites;
+import io.conclave.member.recovery.Conflict;
 import io.conclave.raft.core.MemberId;
 import java.util.List;
 import java.util.Map;
@@ -65,12 +67,25 @@ public final class PeerIdentity {
     if (refusals.equals(pins.refusals())) {
       return false;
     }
-    pins = new Pins(pins.byMember(), refusals, pins.lineage());
+    pins = pins.withRefusals(refusals);
     return true;
   }
 
   void record(ClientWrites.Covered writes) {
     pins = pins.withLineage(new Lineage(pins.lineage().starts(), Optional.of(writes)));
+  }
+
+  void recordAncestry(List<Ancestry.Span> spans) {
+    pins = pins.withAncestry(spans);
+  }
+
+  /** Sets the known conflicts, and returns whether they have changed. */
+  boolean recordConflicts(List<Conflict> conflicts) {
+    if (conflicts.equals(pins.conflicts())) {
+      return false;
+    }
+    pins = pins.withConflicts(conflicts);
+    return true;
   }
 
   /** A joiner has received the first entry, or a snapshot with its hash. */

@@ -6,8 +6,15 @@ import io.conclave.base.BinaryReader;
 import io.conclave.base.BinaryWriter;
 import io.conclave.base.Bytes;
 import io.conclave.base.MalformedData;
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.member.recovery.Ancestry;
+import io.conclave.member.recovery.ClientWrites;
+import io.conclave.member.recovery.Conflict;
+import io.conclave.member.recovery.Holdings;
 import io.conclave.raft.core.MemberId;
+import io.conclave.raft.core.RecoveredState;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
@@ -19,13 +26,15 @@ import java.util.TreeMap;
  *
  * @param byMember the pin of each member; read-only
  * @param refusals the peers whose refusals keep this member out of elections; read-only
- * @param lineage this member's own starts. It is not part of {@link #encode}, which earlier
- *     releases read
+ * @param lineage this member's own starts. This and the following components are not part of {@link
+ *     #encode}, which earlier releases read
  */
 public record Pins(
     NavigableMap<MemberId, Pin> byMember,
     Map<MemberId, IdentityRefusal> refusals,
-    Lineage lineage) {
+    Lineage lineage,
+    List<Ancestry.Span> ancestry,
+    List<Conflict> conflicts) {
   public static final Pins NONE = new Pins(new TreeMap<>());
 
   /** Maximum number of pins, which is far more than a cluster has members. */
@@ -74,18 +83,44 @@ public record Pins(
     require(byMember.size() <= MEMBERS_MAX, "more than %d pins", MEMBERS_MAX);
     byMember = Collections.unmodifiableNavigableMap(new TreeMap<>(byMember));
     refusals = Collections.unmodifiableMap(new TreeMap<>(refusals));
+    ancestry = List.copyOf(ancestry);
+    conflicts = List.copyOf(conflicts);
   }
 
   public Pins(NavigableMap<MemberId, Pin> byMember) {
-    this(byMember, Map.of(), Lineage.NONE);
+    this(byMember, Map.of(), Lineage.NONE, List.of(), List.of());
   }
 
   public Pins withLineage(Lineage own) {
-    return new Pins(byMember, refusals, own);
+    return new Pins(byMember, refusals, own, ancestry, conflicts);
+  }
+
+  public Pins withAncestry(List<Ancestry.Span> spans) {
+    return new Pins(byMember, refusals, lineage, spans, conflicts);
+  }
+
+  public Pins withConflicts(List<Conflict> known) {
+    return new Pins(byMember, refusals, lineage, ancestry, known);
+  }
+
+  Pins withRefusals(Map<MemberId, IdentityRefusal> standing) {
+    return new Pins(byMember, standing, lineage, ancestry, conflicts);
   }
 
   public Pins withoutRefusals() {
-    return new Pins(byMember, Map.of(), lineage);
+    return withRefusals(Map.of());
+  }
+
+  /**
+   * Returns the newest write of a member that does not run, from its log and its snapshot's tree.
+   */
+  public Optional<Ancestry.Mark> newestWrite(RecoveredState log, KeySpace tree, long restoreFlags) {
+    Holdings data = new ClientWrites(log, tree, restoreFlags, lineage.covered()).get().data();
+    // The elections of a majority that has overruled this member prove nothing.
+    boolean mayBeOverruled = refusals.containsValue(IdentityRefusal.OTHER_DATA_DIR);
+    return new Ancestry(ancestry, log)
+        .markOf(data)
+        .map(mark -> mayBeOverruled ? mark.asCommitted() : mark);
   }
 
   public Optional<Pin> of(MemberId member) {
@@ -95,13 +130,13 @@ public record Pins(
   Pins with(MemberId member, Pin pin) {
     NavigableMap<MemberId, Pin> next = new TreeMap<>(byMember);
     next.put(member, pin);
-    return new Pins(next, refusals, lineage);
+    return new Pins(next, refusals, lineage, ancestry, conflicts);
   }
 
   Pins without(MemberId member) {
     NavigableMap<MemberId, Pin> next = new TreeMap<>(byMember);
     next.remove(member);
-    return new Pins(next, refusals, lineage);
+    return new Pins(next, refusals, lineage, ancestry, conflicts);
   }
 
   /** The versioned binary form; the file that holds it adds a checksum. */
@@ -157,6 +192,6 @@ public record Pins(
       refusals.put(peer, IdentityRefusal.values()[why]);
     }
     in.requireEnd();
-    return new Pins(byMember, refusals, Lineage.NONE);
+    return new Pins(byMember, refusals, Lineage.NONE, List.of(), List.of());
   }
 }

@@ -5,6 +5,7 @@ import io.conclave.base.BinaryWriter;
 import io.conclave.base.Bytes;
 import io.conclave.base.MalformedData;
 import io.conclave.member.peer.PeerMessage.Refused;
+import io.conclave.member.recovery.Conflict;
 import io.conclave.member.recovery.DirectoryRules.Objection;
 import io.conclave.member.recovery.Holdings;
 import io.conclave.member.recovery.NewestWrite;
@@ -48,8 +49,11 @@ final class RefusalCodec {
           case HandshakeNote.Overruled(MemberId objector) -> "overruled " + objector;
           case HandshakeNote.RemovalOverruled(MemberId objector) -> "removal-overruled " + objector;
           case HandshakeNote.RemovedToo(MemberId objector) -> "removed-too " + objector;
-          case HandshakeNote.Starts(Lineage lineage) ->
-              "starts " + Base64.getEncoder().encodeToString(lineage.encode().unsafeArray());
+          case HandshakeNote.Starts(Lineage lineage) -> "starts " + base64(lineage.encode());
+          case HandshakeNote.Holds(Conflict own) ->
+              "holds " + base64(Conflict.encode(List.of(own)));
+          case HandshakeNote.Knows(Conflict conflict) ->
+              "knows " + base64(Conflict.encode(List.of(conflict)));
         };
     write(out, new Refused(sender.incarnation(), sender.boot(), NOTE, text));
   }
@@ -116,9 +120,9 @@ final class RefusalCodec {
             case "removal-overruled" ->
                 new HandshakeNote.RemovalOverruled(MemberId.parse(argument));
             case "removed-too" -> new HandshakeNote.RemovedToo(MemberId.parse(argument));
-            case "starts" ->
-                new HandshakeNote.Starts(
-                    Lineage.decode(Bytes.adopt(Base64.getDecoder().decode(argument))));
+            case "starts" -> new HandshakeNote.Starts(Lineage.decode(bytes(argument)));
+            case "holds" -> new HandshakeNote.Holds(conflict(argument));
+            case "knows" -> new HandshakeNote.Knows(conflict(argument));
             default -> new HandshakeNote.RefusedToo(MemberId.parse(text));
           });
     } catch (IllegalArgumentException | MalformedData unknown) {
@@ -133,5 +137,19 @@ final class RefusalCodec {
       throw new MalformedData("unknown refusal " + ordinal);
     }
     return reasons.get(ordinal);
+  }
+
+  private static Conflict conflict(String base64) {
+    return Conflict.decode(bytes(base64)).stream()
+        .findFirst()
+        .orElseThrow(() -> new MalformedData("the note has no conflict"));
+  }
+
+  private static String base64(Bytes bytes) {
+    return Base64.getEncoder().encodeToString(bytes.unsafeArray());
+  }
+
+  private static Bytes bytes(String base64) {
+    return Bytes.adopt(Base64.getDecoder().decode(base64));
   }
 }

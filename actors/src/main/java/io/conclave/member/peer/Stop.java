@@ -10,7 +10,7 @@ import java.util.List;
 record Stop(IdentityRefusal why, String message) {
 
   private static final String OTHERS_FOLLOW =
-      " With --auto-join, the others then join it at their next start; otherwise stop them first,"
+      " With --auto-join, the others then join it; otherwise stop them first,"
           + " and add them again.";
 
   /** Explains a lost dispute. {@code newest} names the objector with the newest data. */
@@ -93,7 +93,8 @@ record Stop(IdentityRefusal why, String message) {
              + " are lost, start this member with --force-new-cluster, and add the others again. To"
              + " continue with the majority's data instead, first save this directory with"
              + " 'conclavectl backup --data-dir DIR --backup-dir COPY', then remove this member and"
-             + " add it again with an empty directory.")
+             + " add it again with an empty directory. \"A member was overruled\" in"
+             + " docs/recovery.md brings back the keys that they lack.")
             .formatted(majority));
   }
 }

@@ -83,7 +83,10 @@ public final class Admissions {
 
   /** The I/O that a round needs. */
   public interface Port {
-    /** Returns the empty processes that respond at these lists of peer URLs, and claim them. */
+    /**
+     * Returns the empty processes that respond at these lists of peer URLs, and claim them. It
+     * passes the writes of each {@link JoinReport.Refused} there to the member.
+     */
     List<Candidate> challenge(List<List<String>> peerUrls);
 
     /** Returns the report of another member. */

@@ -20,6 +20,11 @@ public record Holdings(NewestWrite newest, LastChange lastChange, long restoreFl
     return new Holdings(newest, LastChange.WRITE, 0);
   }
 
+  /** Whether the directory has data that its flags would not create again. */
+  public boolean hasWrites() {
+    return newest.exists() && !isOnlyRestoredByFlags();
+  }
+
   /** Whether the flags alone would create the same directory again. */
   public boolean isOnlyRestoredByFlags() {
     return lastChange == LastChange.RESTORE && restoreFlags != 0;

@@ -8,7 +8,8 @@ import java.util.Set;
 
 /**
  * The state of the process at a peer URL, as {@code --auto-join} sees it. The component names of
- * {@link Empty}, {@link Running} and their parts are a format between members, and may only grow.
+ * {@link Empty}, {@link Running}, {@link Refused} and their parts are a format between members, and
+ * may only grow.
  */
 public sealed interface JoinReport {
   /**
@@ -19,6 +20,7 @@ public sealed interface JoinReport {
     boolean isOfOther =
         switch (this) {
           case Empty process -> !process.peerUrls().equals(peerUrls);
+          case Refused process -> !process.peerUrls().equals(peerUrls);
           case Running member ->
               !member.plan().isEmpty()
                   && member.members().stream()
@@ -49,6 +51,7 @@ public sealed interface JoinReport {
    * @param verdicts its decisions on the empty processes that it has found
    * @param declared the peer URLs without an entry at which it expects a member; none from 1.2.0
    * @param isBlocked whether it has no leader, and refuses a peer or is refused by one
+   * @param conflicts its open and settled conflicts; none from 1.3.0
    */
   record Running(
       long clusterId,
@@ -59,7 +62,8 @@ public sealed interface JoinReport {
       Set<MemberId> removed,
       List<Verdict> verdicts,
       List<List<String>> declared,
-      boolean isBlocked)
+      boolean isBlocked,
+      List<Conflict> conflicts)
       implements JoinReport {
     boolean declares(List<String> peerUrls) {
       return declared.contains(peerUrls)
@@ -74,6 +78,9 @@ public sealed interface JoinReport {
       return verdicts.stream().filter(verdict -> verdict.ticket().equals(ticket)).findFirst();
     }
   }
+
+  /** A process that waits with a refused directory, which has these writes. */
+  record Refused(List<String> peerUrls, Conflict writes) implements JoinReport {}
 
   /** A member without {@code --auto-join}. */
   record Manual(List<ClusterMember> members) implements JoinReport {}

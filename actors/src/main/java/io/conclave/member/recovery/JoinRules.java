@@ -16,8 +16,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Decides how a process with {@code --auto-join} starts. {@link Admissions} decides for the members
- * that already run. ADR 18 explains the rules.
+ * Decides how a process with {@code --auto-join} starts on an empty directory. {@link Admissions}
+ * decides for the members that already run. ADR 18 explains the rules.
  */
 public final class JoinRules {
   private JoinRules() {}
@@ -93,37 +93,6 @@ public final class JoinRules {
   }
 
   /**
-   * The member whose files a data directory holds.
-   *
-   * @param objectors the peers whose refusals it has stored
-   */
-  public record Stored(
-      long clusterId, MemberId id, List<String> peerUrls, Set<MemberId> objectors) {}
-
-  /**
-   * Whether a member that does not run sets its files aside, and joins like an empty one. It does
-   * so if a working quorum has removed or refused it, and still declares its peer URLs.
-   */
-  public static boolean joinsAgain(Stored self, Collection<JoinReport> reports) {
-    List<Running> peers = running(reports);
-    List<Running> leaders = peers.stream().filter(Running::leads).toList();
-    return !leaders.isEmpty()
-        && leaders.stream()
-            .allMatch(leader -> refuses(leader, self) && isDeclared(self, leader, peers));
-  }
-
-  private static boolean refuses(Running leader, Stored member) {
-    return (leader.clusterId() == member.clusterId() && leader.removed().contains(member.id()))
-        || member.objectors().stream().anyMatch(leader::has);
-  }
-
-  private static boolean isDeclared(Stored member, Running leader, List<Running> peers) {
-    return peers.stream()
-        .filter(peer -> leader.has(peer.self()))
-        .allMatch(peer -> peer.declares(member.peerUrls()));
-  }
-
-  /**
    * Whether a member may be forced while {@code peer} runs. A supervisor keeps the older copies of
    * volumes running, so they must not prevent the start from the newest.
    */
@@ -184,7 +153,7 @@ public final class JoinRules {
         : "this peer URL is not in my --initial-cluster, or does not lead to this process";
   }
 
-  private static List<Running> running(Collection<JoinReport> reports) {
+  static List<Running> running(Collection<JoinReport> reports) {
     return reports.stream().filter(Running.class::isInstance).map(Running.class::cast).toList();
   }
 }

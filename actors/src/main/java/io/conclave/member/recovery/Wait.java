@@ -21,9 +21,9 @@ public enum Wait {
           + " --force-new-cluster: see \"Quorum lost for good\" in docs/recovery.md"),
   OVERRULED_PEER(
       2,
-      "has overruled a stale peer that refused it, because the majority was restored or set up anew"
-          + " without that peer. The peer, which the log names, may have writes that the cluster"
-          + " lacks: follow \"A member was overruled\" in docs/recovery.md"),
+      "has refused or overruled a peer that may have acknowledged writes which the cluster lacks:"
+          + " 'conclavectl overruled list' names it. Follow \"A member was overruled\" in"
+          + " docs/recovery.md to bring them back, and end with 'conclavectl overruled give-up'"),
   KEEPS_DISPUTED_DATA(
       3,
       "cannot catch up, because a snapshot would replace data that may be right: follow \"No"
@@ -58,7 +58,16 @@ public enum Wait {
   DELAYS_REPLACEMENT(
       10,
       "puts off the replacement of a peer that has lost its data directory repeatedly: check the"
-          + " volume of that peer, which the log names");
+          + " volume of that peer, which the log names"),
+  REJOIN_LACKS_LEADER(
+      11,
+      "has a data directory that a peer has refused, and joins again when the others have a leader:"
+          + " check its volume and its log, and start them. If a majority is lost, follow \"Quorum"
+          + " lost for good\" in docs/recovery.md"),
+  HOLDS_OVERRULED_WRITES(
+      12,
+      "may have acknowledged writes that the cluster lacks, so it keeps its files and does not"
+          + " join: follow \"A member was overruled\" in docs/recovery.md");
 
   /**
    * The response header with the label of a moving or joining member, which no cluster reports yet.
@@ -68,6 +77,9 @@ public enum Wait {
   /** The words before the reason in the responses of a member that waits to join. */
   public static final String JOIN_PREFIX =
       "this member has an empty data directory, and is waiting for ";
+
+  /** The first words in the responses of a refused member that waits to join again. */
+  public static final String REJOIN_PREFIX = "this member is out of its cluster: it ";
 
   private final long mask;
   private final String advice;

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.member.recovery.Ancestry;
 import io.conclave.member.recovery.DirectoryRules;
 import io.conclave.member.recovery.Holdings;
 import io.conclave.member.recovery.NewestWrite;
@@ -11,6 +12,7 @@ import io.conclave.member.recovery.Wait;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
 import io.conclave.raft.core.RaftMessage;
+import io.conclave.raft.core.RecoveredState;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -300,6 +302,7 @@ final class DisputesTest {
               () ->
                   new DirectoryRules.Evidence(
                       Holdings.of(written.getOrDefault(id, NewestWrite.NONE)), false, false),
+              new Ancestry(List.of(), RecoveredState.NOTHING),
               this,
               unused -> {});
     }

@@ -4,12 +4,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.loopback.FreePort;
+import io.conclave.member.recovery.Ancestry;
 import io.conclave.member.recovery.DirectoryRules;
 import io.conclave.member.recovery.Holdings;
 import io.conclave.member.recovery.NewestWrite;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
 import io.conclave.raft.core.RaftMessage;
+import io.conclave.raft.core.RecoveredState;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -301,6 +303,7 @@ final class PeerTransportTest {
                             () ->
                                 new DirectoryRules.Evidence(
                                     Holdings.of(NewestWrite.SOME), false, false),
+                            new Ancestry(List.of(), RecoveredState.NOTHING),
                             post,
                             peer -> news.add(directory.peer(peer).orElseThrow()));
                     return Behaviors.receiveMessage(

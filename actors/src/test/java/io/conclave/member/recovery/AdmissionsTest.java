@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -82,7 +83,16 @@ final class AdmissionsTest {
     for (List<Verdict> verdicts : List.of(List.<Verdict>of(), List.of(ofOlderLeader))) {
       var report =
           new Running(
-              1, new MemberId(1), true, "", members(), Set.of(), verdicts, List.of(), false);
+              1,
+              new MemberId(1),
+              true,
+              "",
+              members(),
+              Set.of(),
+              verdicts,
+              List.of(),
+              false,
+              List.of());
       Map<String, JoinReport> peers = Map.of("m1", report);
       assertEquals(new Step.Join(OLD, report), JoinRules.next(process, false, true, peers));
       for (Empty other : List.of(process("m2", 2, 20), process("m3", 4, 40))) {
@@ -165,9 +175,10 @@ final class AdmissionsTest {
   }
 
   private boolean joinsAgain(Set<MemberId> objectors, Admissions first, Admissions second) {
-    return JoinRules.joinsAgain(
-        new JoinRules.Stored(1, OLD, urls(3), objectors),
-        List.of(report(1, first), report(2, second)));
+    return RejoinRules.next(
+            new RejoinRules.Stored(1, OLD, urls(3), objectors, false, Optional::empty),
+            List.of(report(1, first), report(2, second)))
+        == RejoinRules.Step.JOIN;
   }
 
   private Running report(int self, Admissions state) {
@@ -180,7 +191,8 @@ final class AdmissionsTest {
         membership.removed(),
         List.of(),
         state.declared(),
-        false);
+        false,
+        List.of());
   }
 
   private void assertObjection(String part) {
@@ -258,7 +270,8 @@ final class AdmissionsTest {
               membership.removed(),
               followersVerdicts,
               List.of(),
-              false)
+              false,
+              List.of())
           : new JoinReport.Manual(members());
     }
 

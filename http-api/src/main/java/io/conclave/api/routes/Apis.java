@@ -10,6 +10,7 @@ import io.conclave.api.admin.BackupRoute;
 import io.conclave.api.admin.DiagnosisRoute;
 import io.conclave.api.admin.LogLevelRoute;
 import io.conclave.api.admin.MetricsRoutes;
+import io.conclave.api.admin.OverruledRoute;
 import io.conclave.api.admin.StatusRoutes;
 import io.conclave.api.admin.UiFiles;
 import io.conclave.api.admin.UiRoute;
@@ -98,6 +99,7 @@ public final class Apis {
   final Probes monitoringProbes;
   final MetricsRoutes metrics;
   final LogLevelRoute logLevel;
+  final OverruledRoute overruled;
   final BackupRoute backup;
   final UiRoute ui;
   final UiFiles uiFiles = new UiFiles();
@@ -164,6 +166,7 @@ public final class Apis {
     this.status = new StatusRoutes(gateways, version);
     this.peerStatus = new StatusRoutes(gateways, EtcdVersion.V2);
     this.metrics = new MetricsRoutes(system, gateways, bodies, version);
+    this.overruled = new OverruledRoute(gateways);
     this.logLevel = new LogLevelRoute(gateways.logLevels(), bodies);
     this.backup = new BackupRoute(system, gateways, access);
     this.servesV2 = settings.access().v2();

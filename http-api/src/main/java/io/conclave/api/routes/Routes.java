@@ -217,6 +217,11 @@ final class Routes extends HandlerDirectives {
         apis.servesUi ? ui() : reject(),
         apis.servesV2 ? reject() : below("admin", below("members", members(Routes::withV2Path))),
         at("admin/cluster", onlyGet(guarded((request, target) -> apis.diagnosis.respondToRoot()))),
+        at(
+            "admin/overruled",
+            methods(
+                onGet(guarded(apis.overruled::list)),
+                onDelete(guarded((request, target) -> apis.overruled.giveUp())))),
         at("debug/vars", onlyGet(guarded(apis.metrics::vars))),
         at(
             "config/local/log",

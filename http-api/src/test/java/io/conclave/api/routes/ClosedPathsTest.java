@@ -67,6 +67,7 @@ final class ClosedPathsTest {
         "/ui",
         "/v2/stats/cluster",
         "/admin/cluster",
+        "/admin/overruled",
         "/admin/members/leader"
       })
   void monitoringAndAdministrationStayOpen(String target) throws IOException {

@@ -10,6 +10,7 @@ import io.conclave.ctl.operator.Clients;
 import io.conclave.ctl.operator.Compare;
 import io.conclave.ctl.operator.Doctor;
 import io.conclave.ctl.operator.Import;
+import io.conclave.ctl.operator.Overruled;
 import io.conclave.ctl.operator.RevertMove;
 import io.conclave.ctl.operator.Top;
 import io.conclave.ctl.process.Console;
@@ -191,6 +192,8 @@ public final class Conclavectl {
       case LOCK -> new Lock(arguments, console).run();
       case DISCOVERY_NEW -> new MemberCommands(arguments, console).newDiscovery();
       case TOP -> new Top(arguments, console).run();
+      case OVERRULED_LIST -> Overruled.list(arguments, console);
+      case OVERRULED_GIVE_UP -> Overruled.giveUp(arguments, console);
       case CLIENT_LIST -> Clients.run(arguments, console);
       case DOCTOR -> new Doctor(arguments, console).run();
       case DEBUG_REPORT -> new BugReport(arguments, console).run();

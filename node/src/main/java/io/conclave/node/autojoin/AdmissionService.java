@@ -5,6 +5,7 @@ import io.conclave.api.MemberGateways;
 import io.conclave.auth.AuthState;
 import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.keyspace.state.KeySpace;
+import io.conclave.member.MemberAccess;
 import io.conclave.member.MemberView;
 import io.conclave.member.Publications;
 import io.conclave.member.recovery.Admissions;
@@ -44,12 +45,13 @@ public final class AdmissionService implements Admissions.Port {
   private final NodeSettings settings;
   private final Publications published;
   private final MemberChanges changes;
+  private final MemberAccess member;
   private final Metrics metrics;
   private final JoinProtocol protocol;
   private final boolean isTakenOver;
 
   private volatile List<Verdict> verdicts = List.of();
-  private volatile List<List<String>> declared = List.of();
+  private volatile List<List<String>> declared;
   private List<Candidate> candidates = List.of();
   private String loggedFailure = "";
   private boolean hasWarnedOfProof;
@@ -57,7 +59,9 @@ public final class AdmissionService implements Admissions.Port {
   private AdmissionService(NodeSettings settings, MemberGateways gateways, Metrics metrics) {
     this.settings = settings;
     this.published = gateways.published();
-    this.changes = new MemberChanges(gateways);
+    this.changes = MemberChanges.automatic(gateways);
+    this.member = gateways.member();
+    this.declared = List.copyOf(settings.initialCluster().texts().values());
     this.metrics = metrics;
     this.protocol = new JoinProtocol(settings);
     this.isTakenOver = DataDirectory.layoutOf(settings).isTakenOver();
@@ -91,7 +95,8 @@ public final class AdmissionService implements Admissions.Port {
             tree.membership().removed(),
             verdicts,
             declared,
-            !view.hasLeader() && published.waits().stream().anyMatch(Wait::isOfRefusal)));
+            !view.hasLeader() && published.waits().stream().anyMatch(Wait::isOfRefusal),
+            published.conflicts().get()));
   }
 
   private boolean hasRecovered() {
@@ -184,7 +189,7 @@ public final class AdmissionService implements Admissions.Port {
 
   @Override
   public List<Candidate> challenge(List<List<String>> peerUrls) {
-    candidates = protocol.challenge(peerUrls);
+    candidates = protocol.challenge(peerUrls, member::found);
     return candidates;
   }
 

@@ -7,8 +7,6 @@ import io.conclave.member.recovery.JoinReport.Running;
 import io.conclave.member.recovery.JoinRules;
 import io.conclave.member.recovery.JoinRules.Step;
 import io.conclave.member.recovery.Wait;
-import io.conclave.net.http.RequestHandler;
-import io.conclave.net.http.Responses;
 import io.conclave.node.bootstrap.Bootstrap;
 import io.conclave.node.bootstrap.Joining;
 import io.conclave.node.directory.PeerUrls;
@@ -20,7 +18,6 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 
 /**
@@ -74,18 +71,7 @@ public final class EmptyStart implements AutoCloseable {
    * @return the identity under which the member joins, or empty if it is to found the cluster
    */
   public Optional<Bootstrap> await(Runnable listening) throws StartRefused {
-    RequestHandler probes =
-        (request, target) -> Responses.now(WaitingServer.response(target, hold));
-    server.listen(
-        settings.listenPeerUrls(),
-        settings.peerTls(),
-        (request, target) ->
-            target.pathText().equals(JoinProtocol.PATH)
-                ? CompletableFuture.supplyAsync(
-                    () -> report(target.rawQuery()), Thread::startVirtualThread)
-                : probes.handle(request, target));
-    server.listen(settings.allClientUrls(), settings.clientTls(), probes);
-    server.listen(settings.listenMetricsUrls(), settings.clientTls(), probes);
+    server.listen(settings, this::report, () -> hold);
     boolean reported = false;
     long listeningNanos = System.nanoTime();
     long loggedNanos = System.nanoTime();
@@ -158,7 +144,7 @@ public final class EmptyStart implements AutoCloseable {
     }
   }
 
-  private static void pause(Duration time) throws StartRefused {
+  static void pause(Duration time) throws StartRefused {
     try {
       Thread.sleep(time);
     } catch (InterruptedException e) {

@@ -3,13 +3,10 @@ package io.conclave.node.autojoin;
 import io.conclave.member.recovery.JoinReport;
 import io.conclave.member.recovery.JoinRules;
 import io.conclave.node.directory.DataDirectory;
-import io.conclave.node.directory.Identity;
 import io.conclave.node.directory.NearbyEtcdData;
-import io.conclave.node.directory.OneTimeFlags;
 import io.conclave.node.directory.PinFile;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
-import io.conclave.node.log.StartupLog;
 import io.conclave.persistence.disk.DataFile;
 import io.conclave.persistence.disk.DurableFiles;
 import io.conclave.raft.core.MemberId;
@@ -24,35 +21,6 @@ import java.util.stream.Stream;
 /** Makes sure that a member joins only on an empty data directory, without deleting any data. */
 public final class JoinDirectory {
   private JoinDirectory() {}
-
-  /**
-   * Sets the files of a member aside that a working quorum refuses but declares, and returns
-   * whether it did. The member must not run in this process.
-   */
-  public static boolean setAsideIfRefused(NodeSettings settings, StartupLog log)
-      throws StartRefused {
-    if (OneTimeFlags.forces(settings)) {
-      return false;
-    }
-    try (DataDirectory directory = DataDirectory.open(settings)) {
-      Identity old = directory.identity().orElseThrow();
-      var protocol = new JoinProtocol(settings);
-      List<String> urls = ownUrls(settings);
-      var stored = new JoinRules.Stored(old.clusterId(), old.member(), urls, objectors(directory));
-      // This process does not listen, so a response at its URLs is that of a successor.
-      if (!JoinRules.joinsAgain(stored, protocol.survey().values())
-          || !(protocol.ask(urls) instanceof JoinReport.Unknown)) {
-        return false;
-      }
-      log.warn(
-          "a working quorum refuses member %s, which now joins under a new id: its files are in %s, and may hold writes that the cluster lacks"
-              .formatted(old.member(), directory.setAside()));
-      return true;
-    } catch (IOException e) {
-      throw StartRefused.because(
-          "cannot move the files of the refused member aside: %s", StartRefused.problemOf(e));
-    }
-  }
 
   /** Returns a test of peer URLs for whether their member may run during a forced start. */
   public static Predicate<List<String>> mayRunBesideForced(
@@ -85,7 +53,7 @@ public final class JoinDirectory {
             .map(JoinReport.Running.class::cast);
   }
 
-  private static Set<MemberId> objectors(DataDirectory directory) throws StartRefused {
+  static Set<MemberId> objectors(DataDirectory directory) throws StartRefused {
     return new PinFile(directory).load().refusals().keySet();
   }
 

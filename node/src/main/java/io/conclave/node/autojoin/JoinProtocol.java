@@ -10,6 +10,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.member.recovery.Admissions.Candidate;
+import io.conclave.member.recovery.Conflict;
 import io.conclave.member.recovery.JoinReport;
 import io.conclave.member.recovery.JoinReport.Empty;
 import io.conclave.member.recovery.JoinReport.Running;
@@ -32,6 +33,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import javax.crypto.Mac;
@@ -84,6 +86,10 @@ final class JoinProtocol {
     return json(Map.of("running", report));
   }
 
+  static HttpResponse response(JoinReport.Refused report) {
+    return json(Map.of("refused", report));
+  }
+
   HttpResponse response(Empty report, String query) {
     Function<Secret, Bytes> key = query.endsWith(ACCEPTS_TEXT) ? Secret::text : Secret::stored;
     return json(Map.of("empty", report, "signature", sign(report, query, key).orElse("")));
@@ -126,13 +132,18 @@ final class JoinProtocol {
   }
 
   /** Implements {@link Admissions.Port#challenge}. */
-  List<Candidate> challenge(List<List<String>> peerUrls) {
-    return inParallel(peerUrls, this::challengeOne).stream().flatMap(Optional::stream).toList();
+  List<Candidate> challenge(List<List<String>> peerUrls, Consumer<Conflict> found) {
+    return inParallel(peerUrls, urls -> challengeOne(urls, found)).stream()
+        .flatMap(Optional::stream)
+        .toList();
   }
 
-  private Optional<Candidate> challengeOne(List<String> urls) {
+  private Optional<Candidate> challengeOne(List<String> urls, Consumer<Conflict> found) {
     String query = CHALLENGE + UUID.randomUUID() + ACCEPTS_TEXT;
     Signed response = fetch(urls, PATH + "?" + query);
+    if (response.report().from(urls) instanceof JoinReport.Refused waiting) {
+      found.accept(waiting.writes());
+    }
     if (!(response.report().from(urls) instanceof Empty process) || process.ticket().isNone()) {
       return Optional.empty();
     }
@@ -209,10 +220,14 @@ final class JoinProtocol {
     try {
       JsonNode json = JSON.readTree(body);
       if (json.get("running") instanceof ObjectNode running) {
-        // Release 1.2.0 lacks these fields.
+        // Earlier releases lack these fields.
+        running.putIfAbsent("conflicts", running.arrayNode());
         running.putIfAbsent("declared", running.arrayNode());
         running.putIfAbsent("isBlocked", running.booleanNode(false));
         return new Signed(JSON.treeToValue(running, Running.class), "");
+      }
+      if (json.hasNonNull("refused")) {
+        return new Signed(JSON.treeToValue(json.get("refused"), JoinReport.Refused.class), "");
       }
       return json.hasNonNull("empty")
           ? new Signed(

@@ -16,6 +16,7 @@ import io.conclave.net.tls.ServerTls;
 import io.conclave.net.tls.UnusableFile;
 import io.conclave.net.transport.EventLoops;
 import io.conclave.net.transport.MemberThreads;
+import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.node.flags.TlsSettings;
 import io.netty.channel.Channel;
@@ -28,16 +29,19 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 
 /**
- * Listens on a member's TCP URLs while it has no identity yet. It speaks only HTTP/1.1, so that
- * gRPC clients take the endpoint to be down, and send their calls to other members.
+ * Listens on a member's TCP URLs while it waits to join. It speaks only HTTP/1.1, so that gRPC
+ * clients take the endpoint to be down, and send their calls to other members.
  */
 final class WaitingServer implements AutoCloseable {
   private static final int BACKLOG = 128;
@@ -54,8 +58,30 @@ final class WaitingServer implements AutoCloseable {
     this.system = ActorSystem.create(Behaviors.empty(), "auto-join", local.withFallback(config));
   }
 
+  /**
+   * Serves probes at all URLs of the member.
+   *
+   * @param report responds to a peer's query at {@link JoinProtocol#PATH}, and may block
+   */
+  void listen(
+      NodeSettings settings, Function<String, HttpResponse> report, Supplier<Step.Hold> hold)
+      throws StartRefused {
+    RequestHandler probes = (request, target) -> Responses.now(response(target, hold.get()));
+    listen(
+        settings.listenPeerUrls(),
+        settings.peerTls(),
+        (request, target) ->
+            target.pathText().equals(JoinProtocol.PATH)
+                ? CompletableFuture.supplyAsync(
+                    () -> report.apply(target.rawQuery()), Thread::startVirtualThread)
+                : probes.handle(request, target));
+    listen(settings.allClientUrls(), settings.clientTls(), probes);
+    listen(settings.listenMetricsUrls(), settings.clientTls(), probes);
+  }
+
   /** Serves {@code urls}, which get a limit on connections of their own. */
-  void listen(List<MemberUrl> urls, TlsSettings tls, RequestHandler handler) throws StartRefused {
+  private void listen(List<MemberUrl> urls, TlsSettings tls, RequestHandler handler)
+      throws StartRefused {
     try {
       HttpServer server =
           HttpServer.start(system, http, List.of(), Optional.empty(), handler, Optional.empty())
@@ -94,7 +120,7 @@ final class WaitingServer implements AutoCloseable {
   }
 
   /** Returns the response to a probe or client: the process is alive, but not ready. */
-  static HttpResponse response(RequestTarget target, Step.Hold hold) {
+  private static HttpResponse response(RequestTarget target, Step.Hold hold) {
     String path = target.pathText();
     if (path.startsWith(Probes.LIVE)
         || (path.equals(Probes.HEALTH) && target.rawQuery().contains("serializable=true"))) {
@@ -113,6 +139,9 @@ final class WaitingServer implements AutoCloseable {
   }
 
   static String describe(Step.Hold hold) {
+    if (hold.state() == Wait.REJOIN_LACKS_LEADER || hold.state() == Wait.HOLDS_OVERRULED_WRITES) {
+      return Wait.REJOIN_PREFIX + hold.reason();
+    }
     String goal =
         switch (hold.state()) {
           case JOIN_LACKS_FOUNDERS -> "all initial members";

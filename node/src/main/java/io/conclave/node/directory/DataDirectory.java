@@ -281,6 +281,13 @@ public final class DataDirectory implements AutoCloseable {
     identity = Optional.of(next);
   }
 
+  /** Ends a wait if another volume was mounted, or the files were moved, since {@link #open}. */
+  public void refuseIfExchanged() throws StartRefused {
+    if (!readIdentity(member).equals(identity)) {
+      throw StartRefused.because("%s has changed: start the member again", member);
+    }
+  }
+
   /** Refuses a first start if a member has formed or joined a cluster here in the meantime. */
   public void refuseMember() throws StartRefused {
     if (hasFormedOrJoined(identity)) {
@@ -332,7 +339,12 @@ public final class DataDirectory implements AutoCloseable {
         new Identity(
             known.member(), known.clusterId(), known.incarnation(), known.boot(), false, false));
     for (DataFile file :
-        List.of(DataFile.PINS, DataFile.STARTS, DataFile.PEER_URLS, DataFile.DAMAGED_KEYS)) {
+        List.of(
+            DataFile.PINS,
+            DataFile.STARTS,
+            DataFile.ANCESTRY,
+            DataFile.PEER_URLS,
+            DataFile.DAMAGED_KEYS)) {
       Files.deleteIfExists(file.in(member));
     }
     discardUnformed();

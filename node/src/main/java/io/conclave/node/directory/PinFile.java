@@ -4,6 +4,8 @@ import io.conclave.base.Bytes;
 import io.conclave.base.MalformedData;
 import io.conclave.member.peer.Lineage;
 import io.conclave.member.peer.Pins;
+import io.conclave.member.recovery.Ancestry;
+import io.conclave.member.recovery.Conflict;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.persistence.disk.DataFile;
 import io.conclave.persistence.disk.DurableFiles;
@@ -12,12 +14,15 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
 import java.util.zip.CRC32C;
 
 /**
  * Stores the {@link Pins}, the identities of the peers that this member has seen, in a file of the
- * data directory: four bytes of CRC32C, then the encoded pins. The {@link Lineage} has a second
- * file of that form, which earlier releases ignore.
+ * data directory: four bytes of CRC32C, then the encoded pins. The lineage, the ancestry and the
+ * conflicts each have a file of that form, which earlier releases ignore.
  */
 public record PinFile(DataDirectory directory) {
   /** Upper bound on the file's size, in bytes. It is enough for 256 pins. */
@@ -32,7 +37,10 @@ public record PinFile(DataDirectory directory) {
     Path file = DataFile.PINS.in(directory.member());
     try {
       if (Files.size(file) <= BYTES_MAX) {
-        return Pins.decode(read(file)).withLineage(loadLineage());
+        return Pins.decode(read(file))
+            .withLineage(load(DataFile.STARTS, Lineage::decode).orElse(Lineage.NONE))
+            .withAncestry(load(DataFile.ANCESTRY, Ancestry::decode).orElse(List.of()))
+            .withConflicts(loadConflicts());
       }
     } catch (NoSuchFileException e) {
       return Pins.NONE;
@@ -44,21 +52,39 @@ public record PinFile(DataDirectory directory) {
     throw StartRefused.damaged(file);
   }
 
-  /** Missing starts only make a check impossible, so a damaged file is replaced. */
-  private Lineage loadLineage() {
-    Path file = DataFile.STARTS.in(directory.member());
+  private List<Conflict> loadConflicts() {
+    return Files.notExists(DataFile.CONFLICTS.in(directory.member()))
+        ? List.of()
+        : load(DataFile.CONFLICTS, Conflict::decode).orElse(List.of(Conflict.UNREADABLE));
+  }
+
+  /** Returns empty for a missing or damaged file, which the next save replaces. */
+  private <T> Optional<T> load(DataFile name, Function<Bytes, T> decoder) {
+    Path file = name.in(directory.member());
     try {
-      return Files.size(file) <= BYTES_MAX ? Lineage.decode(read(file)) : Lineage.NONE;
+      return Files.size(file) <= BYTES_MAX
+          ? Optional.of(decoder.apply(read(file)))
+          : Optional.empty();
     } catch (IOException | MalformedData unknown) {
-      return Lineage.NONE;
+      return Optional.empty();
     }
   }
 
   /** Saves the pins. Synchronized, because a save by a failed Raft subtree may still be running. */
   public synchronized void save(Pins pins) throws IOException {
     write(DataFile.PINS, pins.encode());
-    if (!pins.lineage().equals(loadLineage())) {
-      write(DataFile.STARTS, pins.lineage().encode());
+    update(DataFile.STARTS, pins.lineage().encode());
+    if (!pins.ancestry().isEmpty()) {
+      update(DataFile.ANCESTRY, Ancestry.encode(pins.ancestry()));
+    }
+    if (!pins.conflicts().isEmpty()) {
+      update(DataFile.CONFLICTS, Conflict.encode(pins.conflicts()));
+    }
+  }
+
+  private void update(DataFile file, Bytes encoded) throws IOException {
+    if (!load(file, encoded::equals).orElse(false)) {
+      write(file, encoded);
     }
   }
 

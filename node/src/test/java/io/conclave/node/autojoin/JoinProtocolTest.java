@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.conclave.keyspace.state.ClusterMember;
+import io.conclave.member.recovery.Ancestry;
+import io.conclave.member.recovery.Conflict;
 import io.conclave.member.recovery.JoinReport;
 import io.conclave.node.flags.CommandLine;
 import io.conclave.node.flags.NodeSettings;
@@ -38,7 +40,8 @@ final class JoinProtocolTest {
             Set.of(new MemberId(3)),
             List.of(verdict),
             List.of(),
-            false);
+            false,
+            List.of());
     String released =
         """
         {"running": {"clusterId": 1, "self": {"value": 2}, "leads": true, "plan": "p",
@@ -50,7 +53,7 @@ final class JoinProtocolTest {
         """;
     assertEquals(report, JoinProtocol.decode(released).report());
     assertJson(
-        released.replace("]}}", "], \"declared\": [], \"isBlocked\": false}}"),
+        released.replace("]}}", "], \"declared\": [], \"isBlocked\": false, \"conflicts\": []}}"),
         JoinProtocol.response(report));
   }
 
@@ -66,7 +69,8 @@ final class JoinProtocolTest {
             Set.of(),
             List.of(),
             List.of(List.of(URL)),
-            true);
+            true,
+            List.of());
     String released =
         """
         {"running": {"clusterId": 1, "self": {"value": 2}, "leads": false, "plan": "",
@@ -74,7 +78,23 @@ final class JoinProtocolTest {
           "declared": [["http://127.0.0.1:2380"]], "isBlocked": true}}
         """;
     assertEquals(report, JoinProtocol.decode(released).report());
-    assertJson(released, JoinProtocol.response(report));
+    assertJson(
+        released.replace("true}}", "true, \"conflicts\": []}}"), JoinProtocol.response(report));
+  }
+
+  @Test
+  void theReportOfARefusedProcessKeepsItsFormat() throws IOException {
+    var report =
+        new JoinReport.Refused(
+            List.of(URL), Conflict.open(new MemberId(2), -3, "a:1", new Ancestry.Mark(4, 5, 7, 6)));
+    String expected =
+        """
+        {"refused": {"peerUrls": ["http://127.0.0.1:2380"], "writes": {"member": {"value": 2},
+          "directory": -3, "address": "a:1", "isSettled": false,
+          "newest": {"term": 4, "offset": 5, "index": 7, "commit": 6}}}}
+        """;
+    assertEquals(report, JoinProtocol.decode(expected).report());
+    assertJson(expected, JoinProtocol.response(report));
   }
 
   @Test

@@ -16,7 +16,6 @@ import io.conclave.persistence.journal.JournalFileCheck;
 import io.conclave.persistence.journal.JournalFiles;
 import io.conclave.persistence.journal.Replay;
 import io.conclave.persistence.journal.SegmentReader;
-import io.conclave.persistence.journal.WitnessNote;
 import io.conclave.persistence.snapshot.InPlaceLoader;
 import io.conclave.persistence.snapshot.SnapshotDirectory;
 import io.conclave.persistence.snapshot.SnapshotFile;
@@ -25,13 +24,11 @@ import io.conclave.persistence.snapshot.SnapshotName;
 import io.conclave.persistence.snapshot.SnapshotOwner;
 import io.conclave.persistence.snapshot.SnapshotReader;
 import io.conclave.persistence.snapshot.SnapshotWriter;
-import io.conclave.persistence.snapshot.TransferredSnapshots;
 import io.conclave.raft.codec.EntryCodec;
 import io.conclave.raft.core.BootstrapEntry;
 import io.conclave.raft.core.HardState;
 import io.conclave.raft.core.JournalDamage;
 import io.conclave.raft.core.JournalEvent;
-import io.conclave.raft.core.JournalFold;
 import io.conclave.raft.core.LogEntry;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberId;
@@ -274,48 +271,10 @@ public record Backup(
   }
 
   private static Backup readMember(Path member, Path journal) throws IOException {
-    Optional<WitnessNote> witnessNote = WitnessNote.read(DataFile.WITNESS.in(member));
-    KeySpace tree = KeySpace.initial(KeySpace.HISTORY_MAX_DEFAULT);
-    Optional<SnapshotMeta> loaded = Optional.empty();
-    JournalFold fold = new JournalFold(loaded, HardState.INITIAL, 0);
-    long cut = 0;
-    Path snapshots = DataFile.SNAPSHOTS.in(member);
-    for (SnapshotName name : SnapshotDirectory.names(snapshots).reversed()) {
-      Path file = name.in(snapshots);
-      try {
-        var read = InPlaceLoader.load(file, parts -> SnapshotReader.read(file, parts));
-        SnapshotFile newest = read.file();
-        tree = read.tree();
-        cut = newest.owner().cut();
-        loaded = Optional.of(newest.meta());
-        fold = new JournalFold(loaded, newest.owner().hardState(), cut);
-        break;
-      } catch (DamagedData damaged) {
-        if (name.installed()) { // the same rule as in SnapshotDirectory.load
-          throw damaged;
-        }
-      }
-    }
-    JournalFold all = fold;
-    JournalFiles files =
-        JournalFileCheck.read(
-            journal,
-            new Replay(
-                cut + 1,
-                Long.MAX_VALUE,
-                Long.MAX_VALUE,
-                (seq, event) -> all.add(seq, EntryCodec.decodeEvent(Bytes.copyOf(event)))));
-    JournalFileCheck.checkAgainstWitness(files, witnessNote);
-    RecoveredState state = all.recovered(0);
-    if (!state.snapshot().equals(loaded)) {
-      Path received = TransferredSnapshots.find(snapshots, state.snapshot().orElseThrow());
-      tree =
-          InPlaceLoader.load(
-                  received, parts -> SnapshotReader.readTransferablePart(received, parts))
-              .tree();
-    }
+    StoredLog stored = StoredLog.read(member, journal);
+    RecoveredState state = stored.state();
     LogPosition covered = state.snapshot().map(SnapshotMeta::position).orElse(LogPosition.ORIGIN);
-    var applied = new AppliedTree(tree, covered);
+    var applied = new AppliedTree(stored.tree(), covered);
     List<LogEntry> entries =
         state.entries().stream().filter(entry -> entry.index() > covered.index()).toList();
     for (int done = 0; done < entries.size(); ) {

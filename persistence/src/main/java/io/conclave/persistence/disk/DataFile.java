@@ -16,6 +16,8 @@ public enum DataFile {
   IDENTITY("identity"), // the member that owns the data
   PINS("pins"), // the peers' known identities
   STARTS("starts"), // this directory's earlier starts
+  ANCESTRY("ancestry"), // which leader wrote each part of the log
+  CONFLICTS("conflicts"), // other directories with writes that this member may lack
   FORCED("forced"), // if the last start had --force-new-cluster
   RESTORED("restored"), // a digest of the --restore-from and the token that created the member
   PEER_URLS("peer-urls"), // the members' last known peer URLs

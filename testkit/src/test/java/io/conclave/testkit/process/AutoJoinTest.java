@@ -3,6 +3,7 @@ package io.conclave.testkit.process;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.member.recovery.Wait;
 import io.conclave.persistence.disk.DurableFiles;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -48,7 +49,12 @@ class AutoJoinTest {
       third.kill();
       DurableFiles.deleteTree(third.dataDirectory());
       Files.move(old, third.dataDirectory());
+      // The replaced member learns of its removal before the others have a leader.
+      second.kill();
+      cluster.awaitFact("no leader", () -> !ProcessCluster.leads(first, ProcessCluster.PATIENCE));
       cluster.start(third, flags);
+      awaitReason(cluster, third, Wait.REJOIN_LACKS_LEADER.advice());
+      cluster.start(second, flags);
       awaitVoter(cluster, third);
       Members.of(first).remove(third);
       assertEquals(OptionalInt.of(0), third.awaitExit(ProcessCluster.PATIENCE), third::logTail);

@@ -2,6 +2,7 @@ package io.conclave.testkit.recovery;
 
 import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.keyspace.state.KeySpace;
+import io.conclave.member.loop.Request;
 import io.conclave.member.peer.PeerLink;
 import io.conclave.member.recovery.Admissions;
 import io.conclave.member.recovery.Admissions.Candidate;
@@ -78,7 +79,8 @@ final class AdmissionRun implements Admissions.Port {
             verdicts,
             admissions.map(Admissions::declared).orElse(List.of()),
             member.loop.core().leader().isNone()
-                && member.loop.waits().stream().anyMatch(Wait::isOfRefusal))
+                && member.loop.waits().stream().anyMatch(Wait::isOfRefusal),
+            member.loop.conflicts().all())
         : new JoinReport.Unknown("it is recovering");
   }
 
@@ -118,6 +120,11 @@ final class AdmissionRun implements Admissions.Port {
 
   @Override
   public List<Candidate> challenge(List<List<String>> peerUrls) {
+    for (List<String> urls : peerUrls) {
+      if (cluster.ask(member.place, urls).from(urls) instanceof JoinReport.Refused waiting) {
+        member.soon(loop -> loop.take(new Request.FoundConflict(waiting.writes())));
+      }
+    }
     return peerUrls.stream()
         .flatMap(urls -> cluster.challenge(member.place, urls).stream())
         .toList();

@@ -1,12 +1,14 @@
 package io.conclave.testkit.recovery;
 
 import io.conclave.member.recovery.Admissions.Candidate;
+import io.conclave.member.recovery.Conflict;
 import io.conclave.member.recovery.ForcedStart;
 import io.conclave.member.recovery.JoinReport;
 import io.conclave.member.recovery.JoinReport.Empty;
 import io.conclave.member.recovery.JoinReport.Running;
 import io.conclave.member.recovery.JoinRules;
 import io.conclave.member.recovery.JoinRules.Step;
+import io.conclave.member.recovery.RejoinRules;
 import io.conclave.raft.core.MemberId;
 import java.util.ArrayList;
 import java.util.List;
@@ -44,6 +46,9 @@ final class JoiningMachines {
   private final Machines machines;
   private final Map<Integer, Newcomer> waiting = new TreeMap<>();
   private final Map<Integer, AdmissionRun> services = new TreeMap<>();
+
+  /** The processes that wait with a refused directory, as {@code RefusedStart} does. */
+  private final Set<Integer> refused = new TreeSet<>();
 
   private static final class Newcomer {
     private Empty self;
@@ -91,10 +96,19 @@ final class JoiningMachines {
 
   void start(int place) {
     kill(place);
-    if (mustSetAside(place)) {
+    RejoinRules.Step step =
+        empty.contains(place)
+                || ForcedStart.acts(
+                    machines.forceFlags.contains(place), machines.volumes.get(place).hadForceFlag)
+            ? RejoinRules.Step.RUN
+            : rejoinStep(place);
+    if (step == RejoinRules.Step.JOIN) {
       setAside.add(machines.volumes.get(place));
       machines.exits.remove(place);
       empty.add(place);
+    } else if (step.replacesStart()) {
+      refused.add(place);
+      return;
     }
     if (empty.contains(place)) {
       waiting.put(place, new Newcomer(newReport(place, false)));
@@ -106,21 +120,35 @@ final class JoiningMachines {
     }
   }
 
-  /** Starts the members that have ended by themselves, as a supervisor does. */
-  void supervise() {
-    List.copyOf(machines.exits.keySet()).stream()
-        .filter(place -> !empty.contains(place))
-        .forEach(this::start);
+  /**
+   * Lets the processes whose members have ended wait to join again. No supervisor restarts them.
+   */
+  void holdRefused() {
+    machines.exits.keySet().stream().filter(place -> !empty.contains(place)).forEach(refused::add);
   }
 
-  private boolean mustSetAside(int place) {
+  private RejoinRules.Step rejoinStep(int place) {
     Volume volume = machines.volumes.get(place);
-    return !empty.contains(place)
-        && !ForcedStart.acts(machines.forceFlags.contains(place), volume.hadForceFlag)
-        && JoinRules.joinsAgain(
-            new JoinRules.Stored(
-                volume.clusterId, volume.member, urls(place), volume.pins.refusals().keySet()),
-            survey(place).values());
+    return RejoinRules.next(
+        new RejoinRules.Stored(
+            volume.clusterId,
+            volume.member,
+            urls(place),
+            volume.pins.refusals().keySet(),
+            false,
+            () -> writes(place)),
+        survey(place).values());
+  }
+
+  private Optional<Conflict> writes(int place) {
+    Volume volume = machines.volumes.get(place);
+    return volume
+        .pins
+        .newestWrite(volume.log(), volume.snapshotTree, volume.restoreFlags)
+        .map(
+            mark ->
+                Conflict.open(
+                    volume.member, volume.incarnation.low(), Machines.address(place), mark));
   }
 
   private Map<String, JoinReport> survey(int place) {
@@ -134,6 +162,7 @@ final class JoiningMachines {
   void kill(int place) {
     machines.kill(place);
     waiting.remove(place);
+    refused.remove(place);
   }
 
   JoinReport ask(int from, List<String> urls) {
@@ -143,6 +172,9 @@ final class JoiningMachines {
     }
     if (waiting.containsKey(to)) {
       return waiting.get(to).self;
+    }
+    if (refused.contains(to) && writes(to).isPresent()) {
+      return new JoinReport.Refused(urls(to), writes(to).orElseThrow());
     }
     return machines.running.containsKey(to)
         ? services.get(to).report()
@@ -168,6 +200,11 @@ final class JoiningMachines {
       }
       if (waiting.containsKey(place)) {
         advance(place, waiting.get(place));
+      } else if (refused.contains(place)) {
+        switch (rejoinStep(place)) {
+          case RUN, JOIN, LEAVE -> start(place);
+          case AWAIT_LEADER, AWAIT_SETTLEMENT -> {}
+        }
       } else if (machines.running.containsKey(place)) {
         services.get(place).round();
       }

@@ -1,4 +1,5 @@
 package io.conclave.testkit.recovery;
+import io.conclave.raft.core.Role;
 
 import static io.conclave.base.Require.require;
 
@@ -20,7 +21,7 @@ final class SplitHistory {
   private static final long HOUR_MILLIS = 3_600_000;
 
   private final Split plan;
-  private final Machines machines;
+  final Machines machines; private boolean firstLed;
   private long nextId = 0x100;
 
   private SplitHistory(Split plan) {
@@ -33,25 +34,20 @@ final class SplitHistory {
             plan.toString().hashCode());
   }
 
-  /** Returns the machines. One has {@link Oracle#LAST_WRITE}, and some have yet to start. */
-  static Machines play(Split plan) {
+  /** Plays the story. One machine then has {@link Oracle#LAST_WRITE}, and some have yet to start. */
+  static SplitHistory play(Split plan) {
     var history = new SplitHistory(plan);
     history.play();
-    return history.machines;
-  }
+    return history; }
+
+/** Whether the first member led when the copies were made. */
+boolean firstLed() { return firstLed; }
 
   private void play() {
     skew(IntStream.range(0, plan.size()), Skew.EARLIER_AHEAD, HOUR_MILLIS);
-    if (plan.skew() == Skew.EARLIER_AHEAD && plan.story() == Split.Story.OLD_COPIES) {
-      // No rule saves this case if the first member leads (ADR 18, limits).
-      majority().forEach(machines::start);
-      machines.run(STEP_SECONDS);
-      machines.start(0);
-    } else {
-      IntStream.range(0, plan.size()).forEach(machines::start);
-    }
+    IntStream.range(0, plan.size()).forEach(machines::start);
     machines.run(STEP_SECONDS);
-    write("/early");
+    write("/early"); firstLed = machines.running.get(0).loop.core().role() == Role.LEADER;
     List<Volume> copies = machines.volumes.stream().map(Volume::copy).toList();
     machines.skewMillis.clear();
     machines.run(1); // a leader reads its clock at a tick

@@ -3,6 +3,8 @@ package io.conclave.testkit.recovery;
 import static io.conclave.base.Require.require;
 import static io.conclave.testkit.recovery.SplitHistory.STEP_SECONDS;
 
+import io.conclave.member.loop.Request;
+import io.conclave.member.recovery.Wait;
 import io.conclave.testkit.recovery.Split.Skew;
 import io.conclave.testkit.recovery.Split.Story;
 import java.util.ArrayList;
@@ -19,10 +21,10 @@ import java.util.stream.Stream;
  * knows what the operator decided and which writes were acknowledged, but nothing about refusals.
  */
 final class SplitTrial {
-  private static final int SUPERVISED_STEPS_MAX = 12;
+  private static final int REJOIN_STEPS_MAX = 12;
 
   private final Split plan;
-  private final Machines machines;
+  private final SplitHistory history; private final Machines machines;
   private final Optional<JoiningMachines> autoJoin;
 
   /** The places that have acknowledged a write during the partition. */
@@ -38,13 +40,15 @@ final class SplitTrial {
     ONE_SIDE,
     /** Nobody serves, and the first member waits for the operator. */
     FIRST_WAITS,
-    /** Both sides have writes, whose order the clocks do not show. */
+    /** A corrected clock may make old copies seem newer. The loss must then be reported. */
+FIRST_WAITS_OR_IS_OVERRULED,
+/** Both sides have writes, whose order the clocks do not show. */
     AT_MOST_ONE_SIDE
   }
 
   private SplitTrial(Split plan) {
     this.plan = plan;
-    this.machines = SplitHistory.play(plan);
+    this.history = SplitHistory.play(plan); this.machines = history.machines;
     this.autoJoin =
         plan.joinsAutomatically() ? Optional.of(new JoiningMachines(machines)) : Optional.empty();
   }
@@ -63,7 +67,9 @@ final class SplitTrial {
     machines.cutOff.clear();
     machines.misdirected.clear();
     startStopped();
-    judge(serving());
+    List<Integer> serving = serving();
+    judge(serving);
+    requireServedOrReported(serving);
 
     // The side that has lost must not return when a supervisor restarts it in the next partition.
     List<Integer> stopped = List.copyOf(machines.exits.keySet());
@@ -72,16 +78,70 @@ final class SplitTrial {
     require(Collections.disjoint(stopped, serving()), "a stopped side serves again");
     machines.cutOff.clear();
 
-    autoJoin.ifPresent(this::reunite);
+    if (autoJoin.isPresent()) {
+      reunite(autoJoin.get());
+    } else {
+      requireLastingReport(serving);
+    }
     List<Volume> files = new ArrayList<>(machines.volumes);
     autoJoin.ifPresent(cluster -> files.addAll(cluster.setAside));
-    Stream.concat(Stream.of(Oracle.LAST_WRITE), wrote.stream().map(SplitTrial::keyOf))
+    acknowledged()
         .forEach(
             key ->
                 require(
                     files.stream().anyMatch(volume -> volume.holds(key)),
                     "the write %s was destroyed",
                     key));
+  }
+
+  private Stream<String> acknowledged() {
+    return Stream.concat(Stream.of(Oracle.LAST_WRITE), wrote.stream().map(SplitTrial::keyOf));
+  }
+
+  /** Each serving member reports a conflict if it lacks an acknowledged write, and only then. */
+  private void requireServedOrReported(List<Integer> serving) {
+    machines.run(STEP_SECONDS);
+    for (int place : serving) {
+      MemberRun member = machines.running.get(place);
+      List<String> missing = acknowledged().filter(key -> !Volume.has(member.tree(), key)).toList();
+      require(missing.isEmpty() || reports(member), "%s is neither served nor reported", missing);
+      require(!missing.isEmpty() || !reports(member), "a conflict is reported without a loss");
+      autoJoin.ifPresent(
+          cluster ->
+              require(
+                  cluster.setAside.stream()
+                      .noneMatch(volume -> missing.stream().anyMatch(volume::holds)),
+                  "a member with %s has joined by itself",
+                  missing));
+    }
+  }
+
+  private static boolean reports(MemberRun member) {
+    return member.loop.waits().contains(Wait.OVERRULED_PEER);
+  }
+
+  /** The report outlasts the other side and a restart of all members, and one command ends it. */
+  private void requireLastingReport(List<Integer> serving) {
+    places().forEach(machines::kill);
+    serving.forEach(machines::start);
+    requireServedOrReported(serving);
+    serving.stream().findFirst().ifPresent(this::giveUp);
+    serving.forEach(machines::start);
+    requireNoReport();
+  }
+
+  private void giveUp(int place) {
+    machines
+        .running
+        .get(place)
+        .soon(loop -> loop.take(new Request.GiveUp(any -> true, settled -> {})));
+    machines.run(1);
+  }
+
+  private void requireNoReport() {
+    require(
+        machines.running.values().stream().noneMatch(SplitTrial::reports),
+        "the report outlasts the operator's choice");
   }
 
   private void runApart() {
@@ -119,8 +179,7 @@ final class SplitTrial {
           RESTORE_FLAG_STAYS,
           RESTORE_FLAG_STAYS_AFTER_REPLACEMENTS,
           RESTORE_FLAG_STAYS_WITH_NEWER_FILE -> {
-        if (!majorityWrote) {
-          yield Outcome.FIRST_WAITS;
+        if (!majorityWrote) { boolean copiesSeemNewer = plan.story() == Story.OLD_COPIES && plan.skew() == Skew.EARLIER_AHEAD && plan.restarted().has(0) && history.firstLed(); yield copiesSeemNewer ? Outcome.FIRST_WAITS_OR_IS_OVERRULED : Outcome.FIRST_WAITS;
         }
         boolean clocksMislead =
             plan.skew() == Skew.MAJORITY_BEHIND || plan.skew() == Skew.EARLIER_AHEAD;
@@ -137,7 +196,7 @@ final class SplitTrial {
           case ALL -> serving.size() == plan.size();
           case ONE_SIDE -> !serving.isEmpty();
           case FIRST_WAITS -> serving.isEmpty() && machines.running.containsKey(0);
-          case AT_MOST_ONE_SIDE -> true; // serving() has checked that
+          case FIRST_WAITS_OR_IS_OVERRULED -> serving.isEmpty() == machines.running.containsKey(0); case AT_MOST_ONE_SIDE -> true; // serving() has checked that
         };
     require(isRight, "%s serve instead of %s", serving, expected());
     if (plan.story() == Story.VOLUME_SNAPSHOTS && plan.skew() == Skew.NONE) {
@@ -149,18 +208,25 @@ final class SplitTrial {
     }
   }
 
-  /** At most one step of the operator brings all members back. */
+  /** All members come back. The operator only restores the quorum, and chooses in a conflict. */
   private void reunite(JoiningMachines cluster) {
     machines.run(STEP_SECONDS);
     if (serving().isEmpty()) {
       machines.forceFlags.add(0);
       cluster.start(0);
     }
-    for (int step = 0; step < SUPERVISED_STEPS_MAX && !places().allMatch(this::votes); step++) {
-      cluster.supervise();
+    cluster.holdRefused();
+    machines.run(STEP_SECONDS);
+    cluster.holdRefused();
+    List<Integer> serving = serving();
+    requireServedOrReported(serving);
+    giveUp(serving.getFirst());
+    for (int step = 0; step < REJOIN_STEPS_MAX && !places().allMatch(this::votes); step++) {
+      cluster.holdRefused();
       machines.run(STEP_SECONDS);
     }
     require(serving().size() == plan.size(), "a member does not join again");
+    requireNoReport();
     require(cluster.foundings == 0, "a cluster was founded beside data");
     if (expected() == Outcome.FIRST || expected() == Outcome.FIRST_WAITS) {
       require(

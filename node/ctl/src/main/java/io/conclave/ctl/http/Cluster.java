@@ -42,7 +42,7 @@ public final class Cluster {
   private static final String CLUSTER_ID = "x-etcd-cluster-id";
 
   private static final Pattern WITHOUT_CLUSTER_ID =
-      Pattern.compile("/version|/v2/stats/store|" + Diagnosis.PATH);
+      Pattern.compile("/version|/v2/stats/store|/admin/overruled|" + Diagnosis.PATH);
 
   private static final String V2_OFF =
       "this command line needs the v2 API, which is switched off (--enable-v2=false):"

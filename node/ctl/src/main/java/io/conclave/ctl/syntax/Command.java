@@ -86,6 +86,10 @@ public enum Command {
   TOP("top", "", "show the activity of all members, updated continuously", COUNT),
   CLIENT_LIST("clients", "", "list the clients of all members, and what each uses"),
   DOCTOR("doctor", "", "diagnose problems of the cluster and suggest remedies"),
+  OVERRULED_LIST(
+      "overruled list", "", "list the members that may have writes which the cluster lacks"),
+  OVERRULED_GIVE_UP(
+      "overruled give-up", "", "continue without those writes, and end the reports about them"),
   MEMBER_LIST("member list", "", "print all members"),
   MEMBER_ADD("member add", "NAME URL", "add a member, and print the settings to start it with"),
   MEMBER_REMOVE("member remove", "ID", "remove a member permanently"),

@@ -30,7 +30,7 @@ final class V3Spellings {
   static List<String> translate(List<String> words, String command, Console console) {
     boolean readsVariables =
         console.variable("ETCDCTL_API").equals("3")
-            || List.of("doctor", "top", "clients").contains(command);
+            || List.of("doctor", "top", "clients", "overruled").contains(command);
     List<String> result = new ArrayList<>();
     String password = readsVariables ? console.variable("ETCDCTL_PASSWORD") : "";
     for (String flag : readsVariables ? FLAGS.keySet() : List.<String>of()) {

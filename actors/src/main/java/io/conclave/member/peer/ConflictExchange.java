@@ -1,0 +1,89 @@
+package io.conclave.member.peer;
+
+import io.conclave.member.recovery.Ancestry;
+import io.conclave.member.recovery.Conflict;
+import io.conclave.member.recovery.Conflicts;
+import io.conclave.raft.core.MemberId;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+
+/**
+ * Finds the {@link Conflicts} in a member's handshakes, and shares them with the peers on its side.
+ * Not thread-safe.
+ */
+final class ConflictExchange {
+  private final Conflicts conflicts;
+  private final Acceptances peers;
+  private final Disputes disputes;
+  private final Consumer<HandshakeNote> sendToAll;
+  private final Map<MemberId, Conflict> rivals = new TreeMap<>();
+
+  ConflictExchange(
+      Conflicts conflicts,
+      Acceptances peers,
+      Disputes disputes,
+      Consumer<HandshakeNote> sendToAll) {
+    this.conflicts = conflicts;
+    this.peers = peers;
+    this.disputes = disputes;
+    this.sendToAll = sendToAll;
+  }
+
+  /** Records the newest write of a peer, if that peer is on another side. */
+  void peerHolds(Origin sender, Conflict theirs) {
+    if (disputes.isRival(sender.member(), theirs.address())) {
+      found(theirs.ofObjector());
+    } else if (peers.refuses(sender.member(), sender.boot()) || peers.membership().isRemoved(sender.member())) {
+      found(theirs);
+    }
+  }
+
+  /** Remembers an objector in case it names no write, as members up to release 1.3.0 do. */
+  void greetedBy(Origin sender, String address) {
+    if (disputes.isRival(sender.member(), address)) {
+      rivals.put(
+          sender.member(),
+          Conflict.open(
+              sender.member(), sender.incarnation().low(), address, Ancestry.Mark.UNKNOWN));
+    }
+  }
+
+  void found(Conflict conflict) {
+    if (PeerAddress.isAddress(conflict.address())) {
+      conflicts.merge(conflict);
+    }
+  }
+
+  /** Merges the record of a trusted peer, and responds if that peer has missed the settlement. */
+  void peerKnows(MemberId peer, Conflict heard) {
+    if (peers.agreesWith(peer)
+        && (heard.address().isEmpty() || PeerAddress.isAddress(heard.address()))) {
+      Conflict known = conflicts.merge(heard);
+      if (known.isSettled() && !heard.isSettled()) {
+        share(known);
+      }
+    }
+  }
+
+  List<Conflict> giveUp(Predicate<Conflict> chosen) {
+    List<Conflict> settled = conflicts.settle(chosen);
+    settled.forEach(this::share);
+    return settled;
+  }
+
+  void tick() {
+    rivals.values().removeIf(rival -> !disputes.isRival(rival.member(), rival.address()));
+    rivals.values().stream()
+        .filter(rival -> disputes.overrulesWritesOf(rival.member()))
+        .forEach(this::found);
+    conflicts.tick();
+    conflicts.open().forEach(this::share);
+  }
+
+  private void share(Conflict conflict) {
+    sendToAll.accept(new HandshakeNote.Knows(conflict));
+  }
+}
