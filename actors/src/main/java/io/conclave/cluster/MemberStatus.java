@@ -93,6 +93,10 @@ public record MemberStatus(
     AWAITS_PROMOTION("awaitsPromotion"),
     /** The waiting states of the member, one bit for each; absent if it has none. */
     WAITS("waits"),
+    /** 1 if the member runs with {@code --force-new-cluster}; otherwise absent. */
+    FORCE_FLAG("forceFlag"),
+    /** 1 if the member runs with {@code --restore-from}; otherwise absent. */
+    RESTORE_FLAG("restoreFlag"),
     /** 1 if the member runs with {@code --hold-version}, and otherwise 0. */
     HOLDS_VERSION("holdsVersion"),
     /**

@@ -17,6 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 
@@ -25,11 +26,19 @@ public final class StatusSampler implements Supplier<MemberStatus> {
   private final Publications raft;
   private final Metrics metrics;
   private final String version;
+  private final Set<Figure> flags;
   private final VersionPolicy versions;
   private final RecentSyncs syncs = new RecentSyncs();
   private final long startNanos = System.nanoTime();
 
-  public StatusSampler(Publications raft, Metrics metrics, String version, VersionPolicy versions) {
+  /** Creates a sampler. Each of the {@code flags} has the value 1 in every status. */
+  public StatusSampler(
+      Publications raft,
+      Metrics metrics,
+      String version,
+      VersionPolicy versions,
+      Set<Figure> flags) {
+    this.flags = Set.copyOf(flags);
     this.versions = versions;
     this.raft = raft;
     this.metrics = metrics;
@@ -83,6 +92,7 @@ public final class StatusSampler implements Supplier<MemberStatus> {
     if (!raft.waits().isEmpty()) {
       figures.put(Figure.WAITS, Wait.toBits(raft.waits()));
     }
+    flags.forEach(flag -> figures.put(flag, 1L));
     figures.put(Figure.HOLDS_VERSION, versions.isHeld() ? 1L : 0L);
     figures.put(Figure.PREVIOUS_FORMAT, (long) versions.previous());
     if (view.ready()) {

@@ -176,7 +176,7 @@ public record Diagnosis(
   }
 
   private static String down(MemberReport member) {
-    if (because(member).contains(Wait.JOIN_PREFIX)) {
+    if (Stream.of(Wait.JOIN_PREFIX, Wait.REJOIN_PREFIX).anyMatch(because(member)::contains)) {
       return "%s runs, but has not joined%s.".formatted(member.title(), because(member));
     }
     if (lacksConnections(member)) {
@@ -210,6 +210,18 @@ public record Diagnosis(
     }
     notes.addAll(RepairFindings.notes(member));
     member.gap().ifPresent(gap -> notes.add(note(member, gap)));
+    if (member.current(Figure.FORCE_FLAG).isPresent()) {
+      notes.add(
+          ("%s still has --force-new-cluster, which acts only once: restart it without the flag,"
+                  + " or it exits whenever it starts long before its peers.")
+              .formatted(member.title()));
+    }
+    if (member.current(Figure.RESTORE_FLAG).isPresent()) {
+      notes.add(
+          ("%s still has --restore-from: remove the flag, or a start without its volume may restore"
+                  + " the old backup again.")
+              .formatted(member.title()));
+    }
     if (member.current(Figure.CLIENT_CA_UNENFORCED).orElse(0) > 0) {
       notes.add(
           ("%s has a trusted CA, but accepts clients without a certificate: to require one, use"

@@ -40,6 +40,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
@@ -109,7 +110,7 @@ public final class TestServer implements AutoCloseable {
             new StatusBoard(
                 published,
                 new StatusSampler(
-                    published, Metrics.of(kit.system()), "test", VersionPolicy.DEFAULT),
+                    published, Metrics.of(kit.system()), "test", VersionPolicy.DEFAULT, Set.of()),
                 false,
                 nanoTime),
             nanoTime);

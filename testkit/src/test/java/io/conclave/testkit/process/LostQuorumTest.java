@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.conclave.diagnosis.Diagnosis;
 import io.conclave.persistence.disk.DurableFiles;
 import io.conclave.testkit.ctl.Etcdctl;
 import io.conclave.testkit.wire.WireConnection;
@@ -166,9 +167,14 @@ class LostQuorumTest {
     assertTrue(fourth.log().contains("one of them still runs"), fourth::log);
     survivor.kill();
     lost.start(survivor, "--force-new-cluster");
-    lost.awaitFact("the warning", () -> survivor.log().contains("removes no member now"));
+    // Without a peer, the member ends with a code that supervisors restart.
+    assertEquals(OptionalInt.of(1), survivor.awaitExit(ProcessCluster.PATIENCE), survivor::logTail);
+    assertTrue(survivor.log().contains("removes no member now"), survivor::logTail);
+    assertTrue(survivor.log().contains("Start this member without the flag"), survivor::logTail);
     lost.start(fourth);
+    lost.start(survivor, "--force-new-cluster");
     lost.awaitReady(List.of(survivor, fourth));
+    assertTrue(ProcessCluster.ask(survivor, Diagnosis.PATH).contains("still has --force-new"));
     Keys.of(fourth).set("after", "2");
     assertEquals(Optional.of("2"), Keys.of(survivor).quorumGet("after"));
 
@@ -194,6 +200,7 @@ class LostQuorumTest {
 
       restored.form("--restore-from", file.toString());
       MemberProcess second = restored.member(2);
+      assertTrue(ProcessCluster.ask(second, Diagnosis.PATH).contains("still has --restore-from"));
       assertEquals(Optional.of("1"), Keys.of(second).quorumGet("before"));
       assertEquals(Optional.empty(), Keys.of(second).quorumGet("acknowledged-0"));
       String mortal = ProcessCluster.ask(second, "/v2/keys/mortal");
