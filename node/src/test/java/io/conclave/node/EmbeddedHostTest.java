@@ -14,6 +14,7 @@ import io.conclave.client.DnsCache;
 import io.conclave.loopback.FreePort;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.persistence.disk.DurableFiles;
+import io.conclave.programs.TestProcess;
 import java.io.File;
 import java.net.URI;
 import java.net.URL;
@@ -153,7 +154,7 @@ final class EmbeddedHostTest {
     Path out = home.resolve("out");
     Path err = home.resolve("err");
     Process host =
-        new ProcessBuilder(command)
+        TestProcess.builder(command)
             .redirectOutput(out.toFile())
             .redirectError(err.toFile())
             .start();

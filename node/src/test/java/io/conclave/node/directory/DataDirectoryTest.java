@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.metrics.Repair;
+import io.conclave.metrics.Repairs;
 import io.conclave.node.flags.CommandLine;
 import io.conclave.node.flags.CommandLine.Request;
 import io.conclave.node.flags.NodeSettings;
@@ -11,6 +13,7 @@ import io.conclave.node.flags.StartRefused;
 import io.conclave.node.log.CapturedLog;
 import io.conclave.node.log.StartupLog;
 import io.conclave.raft.core.MemberId;
+import io.conclave.repairs.ExpectsRepair;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -64,6 +67,7 @@ final class DataDirectoryTest {
   }
 
   @Test
+  @ExpectsRepair("files_set_aside")
   void filesThatAreSetAsideKeepTheirSeparateJournalAndReplaceNothing() throws Exception {
     Path journal = temporary.resolve("journal");
     NodeSettings settings = settings("--wal-dir", journal.toString());
@@ -81,6 +85,9 @@ final class DataDirectoryTest {
         assertEquals(Optional.of(identity().asFormed()), kept.identity());
       }
     }
+    var repairs = new Repairs();
+    RepairFile.load(root.resolve("member"), repairs);
+    assertEquals(2, repairs.tallies().get(Repair.FILES_SET_ASIDE).count());
   }
 
   /** With another digest, a repeated command line would count as a new restore after an upgrade. */

@@ -253,13 +253,15 @@ final class Members {
    */
   static void inParallel(List<Member> members, Consumer<Member> action) {
     ClassLoader loader = ServerLoader.factory().getClass().getClassLoader();
+    // Conclave's own tests set this, to learn which test a member belongs to.
+    boolean inherits = Boolean.getBoolean("io.conclave.junit.inherit-thread-locals");
     Executor newThread =
         work -> {
           Thread thread =
               Thread.ofPlatform()
                   .daemon()
                   .name("conclave-junit")
-                  .inheritInheritableThreadLocals(false)
+                  .inheritInheritableThreadLocals(inherits)
                   .unstarted(work);
           thread.setContextClassLoader(loader);
           thread.start();

@@ -1,11 +1,13 @@
 package io.conclave.programs;
 
+import io.conclave.repairs.RepairCheck;
 import java.util.ArrayList;
 import java.util.List;
 
 /**
  * Prepares processes without the developer's settings for etcd and its tools. Those would conflict
- * with a test's flags, or lead it to the developer's own cluster.
+ * with a test's flags, or lead it to the developer's own cluster. Members that these processes
+ * start report to the {@link RepairCheck}.
  */
 public final class TestProcess {
   private TestProcess() {}
@@ -17,6 +19,7 @@ public final class TestProcess {
   public static ProcessBuilder builder(List<String> command) {
     var builder = new ProcessBuilder(new ArrayList<>(command));
     builder.environment().keySet().removeIf(name -> name.matches("ETCD(CTL|UTL)?_.*"));
+    builder.environment().putAll(RepairCheck.variables());
     return builder;
   }
 

@@ -30,6 +30,7 @@ public final class MemberProcess implements AutoCloseable {
   private final String name;
   private final Path home;
   private final FreePorts ports;
+  private final TracedRepairs repairs;
   private volatile Process process;
 
   private MemberProcess(
@@ -43,6 +44,7 @@ public final class MemberProcess implements AutoCloseable {
     this.environment = Map.copyOf(environment);
     this.name = name;
     this.home = home;
+    this.repairs = new TracedRepairs(home.resolve("repairs.log"));
   }
 
   /** Creates a member without starting it. All its files will be below {@code home}. */
@@ -89,6 +91,7 @@ public final class MemberProcess implements AutoCloseable {
       builder.environment().keySet().removeIf(variable -> variable.startsWith("ETCD_"));
     }
     builder.environment().putAll(environment);
+    repairs.attachTo(builder);
     builder.redirectErrorStream(true);
     builder.redirectOutput(ProcessBuilder.Redirect.appendTo(logFile().toFile()));
     process = builder.start();
@@ -189,9 +192,9 @@ public final class MemberProcess implements AutoCloseable {
    * @return the exit code; empty if it still runs after {@code timeout}
    */
   public OptionalInt awaitExit(Duration timeout) throws InterruptedException {
-    return process.waitFor(timeout.toMillis(), TimeUnit.MILLISECONDS)
-        ? OptionalInt.of(process.exitValue())
-        : OptionalInt.empty();
+    boolean hasEnded = process.waitFor(timeout.toMillis(), TimeUnit.MILLISECONDS);
+    repairs.relay();
+    return hasEnded ? OptionalInt.of(process.exitValue()) : OptionalInt.empty();
   }
 
   /**
@@ -243,6 +246,14 @@ public final class MemberProcess implements AutoCloseable {
     }
   }
 
+  /** Describes the member's distinct repairs over all starts, and any damage that needs one. */
+  public List<String> repairs() {
+    return repairs.all().stream()
+        .distinct()
+        .map(line -> name + " needed a repair: " + line)
+        .toList();
+  }
+
   /** The end of the log, for messages about failures. */
   public String logTail() {
     String log = log();
@@ -255,6 +266,7 @@ public final class MemberProcess implements AutoCloseable {
   public void close() {
     if (process != null) {
       process.destroyForcibly().onExit().join();
+      repairs.relay();
     }
   }
 
@@ -263,6 +275,7 @@ public final class MemberProcess implements AutoCloseable {
       process.destroyForcibly().waitFor();
       throw new IllegalStateException(name + " did not end in " + END_TIMEOUT + logTail());
     }
+    repairs.relay();
   }
 
   private void signal(String signal) throws IOException, InterruptedException {

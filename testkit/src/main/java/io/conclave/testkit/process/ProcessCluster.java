@@ -1,5 +1,6 @@
 package io.conclave.testkit.process;
 
+import io.conclave.diagnosis.Diagnosis;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
 import java.io.IOException;
@@ -163,6 +164,17 @@ public final class ProcessCluster implements AutoCloseable {
   public void awaitFact(String what, BooleanSupplier fact)
       throws TimeoutException, InterruptedException {
     Polling.await(() -> what + lastWords(), fact);
+  }
+
+  /** Returns the {@link MemberProcess#repairs} of all members. */
+  public List<String> repairs() {
+    return members.stream().flatMap(member -> member.repairs().stream()).toList();
+  }
+
+  /** Waits until the diagnosis that {@code asked} serves contains {@code text}. */
+  public void awaitDiagnosis(MemberProcess asked, String text)
+      throws TimeoutException, InterruptedException {
+    awaitFact(text, () -> ask(asked, Diagnosis.PATH).contains(text));
   }
 
   /** The ends of all logs, for messages about failures. */

@@ -105,6 +105,7 @@ final class SiegeRun {
     } catch (TimeoutException | IllegalStateException e) {
       addFinding("the member does not start or serve again: " + e.getMessage());
     }
+    member.repairs().forEach(this::addFinding);
     return findings();
   }
 

@@ -104,7 +104,7 @@ public final class Soak implements Callable<Integer> {
    * Returns whether the resources have levelled off under enough load.
    *
    * @param route gives the URL at which the clients reach a member
-   * @throws WrongResponse at the first sample after a wrong response
+   * @throws WrongResponse at the first sample after a wrong response or a repair
    */
   // An activity counts its own failures, so its future has no result.
   @SuppressWarnings("FutureReturnValueIgnored")
@@ -133,6 +133,7 @@ public final class Soak implements Callable<Integer> {
         passed &= process.report();
       }
       cluster.verifyArchives();
+      cluster.requireNoRepair();
       return passed;
     }
   }
@@ -148,6 +149,7 @@ public final class Soak implements Callable<Integer> {
     for (int number = 1; number <= SAMPLES; number++) {
       Duration due = length.multipliedBy(number).dividedBy(SAMPLES);
       Thread.sleep(due.minusNanos(System.nanoTime() - begun));
+      cluster.requireNoRepair();
       cluster.requireAlive();
       Optional<String> error =
           load.stream().flatMap(activity -> activity.error().stream()).findFirst();

@@ -153,6 +153,13 @@ final class SoakCluster implements AutoCloseable {
     WrongResponse.check(running != null && running.isAlive(), "the archiver has ended");
   }
 
+  void requireNoRepair() {
+    List<String> repairs = cluster.repairs();
+    if (!repairs.isEmpty()) {
+      throw new WrongResponse(String.join("\n", repairs));
+    }
+  }
+
   /** Stops the archiver, and fails unless the archive and its copy are current and intact. */
   void verifyArchives() throws IOException, InterruptedException {
     ctl("archive", "status", archive.toString(), "--max-age=3m");

@@ -65,6 +65,7 @@ final class OperatorRun {
         pace.end();
         writer.join();
       }
+      violations.addAll(cluster.repairs());
       long acknowledged = writes.acknowledgedEver();
       if (acknowledged < plan.acknowledgedMin()) {
         violations.add("only " + acknowledged + " writes were acknowledged");

@@ -244,6 +244,10 @@ public final class Torture implements Callable<Integer> {
         case STOP -> stop(cluster);
         case WIPE -> wipe(cluster);
       }
+      if (!cluster.repairs().isEmpty()) {
+        System.out.println(String.join("\n", cluster.repairs()) + "; kept in " + home);
+        return CommandLine.ExitCode.SOFTWARE;
+      }
     } catch (TimeoutException e) {
       System.out.println(e.getMessage() + "; kept in " + home);
       return CommandLine.ExitCode.SOFTWARE;

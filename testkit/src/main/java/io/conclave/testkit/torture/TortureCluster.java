@@ -341,6 +341,11 @@ final class TortureCluster implements AutoCloseable {
     return members.get(member).log().lines().filter(line -> line.contains(part)).count();
   }
 
+  /** Returns the members' repairs. No fault or action should need one, so each is a violation. */
+  List<String> repairs() {
+    return processes.repairs();
+  }
+
   /** Throws if a member has exited unexpectedly. */
   void requireAlive() {
     for (int member = 0; member < size(); member++) {

@@ -152,6 +152,7 @@ final class TortureRun {
     for (Workload workload : workloads) {
       workload.violations().stream().distinct().forEach(violations::add);
     }
+    violations.addAll(cluster.repairs());
     expect(injector.count(), plan.faultsMin(), "faults");
     expect(acknowledged(workloads), plan.acknowledgedMin(), "acknowledged operations");
     if (!violations.isEmpty()) {

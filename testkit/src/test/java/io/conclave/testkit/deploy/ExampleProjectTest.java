@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.node.flags.BuildVersion;
 import io.conclave.programs.Program;
+import io.conclave.programs.TestProcess;
 import io.conclave.testkit.process.LaunchCommand;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -96,7 +97,7 @@ final class ExampleProjectTest {
         List.of("mvn", "-B", "-ntp", "-Dmaven.repo.local=" + directory.resolve("repository")));
     command.addAll(List.of(arguments));
     Path output = Files.createTempFile(directory, "maven", ".log");
-    var builder = new ProcessBuilder(command).directory(project.toFile());
+    var builder = TestProcess.builder(command).directory(project.toFile());
     builder.environment().put("JAVA_HOME", OWN_JDK);
     builder.environment().merge("MAVEN_OPTS", " -XX:TieredStopAtLevel=1", String::concat);
     Process maven = builder.redirectErrorStream(true).redirectOutput(output.toFile()).start();

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.node.flags.StartRefused;
+import io.conclave.repairs.ExpectsRepair;
 import io.conclave.testkit.process.LaunchCommand;
 import io.conclave.testkit.process.MemberProcess;
 import io.conclave.testkit.wire.WireConnection;
@@ -107,6 +108,7 @@ class DamagedDataTest {
   }
 
   @Test
+  @ExpectsRepair("skipped_snapshot")
   void aDamagedSnapshotIsReplacedByTheOneBefore() throws Exception {
     copy();
     flip(snapshots(home).getLast());

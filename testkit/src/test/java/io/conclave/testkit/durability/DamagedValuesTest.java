@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.persistence.disk.DurableFiles;
+import io.conclave.repairs.ExpectsRepair;
 import io.conclave.testkit.process.LaunchCommand;
 import io.conclave.testkit.process.MemberProcess;
 import io.conclave.testkit.process.ProcessCluster;
@@ -134,6 +135,7 @@ class DamagedValuesTest {
   }
 
   @Test
+  @ExpectsRepair("repaired_value")
   void aFollowerRepairsWhatWasDamagedWhileItWasDown() throws Exception {
     try (var unused = form(3)) {
       StoredTree written = fill();
@@ -149,6 +151,7 @@ class DamagedValuesTest {
 
         cluster.awaitFact("a repair after " + harm, () -> count(follower, REPAIRED) > before);
         awaitNoDamage(follower);
+        cluster.awaitDiagnosis(follower, follower.name() + " repaired or dropped");
 
         assertEquals(written.nodes(), awaitReadable(follower).nodes());
       }
@@ -156,6 +159,7 @@ class DamagedValuesTest {
   }
 
   @Test
+  @ExpectsRepair("repaired_value")
   void theLeaderRepairsWhatIsDamagedWhileItRuns() throws Exception {
     try (var unused = form(3)) {
       StoredTree written = fill();
@@ -179,6 +183,7 @@ class DamagedValuesTest {
   }
 
   @Test
+  @ExpectsRepair("repaired_value")
   void aSingleMemberListsTheKeysOfATruncatedOrMissingFile() throws Exception {
     try (var unused = form(1)) {
       fill();
@@ -200,6 +205,7 @@ class DamagedValuesTest {
   }
 
   @Test
+  @ExpectsRepair("repaired_value")
   void aSingleMemberNamesTheKeyAndRecoversAfterAWriteAndACompaction() throws Exception {
     try (var unused = form(1)) {
       fill();
@@ -220,6 +226,8 @@ class DamagedValuesTest {
 
       awaitNoDamage(member);
       assertEquals(1, count(member, DAMAGED));
+      cluster.awaitDiagnosis(member, "repaired or dropped");
+      assertFalse(member.repairs().isEmpty());
     }
   }
 }

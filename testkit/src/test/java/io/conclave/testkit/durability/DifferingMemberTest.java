@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.conclave.keyspace.command.Lookup;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.persistence.backup.Backup;
+import io.conclave.repairs.ExpectsRepair;
 import io.conclave.testkit.process.LaunchCommand;
 import io.conclave.testkit.process.MemberProcess;
 import io.conclave.testkit.process.ProcessCluster;
@@ -40,6 +41,7 @@ class DifferingMemberTest {
   private ProcessCluster cluster;
 
   @Test
+  @ExpectsRepair("replaced_state")
   void aMemberThatDiffersGetsTheMajoritysDataAsFollowerAndAsLeader() throws Exception {
     var command = LaunchCommand.member(List.of("-Dconclave.raft.snapshot.growth-max=0"));
     cluster = ProcessCluster.prepare(command, 3, home);
@@ -63,12 +65,14 @@ class DifferingMemberTest {
       assertTrue(ProcessCluster.ask(member, KEY).contains(WRONG));
       leadUntilAlarm(member);
       awaitCorrection(member);
+      cluster.awaitDiagnosis(member, member.name() + " replaced its state");
 
       cluster.others(member).forEach(other -> assertFalse(other.log().contains("CORRUPT")));
     }
   }
 
   @Test
+  @ExpectsRepair("replaced_state")
   void anotherMemberListsTheAlarmUntilAMajorityDecides() throws Exception {
     var command =
         LaunchCommand.member(

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.member.recovery.Wait;
 import io.conclave.persistence.disk.DurableFiles;
+import io.conclave.repairs.ExpectsRepair;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -23,6 +24,7 @@ class AutoJoinTest {
   @TempDir private Path home;
 
   @Test
+  @ExpectsRepair("files_set_aside")
   void onlyAMinorityWithTheSecretIsReplaced() throws Exception {
     Path secret = Files.writeString(home.resolve("secret"), "the secret of all members\n");
     Path other = Files.writeString(home.resolve("other"), "the secret of a stranger");
@@ -79,6 +81,7 @@ class AutoJoinTest {
       cluster.start(second, flags);
       cluster.awaitFact("the new id", () -> second.log().contains("joining cluster"));
       awaitVoter(cluster, second);
+      cluster.awaitDiagnosis(first, second.name() + " set its files aside");
 
       second.kill();
       third.kill();

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.conclave.programs.Needs;
 import io.conclave.programs.Program;
+import io.conclave.repairs.ExpectsRepair;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -147,6 +148,7 @@ final class HelmChartTest {
 
   @Test
   @Tag("nightly")
+  @ExpectsRepair("files_set_aside")
   void aRollbackFromOneMemberUsesTheRetainedVolumesAndALostQuorumStopsAResize() throws Exception {
     createPassword();
     install(AUTH);

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.member.recovery.Wait;
 import io.conclave.persistence.disk.DurableFiles;
+import io.conclave.repairs.ExpectsRepair;
 import io.conclave.testkit.ctl.Etcdctl;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,6 +27,7 @@ class OverruledTest {
   @TempDir private Path home;
 
   @Test
+  @ExpectsRepair("files_set_aside")
   void overruledWritesAreReportedUntilTheOperatorHasBroughtThemBack() throws Exception {
     try (var cluster = ProcessCluster.prepare(LaunchCommand.member(), 3, home.resolve("cluster"))) {
       MemberProcess survivor = cluster.member(1);

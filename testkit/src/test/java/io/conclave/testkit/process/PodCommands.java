@@ -3,6 +3,7 @@ package io.conclave.testkit.process;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.conclave.repairs.RepairCheck;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -62,6 +63,7 @@ record PodCommands(ControlPlane api, JsonNode pod, String address, Path home) {
     Map<String, String> environment = builder.environment();
     environment.keySet().retainAll(Set.of("PATH"));
     variables.forEach((name, value) -> environment.put(name, localize(value, mounts)));
+    environment.putAll(RepairCheck.variables());
     environment.put("HOME", home.toString());
     environment.put("JAVA_HOME", System.getProperty("java.home"));
     environment.put(

@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.conclave.programs.Needs;
 import io.conclave.programs.Program;
 import io.conclave.programs.TestProcess;
+import io.conclave.repairs.ExpectsRepair;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -105,6 +106,7 @@ class TakeOverInPlaceTest {
   }
 
   @Test
+  @ExpectsRepair("replaced_state")
   void aDamagedMemberWithALongerLogReceivesTheMajoritysData() throws Exception {
     try (var etcd = RealEtcd.cluster(3, home)) {
       etcd.form("--enable-v2");
@@ -129,6 +131,7 @@ class TakeOverInPlaceTest {
           member.awaitReady();
           assertEquals(expected, keys(member));
         }
+        etcd.awaitDiagnosis(damaged, "replaced its state");
       }
     }
   }

@@ -1,0 +1,2 @@
+/** Fails tests whose members repair themselves unexpectedly. Start at {@code RepairCheck}. */
+package io.conclave.repairs;
