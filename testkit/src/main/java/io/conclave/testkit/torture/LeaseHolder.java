@@ -22,7 +22,7 @@ final class LeaseHolder implements Runnable {
   private static final int HOLD_MILLIS_MAX = 20_000;
   private static final Duration POLL = Duration.ofMillis(100);
 
-  /** How long after the last fault an abandoned lease may still exist. */
+  /** How long a lease may still exist after both the last fault and its release. */
   private static final Duration END_LIMIT = Duration.ofSeconds(60);
 
   /** How often within one TTL a holder without acknowledgements tries every member. */
@@ -103,8 +103,9 @@ final class LeaseHolder implements Runnable {
 
   /**
    * Renews at a fixed interval. If the previous renewal is not acknowledged by then, the next one
-   * goes to the next member, and the previous one keeps waiting. The holder stops only directly
-   * after an acknowledgement, which proves that the lease has survived until then.
+   * goes to the next member, and the previous one keeps waiting. The holder stops when a renewal
+   * that it sent after the time of holding is acknowledged, however late. That proves that the
+   * lease has survived.
    *
    * @return all renewals
    */
@@ -113,16 +114,20 @@ final class LeaseHolder implements Runnable {
     Duration interval = Duration.ofMillis(lease.ttlMillis() / ROUNDS_PER_TTL / members.size());
     int member = firstMember;
     List<CompletableFuture<Boolean>> renewals = new ArrayList<>();
+    List<CompletableFuture<Boolean>> proofs = new ArrayList<>();
     while (!lease.has(Kind.GONE)) {
+      boolean isOver = leases.millis() > until || pace.hasEnded();
       int asked = member;
       var renewed = CompletableFuture.supplyAsync(() -> renew(lease, asked), requests);
       renewals.add(renewed);
+      if (isOver) {
+        proofs.add(renewed);
+      }
       if (!Pace.sleep(interval)) {
         break;
       }
       boolean acknowledged = renewed.getNow(false);
-      if (pace.hasEndedFor(END_LIMIT)
-          || acknowledged && (leases.millis() > until || pace.hasEnded())) {
+      if (pace.hasEndedFor(END_LIMIT) || proofs.stream().anyMatch(proof -> proof.getNow(false))) {
         break;
       }
       member = acknowledged ? member : (member + 1) % members.size();
@@ -156,9 +161,15 @@ final class LeaseHolder implements Runnable {
     }
   }
 
-  /** Reads the lease and its keys in turn, and each of them once more after the end is known. */
+  /**
+   * Reads the lease and its keys in turn, and each of them once more after the end is known. The
+   * holder gives up only after a read that began beyond the limit.
+   */
   private void awaitEnd(LeaseHistory lease, KeyGroup group, boolean attached) {
-    while (!pace.hasEndedFor(END_LIMIT)) {
+    long limit = leases.millis() + END_LIMIT.toMillis();
+    boolean isLast = false;
+    while (!isLast && !Thread.currentThread().isInterrupted()) {
+      isLast = pace.hasEndedFor(END_LIMIT) && leases.millis() > limit;
       boolean ended = lease.has(Kind.GONE);
       if (readLease(lease) && readKeys(lease, group, attached) && ended || !Pace.sleep(POLL)) {
         return;

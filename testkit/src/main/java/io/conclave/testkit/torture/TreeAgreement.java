@@ -1,6 +1,7 @@
 package io.conclave.testkit.torture;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.conclave.testkit.process.ProcessCluster;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
@@ -17,6 +18,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Checks that all members hold the same keys after the writes have stopped. */
 final class TreeAgreement {
@@ -79,21 +81,45 @@ final class TreeAgreement {
         JsonResponse v3 =
             JsonResponse.of(WireConnection.exchange(member, EVERYTHING_V3, RESPONSE_TIMEOUT));
         JsonResponse v2 = JsonResponse.of(response).expect();
+        JsonNode tree = withoutTimesToLive(v2.body());
         if (v2.isDone()) {
-          compare("index " + index, v2.body());
+          compare("index " + index, tree);
         }
         V3Response range = V3Response.checked(v3).expect();
         if (range.isOk()) {
           compare("revision " + range.revision(), range.body().path("kvs"));
         }
         int status = v3.isDone() ? response.head().status() : v3.status();
-        listings.add(status + " " + index + "\n" + response.body().utf8() + v3.body().path("kvs"));
+        listings.add(
+            status
+                + " "
+                + index
+                + "\n"
+                + (v2.isDone() ? tree : response.body().utf8())
+                + v3.body().path("kvs"));
       } catch (IOException unreachable) {
         WrongResponse.checkUnavailable(unreachable);
         listings.add(member + " " + unreachable);
       }
     }
     return listings;
+  }
+
+  /**
+   * Keeps only whether a key expires. At one index, its TTL falls with time, and a renewal of its
+   * lease moves its expiration.
+   */
+  static JsonNode withoutTimesToLive(JsonNode listing) {
+    JsonNode copy = listing.deepCopy();
+    blankTimes(copy);
+    return copy;
+  }
+
+  private static void blankTimes(JsonNode node) {
+    if (node instanceof ObjectNode fields) {
+      Stream.of("ttl", "expiration").filter(fields::has).forEach(fields::putNull);
+    }
+    node.forEach(TreeAgreement::blankTimes);
   }
 
   private void compare(String position, JsonNode keys) {
