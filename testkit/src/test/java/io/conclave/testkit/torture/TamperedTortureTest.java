@@ -9,16 +9,15 @@ import io.conclave.testkit.process.Polling;
 import io.conclave.testkit.process.ProcessCluster;
 import io.conclave.testkit.wire.TamperingRelay;
 import java.net.URI;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -30,7 +29,34 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Plants one false response between real members and the torture's clients. */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 final class TamperedTortureTest {
-  private static final int RUNS_MAX = 4;
+  /** A watcher leaves after a second of silence, so it might never read a later response. */
+  private static final Duration PROMPTNESS = Duration.ofMillis(400);
+
+  /**
+   * Edits the first two lines of a watch, and sends them together with the head. A watcher may
+   * leave before any later line, and then gets the true events on its next connection.
+   */
+  private record StartOfWatch(String inRequest, TamperingRelay.Edit edit)
+      implements TamperingRelay.Edit {
+    private static final Pattern TWO_LINES = Pattern.compile("(?s)(.*?\\}\n\r\n){2}");
+
+    @Override
+    public boolean needsMore(String request, String piece) {
+      return isStart(request, piece) && !TWO_LINES.matcher(piece).lookingAt();
+    }
+
+    @Override
+    public String apply(String request, String piece) {
+      Matcher start = TWO_LINES.matcher(piece);
+      return isStart(request, piece) && start.lookingAt()
+          ? edit.apply(request, start.group()) + piece.substring(start.end())
+          : piece;
+    }
+
+    private boolean isStart(String request, String piece) {
+      return request.contains(inRequest) && piece.startsWith("HTTP/1.1 200");
+    }
+  }
 
   enum Plant {
     WRONG_V2_READ("is not linearizable"),
@@ -49,10 +75,14 @@ final class TamperedTortureTest {
           switch (this) {
             case WRONG_V2_READ -> TamperingRelay.wrongValue("GET /v2/keys/torture/register");
             case WRONG_SERIALIZABLE_V3_READ -> TamperingRelay.wrongValue("serializable");
-            case LOST_V2_EVENT -> TamperingRelay.lostLine("stream=true", "action");
+            case LOST_V2_EVENT ->
+                new StartOfWatch("stream=true", TamperingRelay.lostLine("", "action"));
             case LOST_V3_EVENT ->
-                (request, piece) -> piece.replaceFirst("\"events\"", "\"hidden\"");
-          });
+                new StartOfWatch(
+                    "start_revision",
+                    (request, piece) -> piece.replaceFirst("\"events\"", "\"hidden\""));
+          },
+          PROMPTNESS);
     }
   }
 
@@ -62,23 +92,20 @@ final class TamperedTortureTest {
   @EnabledOnOs(value = OS.LINUX, disabledReason = "needs several loopback addresses")
   void oneFalseResponseFailsTheRun(Plant plant, @TempDir Path home) throws Exception {
     var plan =
-        new TorturePlan(3, Duration.ofSeconds(15), List.of(), 200, 1, 0, 0, false, List.of());
-    assertFound(
-        plant,
-        () -> {
-          try (var relay = plant.relay()) {
-            return new TortureRun(plan, Files.createTempDirectory(home, "run"), line -> {})
-                .run(relay::route)
-                .violations();
-          }
-        });
+        new TorturePlan(3, Duration.ofSeconds(45), List.of(), 200, 1, 0, 0, false, List.of());
+    try (var relay = plant.relay()) {
+      List<String> violations =
+          new TortureRun(plan, home, line -> {}).run(relay::route).violations();
+      assertTrue(relay.hasTampered(), "no response was falsified");
+      assertFound(plant, violations);
+    }
   }
 
   @ParameterizedTest
   @EnumSource
   @Tag("slow")
   void oneFalseResponseIsAViolation(Plant plant) throws Exception {
-    assertFound(plant, () -> runWorkloads(plant));
+    assertFound(plant, runWorkloads(plant));
   }
 
   private static List<String> runWorkloads(Plant plant) throws Exception {
@@ -112,15 +139,7 @@ final class TamperedTortureTest {
     }
   }
 
-  /**
-   * A client may give up its connection just before the false response, and get the true one on the
-   * next. Such a run has had nothing to find, so another takes its place.
-   */
-  private static void assertFound(Plant plant, Callable<List<String>> run) throws Exception {
-    List<String> violations = new ArrayList<>();
-    for (int runs = 0; runs < RUNS_MAX && violations.isEmpty(); runs++) {
-      violations.addAll(run.call());
-    }
+  private static void assertFound(Plant plant, List<String> violations) {
     assertFalse(violations.isEmpty());
     assertTrue(
         violations.stream().allMatch(found -> found.contains(plant.violation)),

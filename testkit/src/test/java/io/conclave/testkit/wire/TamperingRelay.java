@@ -2,6 +2,7 @@ package io.conclave.testkit.wire;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.conclave.waiting.Deadline;
 import java.io.Closeable;
 import java.io.DataInputStream;
 import java.io.EOFException;
@@ -12,6 +13,9 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
 import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -28,6 +32,7 @@ public final class TamperingRelay implements AutoCloseable {
   private static final int BUFFER_BYTES = 1 << 16;
 
   private final Edit edit;
+  private final Duration promptness;
   private final AtomicBoolean tampered = new AtomicBoolean();
   private final Queue<Closeable> sockets = new ConcurrentLinkedQueue<>();
 
@@ -40,9 +45,22 @@ public final class TamperingRelay implements AutoCloseable {
      * @param piece the bytes of HTTP/1 that arrived together, or the data of one frame of HTTP/2
      */
     String apply(String request, String piece);
+
+    /** Returns whether the relay shall add the next bytes of HTTP/1 to this piece first. */
+    default boolean needsMore(String request, String piece) {
+      return false;
+    }
   }
 
+  private record Request(String text, Deadline prompt) {}
+
   public TamperingRelay(Edit edit) {
+    this(edit, ChronoUnit.FOREVER.getDuration());
+  }
+
+  /** Falsifies only a response of HTTP/1 that follows its request within this time. */
+  public TamperingRelay(Edit edit, Duration promptness) {
+    this.promptness = promptness;
     this.edit = edit;
   }
 
@@ -79,7 +97,8 @@ public final class TamperingRelay implements AutoCloseable {
           () -> {
             while (!listener.isClosed()) {
               Socket client = listener.accept();
-              start(client, () -> relay(client, member));
+              var prompt = Deadline.after(promptness);
+              start(client, () -> relay(client, member, prompt));
             }
           });
       return URI.create(
@@ -89,17 +108,19 @@ public final class TamperingRelay implements AutoCloseable {
     }
   }
 
-  private void relay(Socket client, URI member) throws IOException {
+  private void relay(Socket client, URI member, Deadline prompt) throws IOException {
     try (Socket server = connect(client, member)) {
       client.setTcpNoDelay(true);
       server.setTcpNoDelay(true);
       String first = read(client);
-      var request = new AtomicReference<>(first);
+      var request = new AtomicReference<>(new Request(first, prompt));
       start(
           server,
           () -> {
-            for (String piece = first; ; piece = read(client)) {
-              request.set(piece);
+            server.getOutputStream().write(first.getBytes(ISO_8859_1));
+            while (true) {
+              String piece = read(client);
+              request.set(new Request(piece, Deadline.after(promptness)));
               server.getOutputStream().write(piece.getBytes(ISO_8859_1));
             }
           });
@@ -108,7 +129,13 @@ public final class TamperingRelay implements AutoCloseable {
           relayFrame(server, client);
         } else {
           String piece = read(server);
-          client.getOutputStream().write(tamper(String.valueOf(request.get()), piece));
+          Request last = Objects.requireNonNull(request.get());
+          while (!hasTampered() && edit.needsMore(last.text(), piece)) {
+            piece += read(server);
+          }
+          byte[] response =
+              last.prompt().hasPassed() ? piece.getBytes(ISO_8859_1) : tamper(last.text(), piece);
+          client.getOutputStream().write(response);
         }
       }
     }
