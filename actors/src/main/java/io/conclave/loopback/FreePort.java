@@ -1,17 +1,26 @@
 package io.conclave.loopback;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.nio.channels.FileChannel;
+import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
 
 /**
  * Chooses ports that will be bound later, or bound again after a while, by members that the build
  * and the tests start. The ports lie outside the ephemeral range, from which the system assigns
  * ports to outgoing connections and to sockets bound to port 0: a port in that range could be taken
  * before it is bound.
+ *
+ * <p>JVMs whose variable {@code CONCLAVE_PORT_CLAIMS} names the same file never get the same port.
  */
 public final class FreePort {
   private static final int LOWEST = 10_000;
@@ -25,6 +34,12 @@ public final class FreePort {
    * The shared instance. It starts at a random port, so that two JVMs seldom choose the same ones.
    */
   private static final FreePort OF_THIS_JVM = withRandomStart(ephemeral());
+
+  private static final IntPredicate CLAIMS =
+      Optional.ofNullable(System.getenv("CONCLAVE_PORT_CLAIMS"))
+          .filter(file -> !file.isEmpty())
+          .map(file -> claimsIn(Path.of(file)))
+          .orElse(port -> true);
 
   private final Range avoided;
   private final int start;
@@ -63,7 +78,31 @@ public final class FreePort {
    * @throws IllegalStateException if all ports have been returned or are in use
    */
   public static int take() {
-    return OF_THIS_JVM.next();
+    return IntStream.generate(OF_THIS_JVM::next).filter(CLAIMS).findFirst().orElseThrow();
+  }
+
+  /**
+   * Returns a test that claims a port, unless it is claimed already. A claim is a lock on the
+   * file's byte of that number, so it ends with the process.
+   */
+  static IntPredicate claimsIn(Path file) {
+    try {
+      FileChannel claims =
+          FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+      return port -> claim(claims, port);
+    } catch (IOException e) {
+      throw new UncheckedIOException("CONCLAVE_PORT_CLAIMS must name a writable file", e);
+    }
+  }
+
+  private static boolean claim(FileChannel claims, int port) {
+    try {
+      return claims.tryLock(port, 1, false) != null;
+    } catch (OverlappingFileLockException claimedInThisJvm) {
+      return false;
+    } catch (IOException e) {
+      throw new UncheckedIOException("CONCLAVE_PORT_CLAIMS must name a file that can be locked", e);
+    }
   }
 
   synchronized int next() {

@@ -13,6 +13,7 @@ import java.util.HashSet;
 import java.util.Scanner;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 final class FreePortTest {
   private static final int COUNT = 65_536 - 10_000;
@@ -67,6 +68,17 @@ final class FreePortTest {
       assertNotEquals(taken.getLocalPort(), new FreePort(nothing, start).next());
     }
     assertEquals(start + 10_000, new FreePort(nothing, start).next());
+  }
+
+  @Test
+  void onlyOneUserOfAFileCanClaimAPort(@TempDir Path home) {
+    var one = FreePort.claimsIn(home.resolve("claims"));
+    var other = FreePort.claimsIn(home.resolve("claims"));
+    assertTrue(one.test(10_000));
+    assertFalse(other.test(10_000));
+    assertTrue(other.test(10_001));
+    assertFalse(one.test(10_001));
+    assertTrue(other.test(10_002));
   }
 
   @Test
