@@ -16,6 +16,7 @@ import java.util.List;
  * @param scheme scheme of the member's URLs: http or https
  */
 public record LaunchCommand(List<String> words, String scheme) {
+  private static final String FIRST_COMPILER_ONLY = "-XX:TieredStopAtLevel=1";
   private static final List<String> FLAGS =
       List.of(
           "--name",
@@ -76,6 +77,7 @@ public record LaunchCommand(List<String> words, String scheme) {
     } else {
       words.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
       words.addAll(launcherOptions());
+      words.addAll(isQuickStart() ? lazyCompilation() : List.of());
       words.addAll(testOptions(jvmFlags));
       words.addAll(classPath());
       words.add("io.conclave.node.Main");
@@ -138,8 +140,25 @@ public record LaunchCommand(List<String> words, String scheme) {
    * Returns the flag that disables C2, if requested. It does not pay off for short-lived members.
    */
   private static List<String> quickStart() {
-    return Boolean.getBoolean("conclave.quick-start")
-        ? List.of("-XX:TieredStopAtLevel=1")
+    return isQuickStart() ? List.of(FIRST_COMPILER_ONLY) : List.of();
+  }
+
+  private static boolean isQuickStart() {
+    return Boolean.getBoolean("conclave.quick-start");
+  }
+
+  /** Returns the {@code JAVA_OPTS} for short-lived members that a script starts on this Java. */
+  public static String quickJavaOpts() {
+    return (FIRST_COMPILER_ONLY + " " + String.join(" ", lazyCompilation())).strip();
+  }
+
+  /**
+   * Returns the flags that keep this Java from compiling all methods that the AOT cache lists. That
+   * takes more than a second, and a test's member needs few of them.
+   */
+  private static List<String> lazyCompilation() {
+    return Runtime.version().feature() == 25
+        ? List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:-AOTReplayTraining")
         : List.of();
   }
 

@@ -7,6 +7,7 @@ import io.conclave.net.tls.TlsFiles;
 import io.conclave.programs.Needs;
 import io.conclave.programs.Program;
 import io.conclave.testkit.deploy.ShellScript.Outcome;
+import io.conclave.testkit.process.LaunchCommand;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.CertificateFactory;
@@ -105,7 +106,7 @@ final class BsdToolsTest {
             "SH", "bash --posix -O xpg_echo",
             "DEPLOY", ShellScript.root().resolve("deploy").toString(),
             "CLUSTER_PORT", Integer.toString(DemoTest.firstOfManyPorts()),
-            "JAVA_OPTS", "-XX:TieredStopAtLevel=1");
+            "JAVA_OPTS", LaunchCommand.quickJavaOpts());
     Outcome outcome = ShellScript.run(List.of("-euc", script), home, variables);
     assertEquals("", Files.readString(refusals));
     assertEquals(0, outcome.exitCode(), outcome::output);

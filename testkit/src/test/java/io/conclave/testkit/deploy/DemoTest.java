@@ -8,6 +8,7 @@ import io.conclave.loopback.FreePort;
 import io.conclave.programs.Needs;
 import io.conclave.programs.Program;
 import io.conclave.testkit.deploy.ShellScript.Outcome;
+import io.conclave.testkit.process.LaunchCommand;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -126,7 +127,7 @@ final class DemoTest {
     }
     variables.put("CLUSTER_PORT", Integer.toString(firstOfManyPorts()));
     variables.put("LIMIT_MS", limitMillis);
-    variables.put("JAVA_OPTS", "-XX:TieredStopAtLevel=1");
+    variables.put("JAVA_OPTS", LaunchCommand.quickJavaOpts());
     return ShellScript.run(
         List.of(DEPLOY.resolve("demo").resolve(name).toString()), home, variables);
   }

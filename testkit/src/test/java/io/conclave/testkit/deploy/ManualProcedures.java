@@ -3,6 +3,7 @@ package io.conclave.testkit.deploy;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.conclave.loopback.FreePort;
+import io.conclave.testkit.process.LaunchCommand;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -72,10 +73,7 @@ final class ManualProcedures {
     String whole = Files.readString(scripts.resolve("production.sh")) + script;
     Path file = Files.writeString(home.resolve("procedures"), withFreePorts(whole));
     Map<String, String> variables =
-        Map.of(
-            "DEPLOY", tree + "/deploy",
-            "JAVA_OPTS", "-XX:TieredStopAtLevel=1",
-            "TZ", "UTC");
+        Map.of("DEPLOY", tree + "/deploy", "JAVA_OPTS", LaunchCommand.quickJavaOpts(), "TZ", "UTC");
     ShellScript.Outcome outcome = ShellScript.run(List.of(file.toString()), home, variables);
     assertEquals(0, outcome.exitCode(), outcome::output);
     List<String> omitted = new ArrayList<>(steps);

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.conclave.loopback.FreePort;
 import io.conclave.programs.Needs;
 import io.conclave.programs.Program;
+import io.conclave.testkit.process.LaunchCommand;
 import io.conclave.testkit.process.ReleasedBuild;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -79,7 +80,7 @@ final class ProductionGuideTest {
             "PROMTOOL",
             Program.PROMTOOL.command(),
             "JAVA_OPTS",
-            "-XX:TieredStopAtLevel=1",
+            LaunchCommand.quickJavaOpts(),
             "TZ",
             "UTC");
     ShellScript.Outcome outcome = ShellScript.run(List.of(file.toString()), home, variables);

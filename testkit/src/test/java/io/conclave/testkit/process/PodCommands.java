@@ -68,7 +68,7 @@ record PodCommands(ControlPlane api, JsonNode pod, String address, Path home) {
     environment.put("JAVA_HOME", System.getProperty("java.home"));
     environment.put(
         "JAVA_OPTS",
-        "-Xmx256m -XX:TieredStopAtLevel=1 -Djdk.net.hosts.file=" + home.resolve("hosts"));
+        LaunchCommand.quickJavaOpts() + " -Xmx256m -Djdk.net.hosts.file=" + home.resolve("hosts"));
     return builder;
   }
 
