@@ -1,6 +1,7 @@
 package io.conclave.testkit.deploy;
 
 import static java.util.stream.Collectors.toSet;
+import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -22,8 +23,6 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * The manual's commands do what its pages say: those in blocks that are marked as {@code sh}, and
@@ -34,6 +33,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("ecosystem")
 final class ManualTest {
   private static final Pattern COMMANDS = Pattern.compile("```sh\n(.*?)```", Pattern.DOTALL);
+
+  private static final List<String> PAGES =
+      List.of(
+          "docs/backup-reference.md",
+          "docs/command-line.md",
+          "docs/history.md",
+          "docs/monitoring.md",
+          "docs/tls.md",
+          "docs/v2.md");
 
   /** Matches a table row with a kind of user and the keys that it may read and write. */
   private static final Pattern RIGHTS =
@@ -82,25 +90,34 @@ final class ManualTest {
 
   @TempDir private Path home;
 
-  @ParameterizedTest
-  @ValueSource(
-      strings = {
-        "docs/backup-reference.md",
-        "docs/command-line.md",
-        "docs/history.md",
-        "docs/monitoring.md",
-        "docs/tls.md",
-        "docs/v2.md"
-      })
-  void commandsSucceed(String page) throws Exception {
-    List<String> commands = commandsOf(page);
-    assertFalse(commands.isEmpty());
+  /**
+   * The pages share a member. The README comes first, because it shows the index of a new store.
+   */
+  @Test
+  void theReadmePrintsWhatItShowsAndTheCommandsOfThePagesSucceed() throws Exception {
     try (MemberProcess member = MemberProcess.prepare(LaunchCommand.member(), "one", home)) {
       member.start(List.of());
       member.awaitReady();
-      for (String block : commands) {
-        type(member, block);
-      }
+      assertPrintsItsComments(member, commandsOf("README.md").getFirst());
+      assertAll(PAGES.stream().map(page -> () -> follow(member, page)));
+    }
+  }
+
+  private void assertPrintsItsComments(MemberProcess member, String example) throws Exception {
+    List<String> shown =
+        example
+            .lines()
+            .filter(line -> line.startsWith("# "))
+            .map(line -> line.substring(2))
+            .toList();
+    assertEquals(shown, type(member, example).lines().toList());
+  }
+
+  private void follow(MemberProcess member, String page) throws Exception {
+    List<String> commands = commandsOf(page);
+    assertFalse(commands.isEmpty(), page);
+    for (String block : commands) {
+      type(member, block);
     }
   }
 
@@ -115,22 +132,6 @@ final class ManualTest {
   @Needs({Program.ETCD, Program.ETCDCTL})
   void aProductionClusterMovesFromEtcdAndBack() throws Exception {
     new ManualProcedures(home).follow("", List.of("migrate"));
-  }
-
-  @Test
-  void theExampleOfTheReadmePrintsWhatItShows() throws Exception {
-    String example = commandsOf("README.md").getFirst();
-    List<String> shown =
-        example
-            .lines()
-            .filter(line -> line.startsWith("# "))
-            .map(line -> line.substring(2))
-            .toList();
-    try (MemberProcess member = MemberProcess.prepare(LaunchCommand.member(), "one", home)) {
-      member.start(List.of());
-      member.awaitReady();
-      assertEquals(shown, type(member, example).lines().toList());
-    }
   }
 
   @Test
@@ -219,7 +220,13 @@ final class ManualTest {
     String here = commands.replace("http://127.0.0.1:2379", url).replace("deploy/", programs);
     Path script = Files.writeString(home.resolve("commands"), CAREFUL + here);
     Map<String, String> variables =
-        Map.of("PATH", programs + "bin:" + System.getenv("PATH"), "ETCDCTL_ENDPOINTS", url);
+        Map.of(
+            "PATH",
+            programs + "bin:" + System.getenv("PATH"),
+            "ETCDCTL_ENDPOINTS",
+            url,
+            "JAVA_OPTS",
+            LaunchCommand.quickJavaOpts());
     ShellScript.Outcome outcome = ShellScript.run(List.of(script.toString()), home, variables);
     assertEquals(0, outcome.exitCode(), () -> here + outcome.output() + member.logTail());
     return outcome.output();
