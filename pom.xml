@@ -83,6 +83,8 @@
     <conclave.reports>${project.build.directory}/surefire-reports</conclave.reports>
     <!-- Tags of tests to leave out: CONTRIBUTING.md explains "slow", "campaign" and "nightly". -->
     <excludedGroups>campaign | nightly</excludedGroups>
+    <!-- true: the modules of the product skip their tests, because .ci/run runs those beside the build -->
+    <conclave.tests.apart>false</conclave.tests.apart>
     <!-- Test classes at once. Most of them wait: for elections, disks, members that start. -->
     <conclave.tests.at-once>4</conclave.tests.at-once>
     <!-- Campaigns start more processes. Those that measure how long something takes are @Isolated. -->
@@ -825,7 +827,8 @@
             <executions>
               <execution>
                 <id>class-path-for-analysis</id>
-                <phase>package</phase>
+                <!-- The file also tells .ci/run that the module's tests can start. -->
+                <phase>process-test-classes</phase>
                 <goals>
                   <goal>build-classpath</goal>
                 </goals>

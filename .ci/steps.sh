@@ -11,6 +11,7 @@ records=$PWD/target/${records_name:-ci}
 rm -rf "$records"
 mkdir -p "$records/reports"
 : >"$records/steps"
+export CONCLAVE_PORT_CLAIMS="$records/ports" # See FreePort.
 trap conclude EXIT
 trap 'end_children $$; exit 1' INT TERM
 
