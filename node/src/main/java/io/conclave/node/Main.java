@@ -288,7 +288,7 @@ public final class Main {
         LOG.info(
             settings.autoJoin().isPresent()
                 ? "the cluster does not expect this member: to bring it back, run 'conclavectl"
-                      + " member add' and start it again"
+                    + " member add' and start it again"
                 : "the data-dir used by this member must be removed.");
       } else {
         StartupLog.copyToStderr(reason);

@@ -35,8 +35,10 @@ final class ConflictExchange {
   /** Records the newest write of a peer, if that peer is on another side. */
   void peerHolds(Origin sender, Conflict theirs) {
     if (disputes.isRival(sender.member(), theirs.address())) {
-      found(theirs.ofObjector());
-    } else if (peers.refuses(sender.member(), sender.boot()) || peers.membership().isRemoved(sender.member())) {
+      found(theirs.asCommitted()); // this side's elections may have lost writes
+
+    } else if (peers.refuses(sender.member(), sender.boot())
+        || peers.membership().isRemoved(sender.member())) {
       found(theirs);
     }
   }
@@ -69,7 +71,7 @@ final class ConflictExchange {
   }
 
   List<Conflict> giveUp(Predicate<Conflict> chosen) {
-    List<Conflict> settled = conflicts.settle(chosen);
+    List<Conflict> settled = conflicts.giveUp(chosen);
     settled.forEach(this::share);
     return settled;
   }
@@ -78,6 +80,7 @@ final class ConflictExchange {
     rivals.values().removeIf(rival -> !disputes.isRival(rival.member(), rival.address()));
     rivals.values().stream()
         .filter(rival -> disputes.overrulesWritesOf(rival.member()))
+        .filter(rival -> conflicts.all().stream().noneMatch(rival::hasDirectoryOf))
         .forEach(this::found);
     conflicts.tick();
     conflicts.open().forEach(this::share);

@@ -61,8 +61,13 @@ public final class Ancestry {
       return new Mark(term, offset, index, index);
     }
 
+    boolean hasLeaderOf(Mark other) {
+      return term == other.term && offset == other.offset;
+    }
+
+    /** Compares two marks that have the same leader. */
     boolean isAfter(Mark other) {
-      return term == other.term ? index > other.index : term > other.term;
+      return index == other.index ? commit > other.commit : index > other.index;
     }
   }
 

@@ -31,18 +31,23 @@ public record Conflict(
     return new Conflict(member, directory, address, newest, true);
   }
 
-  /** Returns the conflict for a directory that refuses this side, whose elections prove nothing. */
-  public Conflict ofObjector() {
+  /** Returns the conflict about all writes in the directory, committed or not. */
+  public Conflict asCommitted() {
     return new Conflict(member, directory, address, newest.asCommitted(), isSettled);
   }
 
-  boolean hasDirectoryOf(Conflict other) {
+  public boolean hasDirectoryOf(Conflict other) {
     return member.equals(other.member) && directory == other.directory;
+  }
+
+  /** Copies of one directory can have writes of different leaders, which must be judged apart. */
+  boolean hasBranchOf(Conflict other) {
+    return hasDirectoryOf(other) && newest.hasLeaderOf(other.newest);
   }
 
   /** Whether this record is about all writes that {@code other} is about. */
   boolean covers(Conflict other) {
-    return hasDirectoryOf(other) && !other.newest.isAfter(newest);
+    return hasBranchOf(other) && !other.newest.isAfter(newest);
   }
 
   public static Bytes encode(List<Conflict> conflicts) {

@@ -7,9 +7,10 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * The {@link Conflict}s that one member knows, at most one for each directory. Members that accept
- * each other exchange the open ones, and respond with those that they know to be settled. So one
- * member's {@link Ancestry} or one command settles a conflict for all, and new members inherit it.
+ * The {@link Conflict}s that one member knows, at most one for each directory and leader. Members
+ * that accept each other exchange the open ones, and respond with those that they know to be
+ * settled. So one member's {@link Ancestry} or one command settles a conflict for all, and new
+ * members inherit it.
  *
  * <p>Not thread-safe.
  */
@@ -31,7 +32,7 @@ public final class Conflicts {
 
   /** Merges a record, and returns what is then known about its directory. */
   public Conflict merge(Conflict heard) {
-    Optional<Conflict> known = records.keySet().stream().filter(heard::hasDirectoryOf).findAny();
+    Optional<Conflict> known = records.keySet().stream().filter(heard::hasBranchOf).findAny();
     if (known.isPresent()
         && known.get().covers(heard)
         && !(heard.isSettled() && heard.covers(known.get()))) {
@@ -53,12 +54,16 @@ public final class Conflicts {
   /** Settles the conflicts whose writes this member has received meanwhile. */
   public void tick() {
     records.replaceAll((conflict, age) -> Math.min(age + 1, INQUIRY_TICKS));
-    settle(conflict -> ancestry.includes(conflict.newest()));
+    open().stream()
+        .filter(conflict -> ancestry.includes(conflict.newest()))
+        .map(Conflict::settled)
+        .forEach(this::merge);
   }
 
-  /** Settles the chosen open conflicts, and returns them. */
-  public List<Conflict> settle(Predicate<Conflict> chosen) {
-    List<Conflict> settled = open().stream().filter(chosen).map(Conflict::settled).toList();
+  /** Settles the chosen open conflicts for the operator, and returns them. */
+  public List<Conflict> giveUp(Predicate<Conflict> chosen) {
+    List<Conflict> settled =
+        open().stream().filter(chosen).map(Conflict::asCommitted).map(Conflict::settled).toList();
     settled.forEach(this::merge);
     return settled;
   }

@@ -41,7 +41,7 @@ class ConflictsTest {
   void aTailThatAnElectionReplacedIsNoLossUnlessItsMemberObjects() {
     Conflict tail = conflict(1, new Mark(1, OFFSET, 4, 2));
     assertTrue(new Conflicts(List.of(), log(3, 1, 1, 2)).merge(tail).isSettled());
-    assertFalse(new Conflicts(List.of(), log(3, 1, 1, 2)).merge(tail.ofObjector()).isSettled());
+    assertFalse(new Conflicts(List.of(), log(3, 1, 1, 2)).merge(tail.asCommitted()).isSettled());
   }
 
   @Test
@@ -59,13 +59,23 @@ class ConflictsTest {
     var conflicts = new Conflicts(List.of(), log(1, 1));
     Conflict first = conflict(1, new Mark(5, OFFSET, 8, 8));
     conflicts.merge(first);
-    assertEquals(List.of(first.settled()), conflicts.settle(any -> true));
+    assertEquals(List.of(first.settled()), conflicts.giveUp(any -> true));
     assertTrue(conflicts.merge(first).isSettled());
 
     Conflict later = conflict(1, new Mark(5, OFFSET, 9, 9));
     conflicts.merge(later);
     conflicts.merge(first.settled());
     assertEquals(List.of(later), conflicts.all());
+  }
+
+  @Test
+  void aSettledRecordCoversNoOtherBranchOfItsDirectory() {
+    var conflicts = new Conflicts(List.of(), log(3, 1, 7, 8));
+    Conflict harmless = conflict(1, new Mark(7, OFFSET, 3, 2));
+    assertTrue(conflicts.merge(harmless).isSettled());
+    assertFalse(conflicts.merge(conflict(1, new Mark(3, OFFSET, 2, 2))).isSettled());
+    assertFalse(conflicts.merge(conflict(1, Mark.UNKNOWN)).isSettled());
+    assertFalse(conflicts.merge(harmless.asCommitted()).isSettled());
   }
 
   @Test

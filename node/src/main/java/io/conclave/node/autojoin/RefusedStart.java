@@ -170,7 +170,7 @@ public final class RefusedStart {
 
   private Optional<Ancestry.Mark> newestWrite() {
     try {
-      StoredLog files = StoredLog.read(directory.member(), directory.journal());
+      StoredLog files = StoredLog.read(directory.member(), directory.journal(), true);
       return new PinFile(directory)
           .load()
           .newestWrite(

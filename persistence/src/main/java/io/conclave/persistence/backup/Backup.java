@@ -271,7 +271,7 @@ public record Backup(
   }
 
   private static Backup readMember(Path member, Path journal) throws IOException {
-    StoredLog stored = StoredLog.read(member, journal);
+    StoredLog stored = StoredLog.read(member, journal, false);
     RecoveredState state = stored.state();
     LogPosition covered = state.snapshot().map(SnapshotMeta::position).orElse(LogPosition.ORIGIN);
     var applied = new AppliedTree(stored.tree(), covered);

@@ -25,8 +25,12 @@ import java.util.Optional;
 
 /** The log in a member's files, and the tree of that log's snapshot. */
 public record StoredLog(RecoveredState state, KeySpace tree) {
-  /** Reads the files once, without changing them. */
-  public static StoredLog read(Path member, Path journal) throws IOException {
+  /**
+   * Reads the files once, without changing them.
+   *
+   * @param isStopped whether the member does not run, so that its noted commit index fits the log
+   */
+  public static StoredLog read(Path member, Path journal, boolean isStopped) throws IOException {
     Optional<WitnessNote> witnessNote = WitnessNote.read(DataFile.WITNESS.in(member));
     KeySpace tree = KeySpace.initial(KeySpace.HISTORY_MAX_DEFAULT);
     Optional<SnapshotMeta> loaded = Optional.empty();
@@ -59,7 +63,8 @@ public record StoredLog(RecoveredState state, KeySpace tree) {
                 Long.MAX_VALUE,
                 (seq, event) -> all.add(seq, EntryCodec.decodeEvent(Bytes.copyOf(event)))));
     JournalFileCheck.checkAgainstWitness(files, witnessNote);
-    RecoveredState state = all.recovered(0);
+    RecoveredState state =
+        all.recovered(isStopped ? witnessNote.map(WitnessNote::commit).orElse(0L) : 0);
     if (!state.snapshot().equals(loaded)) {
       Path received = TransferredSnapshots.find(snapshots, state.snapshot().orElseThrow());
       tree =

@@ -1,5 +1,4 @@
 package io.conclave.testkit.recovery;
-import io.conclave.raft.core.Role;
 
 import static io.conclave.base.Require.require;
 
@@ -8,6 +7,7 @@ import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
 import io.conclave.raft.core.Membership.Change;
 import io.conclave.raft.core.Proposal;
+import io.conclave.raft.core.Role;
 import io.conclave.testkit.recovery.Split.Skew;
 import io.conclave.testkit.recovery.Volume.Source;
 import java.util.List;
@@ -21,7 +21,8 @@ final class SplitHistory {
   private static final long HOUR_MILLIS = 3_600_000;
 
   private final Split plan;
-  final Machines machines; private boolean firstLed;
+  final Machines machines;
+  private boolean firstLed;
   private long nextId = 0x100;
 
   private SplitHistory(Split plan) {
@@ -34,20 +35,26 @@ final class SplitHistory {
             plan.toString().hashCode());
   }
 
-  /** Plays the story. One machine then has {@link Oracle#LAST_WRITE}, and some have yet to start. */
+  /**
+   * Plays the story. One machine then has {@link Oracle#LAST_WRITE}, and some have yet to start.
+   */
   static SplitHistory play(Split plan) {
     var history = new SplitHistory(plan);
     history.play();
-    return history; }
+    return history;
+  }
 
-/** Whether the first member led when the copies were made. */
-boolean firstLed() { return firstLed; }
+  /** Whether the first member led when the copies were made. */
+  boolean firstLed() {
+    return firstLed;
+  }
 
   private void play() {
     skew(IntStream.range(0, plan.size()), Skew.EARLIER_AHEAD, HOUR_MILLIS);
     IntStream.range(0, plan.size()).forEach(machines::start);
     machines.run(STEP_SECONDS);
-    write("/early"); firstLed = machines.running.get(0).loop.core().role() == Role.LEADER;
+    write("/early");
+    firstLed = machines.running.get(0).loop.core().role() == Role.LEADER;
     List<Volume> copies = machines.volumes.stream().map(Volume::copy).toList();
     machines.skewMillis.clear();
     machines.run(1); // a leader reads its clock at a tick

@@ -24,7 +24,8 @@ final class SplitTrial {
   private static final int REJOIN_STEPS_MAX = 12;
 
   private final Split plan;
-  private final SplitHistory history; private final Machines machines;
+  private final SplitHistory history;
+  private final Machines machines;
   private final Optional<JoiningMachines> autoJoin;
 
   /** The places that have acknowledged a write during the partition. */
@@ -41,14 +42,15 @@ final class SplitTrial {
     /** Nobody serves, and the first member waits for the operator. */
     FIRST_WAITS,
     /** A corrected clock may make old copies seem newer. The loss must then be reported. */
-FIRST_WAITS_OR_IS_OVERRULED,
-/** Both sides have writes, whose order the clocks do not show. */
+    FIRST_WAITS_OR_IS_OVERRULED,
+    /** Both sides have writes, whose order the clocks do not show. */
     AT_MOST_ONE_SIDE
   }
 
   private SplitTrial(Split plan) {
     this.plan = plan;
-    this.history = SplitHistory.play(plan); this.machines = history.machines;
+    this.history = SplitHistory.play(plan);
+    this.machines = history.machines;
     this.autoJoin =
         plan.joinsAutomatically() ? Optional.of(new JoiningMachines(machines)) : Optional.empty();
   }
@@ -179,7 +181,13 @@ FIRST_WAITS_OR_IS_OVERRULED,
           RESTORE_FLAG_STAYS,
           RESTORE_FLAG_STAYS_AFTER_REPLACEMENTS,
           RESTORE_FLAG_STAYS_WITH_NEWER_FILE -> {
-        if (!majorityWrote) { boolean copiesSeemNewer = plan.story() == Story.OLD_COPIES && plan.skew() == Skew.EARLIER_AHEAD && plan.restarted().has(0) && history.firstLed(); yield copiesSeemNewer ? Outcome.FIRST_WAITS_OR_IS_OVERRULED : Outcome.FIRST_WAITS;
+        if (!majorityWrote) {
+          boolean copiesSeemNewer =
+              plan.story() == Story.OLD_COPIES
+                  && plan.skew() == Skew.EARLIER_AHEAD
+                  && plan.restarted().has(0)
+                  && history.firstLed();
+          yield copiesSeemNewer ? Outcome.FIRST_WAITS_OR_IS_OVERRULED : Outcome.FIRST_WAITS;
         }
         boolean clocksMislead =
             plan.skew() == Skew.MAJORITY_BEHIND || plan.skew() == Skew.EARLIER_AHEAD;
@@ -196,7 +204,8 @@ FIRST_WAITS_OR_IS_OVERRULED,
           case ALL -> serving.size() == plan.size();
           case ONE_SIDE -> !serving.isEmpty();
           case FIRST_WAITS -> serving.isEmpty() && machines.running.containsKey(0);
-          case FIRST_WAITS_OR_IS_OVERRULED -> serving.isEmpty() == machines.running.containsKey(0); case AT_MOST_ONE_SIDE -> true; // serving() has checked that
+          case FIRST_WAITS_OR_IS_OVERRULED -> serving.isEmpty() == machines.running.containsKey(0);
+          case AT_MOST_ONE_SIDE -> true; // serving() has checked that
         };
     require(isRight, "%s serve instead of %s", serving, expected());
     if (plan.story() == Story.VOLUME_SNAPSHOTS && plan.skew() == Skew.NONE) {

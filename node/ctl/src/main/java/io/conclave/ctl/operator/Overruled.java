@@ -57,8 +57,10 @@ public final class Overruled {
       } else if (members.isEmpty()) {
         console.out().println("No member has overruled writes.");
       } else {
-        members.forEach(
-            member -> console.out().println(TerminalText.line(name(member) + " " + result + ".")));
+        members.stream()
+            .map(Overruled::name)
+            .distinct()
+            .forEach(name -> console.out().println(TerminalText.line(name + " " + result + ".")));
       }
     } catch (IOException malformed) {
       throw cluster.failure("the response is not JSON: check --endpoints");
