@@ -55,8 +55,8 @@ public final class RejoinRules {
     List<Running> peers = JoinRules.running(reports);
     List<Running> leaders = peers.stream().filter(Running::leads).toList();
     if (leaders.isEmpty()) {
-      if (reports.stream().anyMatch(JoinReport.Manual.class::isInstance)) {
-        return Step.LEAVE;
+      if (reports.isEmpty() || reports.stream().anyMatch(JoinReport.Manual.class::isInstance)) {
+        return Step.LEAVE; // no leader would admit it
       }
       return peers.stream().anyMatch(peer -> mayAccept(peer, self)) ? Step.RUN : Step.AWAIT_LEADER;
     }
@@ -67,7 +67,8 @@ public final class RejoinRules {
       return Step.LEAVE;
     }
     Optional<Conflict> writes = self.writes().get();
-    return writes.isEmpty() || leaders.stream().allMatch(leader -> hasSettled(leader, writes.get()))
+    return writes.isEmpty()
+            || leaders.stream().allMatch(leader -> hasSettled(leader, peers, writes.get()))
         ? Step.JOIN
         : Step.AWAIT_SETTLEMENT;
   }
@@ -101,7 +102,16 @@ public final class RejoinRules {
             .allMatch(peer -> peer.declares(member.peerUrls()));
   }
 
-  private static boolean hasSettled(Running leader, Conflict writes) {
-    return leader.conflicts().stream().anyMatch(known -> known.isSettled() && known.covers(writes));
+  /** Followers count too, because a leader of release 1.3.0 compares no writes. */
+  private static boolean hasSettled(Running leader, List<Running> peers, Conflict writes) {
+    return peers.stream()
+        .filter(
+            peer ->
+                peer.equals(leader)
+                    || (leader.conflicts().isEmpty()
+                        && leader.has(peer.self())
+                        && !peer.isBlocked()))
+        .flatMap(peer -> peer.conflicts().stream())
+        .anyMatch(known -> known.isSettled() && known.covers(writes));
   }
 }
