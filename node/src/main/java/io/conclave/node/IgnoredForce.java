@@ -29,12 +29,13 @@ final class IgnoredForce implements Runnable {
   public synchronized void run() {
     MemberView view = published.view().get();
     Membership membership = published.tree().get().membership();
-    isOver |=
-        view.hasLeader()
-            || published.reachable().get().stream()
-                .anyMatch(peer -> !peer.equals(view.self()) && membership.isVoter(peer));
-    if (published.now().get().equals(ClusterNow.UNKNOWN)) {
-      aloneSinceNanos = System.nanoTime(); // it is still reading its journal
+    isOver |= view.hasLeader();
+    boolean isReadingJournal = published.now().get().equals(ClusterNow.UNKNOWN);
+    boolean hasPeer =
+        published.reachable().get().stream()
+            .anyMatch(peer -> !peer.equals(view.self()) && membership.isVoter(peer));
+    if (isReadingJournal || hasPeer) {
+      aloneSinceNanos = System.nanoTime();
 
     } else if (!isOver && System.nanoTime() - aloneSinceNanos > PATIENCE.toNanos()) {
       isOver = true;
