@@ -59,6 +59,7 @@ class OverruledTest {
           "the vote", () -> ProcessCluster.ask(survivor, "/readyz/non_learner").equals("ok\n"));
       assertEquals(Optional.of("late"), Keys.of(survivor).quorumGet("app/created"));
       assertEquals(Optional.of("late"), Keys.of(survivor).quorumGet("app/changed"));
+      assertEquals("late\n", ctl(0, survivor, "get without-slash --print-value-only"));
       assertEquals(Optional.of("majority"), Keys.of(survivor).quorumGet("app/new"));
       for (MemberProcess member : cluster.members()) {
         assertTrue(ctl(0, member, "overruled list").contains("No member"));
@@ -78,6 +79,7 @@ class OverruledTest {
     restart(cluster, majority);
     Keys.of(survivor).set("app/changed", "late");
     Keys.of(survivor).set("app/created", "late");
+    ctl(0, survivor, "put without-slash late");
     survivor.terminate();
     for (MemberProcess member : majority) {
       member.kill();
@@ -95,9 +97,9 @@ class OverruledTest {
         "--data-dir=" + overruled.dataDirectory(),
         "--backup-dir=" + copy);
     String source = "--snapshot=" + copy.resolve("member/snap/db");
-    String plan = ctl(0, serving, "undo --prefix / --dry-run", source);
+    String plan = ctl(0, serving, "undo --dry-run", source, "--prefix", "");
     assertTrue(plan.contains("/app/created") && plan.contains("/app/changed"), plan);
-    ctl(0, serving, "undo --prefix / --action delete --yes", source);
+    ctl(0, serving, "undo --action delete --yes", source, "--prefix", "");
     ctl(0, serving, "undo /app/changed --yes", source);
   }
 
