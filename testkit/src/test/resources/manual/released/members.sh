@@ -29,7 +29,7 @@ await enter recovery/no-majority-agrees-1 'Leadership transferred' "s/ID/$(id_of
 enter tls/from-http-to-https-between-members-1 updated "s/ID/$(id_of a)/"
 
 stop_all
-background member with_tls 1 tls/certificates-8 's|var/lib/conclave|&-alone|'
+background member with_tls 1 tls/certificates-8 's|var/lib/conclave|&-alone|; s/,b=[^ ]*//'
 await enter tls/certificates-9 ^Healthy
 stop member KILL
 

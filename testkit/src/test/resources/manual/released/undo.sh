@@ -21,8 +21,8 @@ undoes() {
   holds /app/shop/db kept
 }
 
-undoes history/select-keys-and-changes-1 s/14/REVISION/
 undoes history/select-keys-and-changes-2
+undoes history/select-keys-and-changes-1 s/14/REVISION/
 undoes history/select-keys-and-changes-4 "s/13/$good/"
 undoes history/top-4 s/14/REVISION/
 undoes recovery/undo-a-mistake-2 s/PREFIX/app/
