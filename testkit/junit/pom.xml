@@ -45,6 +45,12 @@
       <artifactId>junit-platform-launcher</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.conclave</groupId>
+      <artifactId>leaks</artifactId>
+      <version>${project.version}</version>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>
@@ -97,6 +103,7 @@
             <configuration>
               <!-- All scopes: Netty's BOM overrides the scope "provided" of some of its jars. -->
               <excludeGroupIds>org.junit,org.opentest4j,org.apiguardian</excludeGroupIds>
+              <excludeArtifactIds>leaks</excludeArtifactIds>
               <stripVersion>true</stripVersion>
               <overWriteReleases>true</overWriteReleases>
               <silent>true</silent>
@@ -114,7 +121,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <classpathDependencyExcludes>io.conclave:*</classpathDependencyExcludes>
+          <classpathDependencyExcludes>io.conclave:actors,io.conclave:persistence,io.conclave:http-api,io.conclave:node</classpathDependencyExcludes>
         </configuration>
         <executions>
           <execution>

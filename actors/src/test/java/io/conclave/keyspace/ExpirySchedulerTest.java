@@ -6,6 +6,7 @@ import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.key.Ttl;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.raft.core.Stamp;
+import io.conclave.repairs.ExpectsRepair;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
@@ -75,6 +76,7 @@ final class ExpirySchedulerTest {
   }
 
   @Test
+  @ExpectsRepair("restarted_actor")
   void goesOnAfterAFailure() {
     keyExpiringAfterFiveSeconds();
     clusterTime.set(5_000);

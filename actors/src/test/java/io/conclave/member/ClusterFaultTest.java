@@ -11,9 +11,12 @@ import io.conclave.keyspace.KeySpaceActor;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.member.peer.PeerMessage.SnapshotOffer;
+import io.conclave.metrics.Metrics;
+import io.conclave.metrics.Repair;
 import io.conclave.raft.core.JournalEvent;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.ProposalTracker.Failure;
+import io.conclave.repairs.ExpectsRepair;
 import io.conclave.watch.WatchCursor;
 import io.conclave.watch.WatchQuery;
 import io.conclave.watch.WatchRequest;
@@ -88,6 +91,7 @@ final class ClusterFaultTest {
   }
 
   @Test
+  @ExpectsRepair("restarted_actor: journal")
   void aJournalThatCrashesStartsAgainUnderAnotherBoot() {
     try (LoopbackCluster cluster = new LoopbackCluster(3, QUICK).start()) {
       LoopbackMember crashing = cluster.follower();
@@ -103,6 +107,7 @@ final class ClusterFaultTest {
   }
 
   @Test
+  @ExpectsRepair("restarted_actor: journal")
   void actorsThatRestartAheadOfTheirJournalRepeatNoEvent() {
     try (LoopbackCluster cluster = new LoopbackCluster(3, QUICK + LoopbackCluster.CALM).start()) {
       LoopbackMember slow = cluster.follower();
@@ -154,6 +159,7 @@ final class ClusterFaultTest {
   }
 
   @Test
+  @ExpectsRepair("restarted_actor: journal")
   void aLeaderWhoseJournalCrashesComesBackAsAnybody() {
     try (LoopbackCluster cluster = new LoopbackCluster(3, QUICK).start()) {
       LoopbackMember crashing = cluster.leader();
@@ -169,6 +175,7 @@ final class ClusterFaultTest {
   }
 
   @Test
+  @ExpectsRepair("restarted_actor: replicator")
   void aCrashedReplicatorIsReplacedAndNothingIsMissing() {
     try (LoopbackCluster cluster = new LoopbackCluster(3, LoopbackCluster.CALM).start()) {
       LoopbackMember leader = cluster.leader();
@@ -181,10 +188,12 @@ final class ClusterFaultTest {
       }
       cluster.awaitEverywhere("/19", "v");
       assertEquals(term, leader.view().term(), "it still leads");
+      assertTrue(Metrics.of(leader.system()).repairs.tallies().containsKey(Repair.RESTARTED_ACTOR));
     }
   }
 
   @Test
+  @ExpectsRepair("restarted_actor: expiry")
   void aCrashedExpirySchedulerIsReplacedAndKeysStillEnd() {
     try (LoopbackCluster cluster = new LoopbackCluster(3, LoopbackCluster.CALM).start()) {
       LoopbackMember leader = cluster.leader();
@@ -214,6 +223,7 @@ final class ClusterFaultTest {
   }
 
   @Test
+  @ExpectsRepair("restarted_actor: member")
   void aMemberThatFailsComesBackFromItsDisk() {
     try (LoopbackCluster cluster = new LoopbackCluster(3, QUICK).start()) {
       LoopbackMember failing = cluster.leader();
@@ -233,6 +243,7 @@ final class ClusterFaultTest {
   }
 
   @Test
+  @ExpectsRepair("restarted_actor: keyspace")
   void aKeySpaceThatFailsTakesItsMemberWithItAndBothComeBack() {
     try (LoopbackCluster cluster = new LoopbackCluster(3, QUICK).start()) {
       LoopbackMember leader = cluster.leader();

@@ -24,6 +24,7 @@ import io.conclave.raft.core.ProposalTracker.Failure;
 import io.conclave.raft.core.RecoveredState;
 import io.conclave.raft.core.RequestId;
 import io.conclave.raft.core.Stamp;
+import io.conclave.repairs.ExpectsRepair;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -84,6 +85,7 @@ final class RaftSupervisorTest {
   }
 
   @Test
+  @ExpectsRepair("restarted_actor: journal")
   void leadersAreCounted() {
     start(QUICK);
     single.awaitReady();
@@ -149,6 +151,7 @@ final class RaftSupervisorTest {
   }
 
   @Test
+  @ExpectsRepair("restarted_actor: journal")
   void aCrashedJournalTakesAllWithItAndAllStartAgainFromDisk() {
     start(QUICK);
     single.awaitReady();
@@ -216,6 +219,7 @@ final class RaftSupervisorTest {
   }
 
   @Test
+  @ExpectsRepair("restarted_actor: journal")
   void aJournalThatNeverStartsExhaustsTheRestarts() {
     disk.set(JournalDisk.Fault.CRASH_AT_START);
     start(QUICK);
@@ -227,6 +231,7 @@ final class RaftSupervisorTest {
   }
 
   @Test
+  @ExpectsRepair("restarted_actor: journal")
   void theFirstRestartWaitsForTheMinimumBackoff() {
     disk.set(JournalDisk.Fault.CRASH_AT_START);
     long begin = System.nanoTime();
@@ -237,6 +242,7 @@ final class RaftSupervisorTest {
 
   /** With the default maximum, these restarts would take longer than the test waits. */
   @Test
+  @ExpectsRepair("restarted_actor: journal")
   void theBackoffStopsDoublingAtItsMaximum() {
     disk.set(JournalDisk.Fault.CRASH_AT_START);
     start("conclave.raft.restarts { max = 20, backoff-min = 5 ms, backoff-max = 10 ms }");
@@ -267,6 +273,7 @@ final class RaftSupervisorTest {
   }
 
   @Test
+  @ExpectsRepair("restarted_actor: journal")
   void failuresFarApartAreForgiven() throws Exception {
     start(QUICK + "conclave.raft.restarts.reset-after = 1 ms");
     for (int restart = 1; restart <= 4; restart++) {
@@ -294,6 +301,7 @@ final class RaftSupervisorTest {
   }
 
   @Test
+  @ExpectsRepair("restarted_actor: journal")
   void aRestartThatCanNotBeNotedIsTriedAgain() {
     start(QUICK);
     single.awaitReady();
@@ -310,6 +318,7 @@ final class RaftSupervisorTest {
   }
 
   @Test
+  @ExpectsRepair("restarted_actor: journal")
   void stopsAlsoWhileItWaitsForARestart() {
     disk.set(JournalDisk.Fault.CRASH_AT_START);
     start("conclave.raft.restarts { max = 1, backoff-min = 1h, backoff-max = 1h }");

@@ -3,6 +3,7 @@ package io.conclave.junit;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.programs.TestProcess;
 import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,7 +34,7 @@ final class PlainProgramTest {
     Path temporary = Files.createDirectory(directory.resolve("with space"));
     Path errors = directory.resolve("errors");
     Process program =
-        new ProcessBuilder(
+        TestProcess.builder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:TieredStopAtLevel=1",
                 "-Dos.name=Mac OS X",
