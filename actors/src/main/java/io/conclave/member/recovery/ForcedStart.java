@@ -15,6 +15,9 @@ import java.util.Optional;
 
 /** Decides what {@code --force-new-cluster} does to a member's log. */
 public final class ForcedStart {
+  /** The member may have missed elections, and some clients refuse a term that has fallen. */
+  private static final long TERM_JUMP = 1000;
+
   private ForcedStart() {}
 
   /**
@@ -54,7 +57,7 @@ public final class ForcedStart {
         state.entries().isEmpty()
             ? state.snapshot().orElseThrow().stamp()
             : state.entries().getLast().stamp();
-    long term = state.hardState().term() + 1;
+    long term = state.hardState().term() + TERM_JUMP;
     List<LogEntry> entries = new ArrayList<>();
     for (Membership.Change change : changes) {
       membership = membership.after(change);
