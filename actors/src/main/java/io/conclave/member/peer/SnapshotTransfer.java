@@ -8,6 +8,7 @@ import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Sizes;
 import java.io.IOException;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
@@ -165,6 +166,14 @@ public final class SnapshotTransfer {
 
   private void send(MemberId to, PeerLane lane, PeerMessage message) {
     directory.peer(to).ifPresent(peer -> peer.send(lane, message));
+  }
+
+  /** How much of a snapshot has arrived. */
+  record Fetch(MemberId from, SnapshotOffer offer, long receivedBytes) {}
+
+  Optional<Fetch> fetch() {
+    return Optional.ofNullable(incoming)
+        .map(now -> new Fetch(now.from, now.offer, now.file.length()));
   }
 
   /** Closes the incoming file. The transfer can be resumed later. */

@@ -4,6 +4,8 @@ import io.conclave.base.MemberUnfit;
 import io.conclave.member.peer.PeerMessage.SnapshotOffer;
 import io.conclave.raft.core.MemberId;
 import java.io.IOException;
+import java.time.Duration;
+import java.util.Optional;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.PostStop;
@@ -21,10 +23,14 @@ import org.slf4j.LoggerFactory;
 public final class SnapshotTransferActor extends AbstractMatchingBehavior<PeerEnvelope> {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotTransferActor.class);
 
+  private static final long LOG_INTERVAL_NANOS = Duration.ofSeconds(10).toNanos();
+
   private final PeerDirectory directory;
   private final PeerLane lane;
   private final SnapshotTransfer transfer;
   private final Consumer<Report> member;
+  private Optional<SnapshotOffer> logged = Optional.empty();
+  private long loggedNanos;
 
   /** An event of a transfer that the member has to know about. */
   public sealed interface Report {}
@@ -73,6 +79,7 @@ public final class SnapshotTransferActor extends AbstractMatchingBehavior<PeerEn
     try {
       if (directory.accept(lane, envelope)) {
         transfer.received(envelope.origin().member(), envelope.message());
+        transfer.fetch().ifPresent(this::logProgress);
       }
     } catch (MemberUnfit unfit) {
       member.accept(new Unusable(unfit));
@@ -99,6 +106,20 @@ public final class SnapshotTransferActor extends AbstractMatchingBehavior<PeerEn
       transfer.end();
     } catch (IOException failed) {
       LOG.atWarn().setCause(failed).log("could not close the file of an incoming snapshot");
+    }
+  }
+
+  private void logProgress(SnapshotTransfer.Fetch fetch) {
+    boolean begins = !logged.equals(Optional.of(fetch.offer()));
+    if (begins || System.nanoTime() - loggedNanos >= LOG_INTERVAL_NANOS) {
+      logged = Optional.of(fetch.offer());
+      loggedNanos = System.nanoTime();
+      LOG.atInfo()
+          .addKeyValue("peer", fetch.from())
+          .addKeyValue("index", fetch.offer().meta().position().index())
+          .addKeyValue("bytes", fetch.offer().sizeBytes())
+          .addKeyValue("receivedBytes", fetch.receivedBytes())
+          .log(begins ? "starting to receive a snapshot" : "still receiving a snapshot");
     }
   }
 }
