@@ -106,8 +106,8 @@ groups:
       - alert: ConclaveAtRisk
         # Only voters count. Members before 1.3.0 do not report which peers are learners.
         expr: >-
-          sum by (instance) (etcd_peer_active unless conclave_peer_is_learner == 1)
-          < 1 + floor((1 + (count by (instance) (etcd_peer_active unless conclave_peer_is_learner == 1) >= 2)) / 2)
+          sum by (instance) (((conclave_peer_stuck == 1) * 0 or etcd_peer_active) unless conclave_peer_is_learner == 1)
+          < 1 + floor((1 + count by (instance) (etcd_peer_active unless conclave_peer_is_learner == 1)) / 2)
         for: 5m
         labels:
           severity: critical

@@ -137,7 +137,7 @@ tests:
             exp_annotations:
               summary: "a reaches 1 other voters: one more failure ends the quorum, if it is not lost already"
               runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#a-member-is-unreachable"
-  - name: Two voters and a learner have no failure to report
+  - name: Two voters and a learner tolerate no failure
     interval: 1m
     input_series:
       - {series: 'etcd_peer_active{instance="a",peer="b"}', values: 1x6}
@@ -147,7 +147,26 @@ tests:
     alert_rule_test:
       - eval_time: 6m
         alertname: ConclaveAtRisk
-        exp_alerts: []
+        exp_alerts:
+          - exp_labels: {instance: a, severity: critical}
+            exp_annotations:
+              summary: "a reaches 1 other voters: one more failure ends the quorum, if it is not lost already"
+              runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#a-member-is-unreachable"
+  - name: A voter that receives no entries does not count
+    interval: 1m
+    input_series:
+      - {series: 'etcd_peer_active{instance="a",peer="b"}', values: 1x6}
+      - {series: 'conclave_peer_stuck{instance="a",peer="b"}', values: 0x6}
+      - {series: 'etcd_peer_active{instance="a",peer="c"}', values: 1x6}
+      - {series: 'conclave_peer_stuck{instance="a",peer="c"}', values: 1x6}
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: ConclaveAtRisk
+        exp_alerts:
+          - exp_labels: {instance: a, severity: critical}
+            exp_annotations:
+              summary: "a reaches 1 other voters: one more failure ends the quorum, if it is not lost already"
+              runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#a-member-is-unreachable"
   - name: A member of an older release misses a voter
     interval: 1m
     input_series:

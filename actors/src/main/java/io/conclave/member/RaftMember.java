@@ -15,6 +15,7 @@ import io.conclave.member.peer.PeerDirectory;
 import io.conclave.member.peer.PeerEnvelope;
 import io.conclave.member.peer.PeerHandshakes;
 import io.conclave.member.peer.PeerLane;
+import io.conclave.member.peer.PeerMessage;
 import io.conclave.member.peer.PeerMessage.AlarmReport;
 import io.conclave.member.peer.PeerMessage.SnapshotOffer;
 import io.conclave.member.peer.TreeNotLoaded;
@@ -144,7 +145,8 @@ final class RaftMember implements MemberPort {
                 .apply(durable -> self.tell(new MemberCommand.PinsSaved(durable))),
             setup.random());
     this.begun = loop.core().lastPosition().index() > 0;
-    this.view = new ViewPublisher(setup, environment.directory(), loop);
+    this.view =
+        new ViewPublisher(environment.metrics().peers, setup, environment.directory(), loop);
     this.session = setup.access().connect(() -> self.tell(new MemberCommand.RequestsQueued()));
     setup
         .streams()
@@ -349,6 +351,11 @@ final class RaftMember implements MemberPort {
   @Override
   public void peerAlarms(Map<MemberId, AlarmReport> reports) {
     setup.published().peerAlarms().set(reports);
+  }
+
+  @Override
+  public void stuckReported(MemberId leader, PeerMessage.StuckReport report) {
+    view.stuckReported(leader, report);
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.conclave.member;
 
 import io.conclave.keyspace.state.ClusterMember;
+import io.conclave.member.loop.StuckPeers;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
 import java.time.Duration;
@@ -47,7 +48,8 @@ final class ReachabilityMonitor {
   static final Duration REPEATED_EVERY = Duration.ofMinutes(1);
 
   private static final Logger LOG = LoggerFactory.getLogger(ReachabilityMonitor.class);
-  private static final long CHECK_INTERVAL_NANOS = Duration.ofMillis(500).toNanos();
+  private static final long CHECK_INTERVAL_NANOS =
+      Duration.ofMillis(StuckPeers.ROUND_MILLIS).toNanos();
 
   private final MemberId self;
   private final long noQuorumAfterNanos;

@@ -2,15 +2,20 @@ package io.conclave.member;
 
 import io.conclave.keyspace.Published;
 import io.conclave.member.loop.MemberLoop;
+import io.conclave.member.loop.StuckPeers;
 import io.conclave.member.peer.PeerDirectory;
+import io.conclave.member.peer.PeerLane;
 import io.conclave.member.peer.PeerLink;
+import io.conclave.member.peer.PeerMessage;
 import io.conclave.member.recovery.Conflict;
 import io.conclave.member.recovery.Conflicts;
 import io.conclave.member.recovery.Wait;
+import io.conclave.metrics.PeerMetrics;
 import io.conclave.raft.core.Effect;
 import io.conclave.raft.core.Input;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
+import io.conclave.raft.core.PeerProgress;
 import io.conclave.raft.core.RaftCore;
 import io.conclave.raft.core.Role;
 import io.conclave.raft.core.Stall;
@@ -32,6 +37,8 @@ final class ViewPublisher {
   private final MemberSetup setup;
   private final PeerDirectory directory;
   private final ReachabilityMonitor reachability;
+  private final PeerMetrics links;
+  private final StuckPeers stuck;
   private final Published<MemberView> published;
   private final ReplicationStats stats;
   private final long recoveredCommit;
@@ -44,7 +51,9 @@ final class ViewPublisher {
   /**
    * @param loop the member loop, just after its start
    */
-  ViewPublisher(MemberSetup setup, PeerDirectory directory, MemberLoop loop) {
+  ViewPublisher(PeerMetrics links, MemberSetup setup, PeerDirectory directory, MemberLoop loop) {
+    this.links = links;
+    this.stuck = new StuckPeers(setup.identity().self(), setup.raft().electionTimeout().toMillis());
     this.setup = setup;
     this.directory = directory;
     this.waits = loop::waits;
@@ -69,11 +78,47 @@ final class ViewPublisher {
       setup.published().reachable().set(reachability.check(known(core), nanos()));
       setup.published().silent().set(reachability.silent());
       publishWaits(waits.get());
+      publishStuck(core);
     }
     if (input instanceof Input.Tick) {
       publishStall(core);
       publishConflicts();
     }
+  }
+
+  void stuckReported(MemberId leader, PeerMessage.StuckReport report) {
+    stuck.received(leader, report);
+  }
+
+  private void publishStuck(RaftCore core) {
+    Set<MemberId> before = stuck.current();
+    if (core.role() == Role.LEADER) {
+      List<PeerProgress> peers = core.peers();
+      stuck
+          .lead(
+              peers,
+              core.lastPosition().index(),
+              peer -> links.linkTo(peer.toString()).deliveries())
+          .ifPresent(
+              report ->
+                  peers.stream()
+                      .flatMap(peer -> directory.peer(peer.peer()).stream())
+                      .forEach(peer -> peer.send(PeerLane.MEMBER, report)));
+      for (PeerProgress peer : peers) {
+        if (peer.active()
+            && stuck.current().contains(peer.peer())
+            && !before.contains(peer.peer())) {
+          LOG.atWarn()
+              .addKeyValue("peer", known(core).name(peer.peer()))
+              .log(
+                  "a peer responds to heartbeats, but receives no entries: check the MTU of the"
+                      + " path to it");
+        }
+      }
+    } else {
+      stuck.follow(core.leader());
+    }
+    setup.published().stuck().set(stuck.current());
   }
 
   private void publishConflicts() {
@@ -177,6 +222,10 @@ final class ViewPublisher {
       }
     }
     MemberView old = published.get();
+    if (core.commitIndex() > old.commitIndex() && setup.published().standstill().isPresent()) {
+      stuck.disproved();
+      setup.published().stuck().set(stuck.current());
+    }
     boolean isNewLeader = !core.leader().equals(old.leader()) && !core.leader().isNone();
     if (isNewLeader) {
       stats.leaderSeen();
@@ -203,6 +252,7 @@ final class ViewPublisher {
     setup.published().progress().set(List.of());
     setup.published().reachable().set(new TreeSet<>());
     setup.published().silent().set(Set.of());
+    setup.published().stuck().set(Set.of());
     MemberView old = published.get();
     published.set(
         new MemberView(

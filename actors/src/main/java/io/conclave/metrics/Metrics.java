@@ -303,6 +303,8 @@ public final class Metrics extends Declarations implements Extension {
           "etcd_peer_active",
           "1 if this member has received a message from the peer in the last few seconds.",
           "peer");
+  public final Value peerStuck =
+      gauge("conclave_peer_stuck", "1 if the leader makes no progress with the peer.", "peer");
   public final Value peerIsLearner =
       gauge("conclave_peer_is_learner", "1 if the peer has no vote.", "peer");
 

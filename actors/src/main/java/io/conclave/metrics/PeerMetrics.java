@@ -38,9 +38,10 @@ public final class PeerMetrics extends Declarations {
       LongAdder sentBytes,
       LongAdder receivedBytes,
       LongAdder sendFailures,
-      DoubleConsumer roundTripSeconds) {
+      DoubleConsumer roundTripSeconds,
+      LinkState link) {
     public Traffic(DoubleConsumer roundTripSeconds) {
-      this(new LongAdder(), new LongAdder(), new LongAdder(), roundTripSeconds);
+      this(new LongAdder(), new LongAdder(), new LongAdder(), roundTripSeconds, new LinkState());
     }
   }
 
@@ -76,5 +77,10 @@ public final class PeerMetrics extends Declarations {
   /** Like {@link #of}, but adds no series. For an id from a message, which may be any value. */
   public Optional<Traffic> find(String memberId) {
     return Optional.ofNullable(byMember.get(memberId));
+  }
+
+  /** Returns the state of the link to a member, which is blank if it was never contacted. */
+  public LinkState linkTo(String memberId) {
+    return find(memberId).map(Traffic::link).orElseGet(LinkState::new);
   }
 }

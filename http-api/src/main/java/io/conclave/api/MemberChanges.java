@@ -9,14 +9,17 @@ import io.conclave.member.StrictReconfiguration;
 import io.conclave.member.peer.PeerAddress;
 import io.conclave.member.recovery.Conflict;
 import io.conclave.net.http.MemberUrl;
+import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.MemberIds;
 import io.conclave.raft.core.Membership;
 import io.conclave.raft.core.Membership.Change;
 import io.conclave.raft.core.Proposal;
 import io.conclave.raft.core.ProposalTracker.Failure;
 import io.conclave.raft.core.Refusal;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
@@ -144,8 +147,9 @@ public final class MemberChanges {
       return Optional.empty();
     }
     Membership membership = gateways.published().tree().get().membership();
-    return StrictReconfiguration.problemOfSilence(
-            membership, removal.id(), gateways.published().silent().get())
+    Set<MemberId> absent = new HashSet<>(gateways.published().silent().get());
+    absent.addAll(gateways.published().stuck().get());
+    return StrictReconfiguration.problemOfSilence(membership, removal.id(), absent)
         .map(Result.Unhealthy::new);
   }
 

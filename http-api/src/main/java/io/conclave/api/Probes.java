@@ -218,9 +218,9 @@ public final class Probes implements RequestHandler {
     if (!localProblem().equals(PASSED)) {
       return CompletableFuture.completedFuture(localProblem());
     }
-    Optional<Stall> stall = published.stall().get();
+    Optional<String> stall = published.stall().get().map(Stall::message).or(published::standstill);
     if (stall.isPresent()) {
-      return CompletableFuture.completedFuture(stall.get().message());
+      return CompletableFuture.completedFuture(stall.get());
     }
     if (!published.view().get().hasLeader()) {
       return CompletableFuture.completedFuture(

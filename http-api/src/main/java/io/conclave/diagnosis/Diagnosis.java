@@ -83,7 +83,8 @@ public record Diagnosis(
     long running = voters.stream().filter(MemberReport::runs).count();
     long hung = voters.stream().filter(voter -> DiskState.of(voter) == DiskState.HUNG).count();
     int quorum = quorum(voters);
-    long mayFail = running - hung - quorum;
+    long cutOff = running - hung - working(members).size();
+    long mayFail = mayFail(members);
     // These findings come first, because they may explain why a member is down.
     for (MemberReport member : members) {
       for (Wait wait : Wait.fromBits(member.current(Figure.WAITS).orElse(0))) {
@@ -99,6 +100,7 @@ public record Diagnosis(
     started.stream()
         .filter(member -> member.isLearner() && !member.runs())
         .forEach(member -> findings.add("the learner " + down(member)));
+    findings.addAll(new NetworkFindings(members).findings());
     members.forEach(member -> checkMember(member, findings));
     var disks = new SpareDisks(members);
     disks.finding().ifPresent(findings::add);
@@ -126,7 +128,7 @@ public record Diagnosis(
       String text = "%s, %d needed. Writes fail.".formatted(count, quorum);
       return new Diagnosis(Verdict.NO_QUORUM, text, findings, notes);
     }
-    if (mayFail < 0) {
+    if (running - hung < quorum) {
       String text = "%s. Writes wait or fail.".formatted(count);
       return new Diagnosis(Verdict.NO_QUORUM, text, findings, notes);
     }
@@ -134,11 +136,15 @@ public record Diagnosis(
       String text = "%s. Writes fail.".formatted(count);
       return new Diagnosis(Verdict.NO_LEADER, text, findings, notes);
     }
+    count += cutOff == 0 ? "" : " (" + cutOff + " cut off from the leader)";
+    if (running - hung - cutOff < quorum) {
+      return new Diagnosis(Verdict.NO_QUORUM, count + ". Writes fail.", findings, notes);
+    }
     if (members.stream().anyMatch(Diagnosis::hasOtherData)) {
       String text = "%s, but their data differs.".formatted(count);
       return new Diagnosis(Verdict.AT_RISK, text, findings, notes);
     }
-    if (mayFail == 0 && voters.size() > 1) {
+    if (mayFail <= 0 && voters.size() > 1) {
       String text = "%s. No further member may fail.".formatted(count);
       return new Diagnosis(Verdict.AT_RISK, text, findings, notes);
     }
@@ -150,9 +156,26 @@ public record Diagnosis(
     return new Diagnosis(verdict, text, findings, notes);
   }
 
+  /** Returns how many more voters may fail, whichever they are. It may be negative. */
+  static int mayFail(List<MemberReport> members) {
+    return NetworkFindings.connected(working(members))
+        - quorum(members.stream().filter(MemberReport::votes).toList());
+  }
+
+  private static List<MemberReport> working(List<MemberReport> members) {
+    return members.stream()
+        .filter(
+            one ->
+                one.votes()
+                    && one.runs()
+                    && DiskState.of(one) != DiskState.HUNG
+                    && !NetworkFindings.isCutOff(one))
+        .toList();
+  }
+
   /** The summary must not promise more than the finding about spare disks does. */
   private static String margin(long mayFail, SpareDisks disks) {
-    long spare = disks.finding().isPresent() ? disks.count() : mayFail;
+    long spare = disks.finding().isPresent() ? Math.min(disks.count(), mayFail) : mayFail;
     return spare > 0 ? spare + " may fail" : "but no healthy disk to spare";
   }
 

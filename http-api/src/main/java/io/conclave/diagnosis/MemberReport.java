@@ -6,6 +6,7 @@ import io.conclave.cluster.MemberStatus.Figure;
 import io.conclave.cluster.StatusGap;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -18,6 +19,8 @@ import java.util.OptionalLong;
  * @param status the newest known status, which may be old
  * @param gap the reason if the status is missing, incomplete or out of date
  * @param anonymousAccess the member's {@link AccessWarning}, if it was asked and has one
+ * @param isStuck whether the leader makes no progress with the member
+ * @param links its links by the peers' ids, if it was asked
  */
 public record MemberReport(
     String id,
@@ -27,7 +30,35 @@ public record MemberReport(
     Optional<KnownStatus> status,
     Optional<StatusGap> gap,
     Contact contact,
-    Optional<String> anonymousAccess) {
+    Optional<String> anonymousAccess,
+    boolean isStuck,
+    Map<String, Link> links) {
+
+  /** Creates the report of a member about whose network nothing is known. */
+  public MemberReport(
+      String id,
+      String name,
+      boolean isLearner,
+      boolean runs,
+      Optional<KnownStatus> status,
+      Optional<StatusGap> gap,
+      Contact contact,
+      Optional<String> anonymousAccess) {
+    this(id, name, isLearner, runs, status, gap, contact, anonymousAccess, false, Map.of());
+  }
+
+  /**
+   * A member's view of its link to one peer.
+   *
+   * @param isSilent whether the peer has sent nothing for some seconds
+   * @param error why no connection can be opened, or ""
+   * @param roundTripMicros 0 if it is unknown
+   */
+  public record Link(boolean isSilent, String error, long roundTripMicros) {
+    boolean isBroken() {
+      return isSilent || !error.isEmpty();
+    }
+  }
 
   /**
    * The result of a request to the member's client URLs.

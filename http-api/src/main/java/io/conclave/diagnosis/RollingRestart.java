@@ -24,6 +24,9 @@ public final class RollingRestart {
     if (members.stream().filter(MemberReport::votes).count() < 3) {
       return "the cluster has fewer than three voters, so writes fail while one of them restarts.";
     }
+    if (Diagnosis.mayFail(members) <= 0) {
+      return "do not stop a member yet: a link between the members is broken.";
+    }
     return new SpareDisks(members).count() <= 0
         ? "it is safe to stop one member now, but writes may then wait for a slow disk."
         : "it is safe to stop one member now.";

@@ -352,6 +352,10 @@ public final class MemberLoop {
       if (directory.accept(PeerLane.MEMBER, envelope)) {
         compactions.received(envelope.origin().member(), need, applied.tree(), clock.nanos());
       }
+    } else if (envelope.message() instanceof PeerMessage.StuckReport report) {
+      if (directory.accept(PeerLane.MEMBER, envelope)) {
+        port.stuckReported(envelope.origin().member(), report);
+      }
     } else if (envelope.message() instanceof LeaseResponse response) {
       if (directory.accept(PeerLane.MEMBER, envelope)) {
         leases.received(response);

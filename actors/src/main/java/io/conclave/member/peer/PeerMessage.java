@@ -6,10 +6,12 @@ import io.conclave.base.Bytes;
 import io.conclave.keyspace.key.ValueName;
 import io.conclave.member.recovery.Holdings;
 import io.conclave.raft.core.LogPosition;
+import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.RaftMessage;
 import io.conclave.raft.core.SnapshotMeta;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /** A message between members; the content of a {@link PeerEnvelope}. */
 public sealed interface PeerMessage {
@@ -161,6 +163,12 @@ public sealed interface PeerMessage {
    * it is sent only on {@link PeerStreams}.
    */
   record FitnessReport(boolean fit) implements PeerMessage {}
+
+  /**
+   * The leader makes no progress with these members. Like {@link AlarmReport}, it is sent only on
+   * {@link PeerStreams}.
+   */
+  record StuckReport(Set<MemberId> members) implements PeerMessage {}
 
   /**
    * Asks for values that are damaged at the sender. Members send it only when all of them read

@@ -21,7 +21,9 @@ import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.MemberView;
+import io.conclave.metrics.LinkState;
 import io.conclave.metrics.Metrics;
+import io.conclave.metrics.PeerMetrics;
 import io.conclave.net.http.Responses;
 import io.conclave.raft.core.MemberId;
 import io.conclave.settings.v3.V3Settings;
@@ -31,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -56,11 +59,14 @@ public final class DiagnosisRoute {
   private final MemberGateways gateways;
   private final StatusBoard statuses;
   private final V3Settings settings;
+  private final PeerMetrics peers;
 
   private final Document forAnybody = new Document(false);
   private final Document forRoot = new Document(true);
 
-  public DiagnosisRoute(MemberGateways gateways, StatusBoard statuses, V3Settings settings) {
+  public DiagnosisRoute(
+      MemberGateways gateways, StatusBoard statuses, V3Settings settings, PeerMetrics peers) {
+    this.peers = peers;
     this.settings = settings;
     this.gateways = gateways;
     this.statuses = statuses;
@@ -205,7 +211,38 @@ public final class DiagnosisRoute {
             ? Optional.empty()
             : Optional.of(statuses.gap(member.id())),
         MemberReport.Contact.NONE,
-        anonymousAccess);
+        anonymousAccess,
+        gateways.published().stuck().get().contains(member.id()),
+        isSelf ? links() : Map.of());
+  }
+
+  private Map<String, MemberReport.Link> links() {
+    Map<String, MemberReport.Link> links = new TreeMap<>();
+    for (ClusterMember peer : gateways.published().tree().get().members()) {
+      if (!peer.id().equals(self())) {
+        LinkState link = peers.linkTo(peer.id().toString());
+        links.put(
+            peer.id().toString(),
+            new MemberReport.Link(
+                gateways.published().silent().get().contains(peer.id()),
+                link.error(),
+                link.roundTripMicros()));
+      }
+    }
+    return links;
+  }
+
+  private static void writeLinks(JsonGenerator json, Map<String, MemberReport.Link> links)
+      throws IOException {
+    json.writeObjectFieldStart("links");
+    for (var link : links.entrySet()) {
+      json.writeObjectFieldStart(link.getKey());
+      json.writeBooleanField("isSilent", link.getValue().isSilent());
+      json.writeStringField("error", link.getValue().error());
+      json.writeNumberField("roundTripMicros", link.getValue().roundTripMicros());
+      json.writeEndObject();
+    }
+    json.writeEndObject();
   }
 
   private static void writeMember(
@@ -216,6 +253,12 @@ public final class DiagnosisRoute {
     json.writeStringField("role", role(member, leader));
     if (member.isLearner()) {
       json.writeBooleanField("isLearner", true);
+    }
+    if (member.isStuck()) {
+      json.writeBooleanField("isStuck", true);
+    }
+    if (!member.links().isEmpty()) {
+      writeLinks(json, member.links());
     }
     json.writeStringField("version", member.version());
     DiskState disk = DiskState.of(member);

@@ -172,7 +172,8 @@ public final class Apis {
     this.servesV2 = settings.access().v2();
     this.servesUi = settings.ui();
     statuses.readClientsFrom(() -> ClientFindings.summarize(clients.report()));
-    this.diagnosis = new DiagnosisRoute(gateways, statuses, settings.v3Api());
+    this.diagnosis =
+        new DiagnosisRoute(gateways, statuses, settings.v3Api(), Metrics.of(system).peers);
     diagnosis.registerMetrics(metrics);
     ReplyHeader header = new ReplyHeader(gateways);
     var executor = system.executionContext();
@@ -246,7 +247,7 @@ public final class Apis {
             callCounters,
             messageLimits,
             version,
-            () -> gateways.published().view().get().hasLeader());
+            gateways.published()::hasWorkingLeader);
     this.grpc =
         new GrpcServer(
             calls,
@@ -255,7 +256,7 @@ public final class Apis {
             bodies.budget(),
             longResponses,
             callCounters,
-            () -> gateways.published().view().get().hasLeader());
+            gateways.published()::hasWorkingLeader);
     this.grpcOnceStarted =
         new HeldConnections(
             grpc,

@@ -129,12 +129,12 @@ public final class MessageStreams implements PeerStreams, PeerPort.Messages {
   }
 
   private Pair open(String address, Boot boot, Traffic traffic) {
-    var target = new OutgoingStream.Target(routes.to(address), boot, tls, from, traffic);
+    var target = new OutgoingStream.Target(routes.to(address), routes, boot, tls, from, traffic);
     return new Pair(
         boot,
         traffic,
-        new OutgoingStream(target, urgentLoop),
-        new OutgoingStream(target, largeLoop));
+        new OutgoingStream(target, urgentLoop, () -> {}),
+        new OutgoingStream(target, largeLoop, traffic.link()::delivered));
   }
 
   @Override

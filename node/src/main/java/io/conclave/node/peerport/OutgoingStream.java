@@ -59,7 +59,11 @@ final class OutgoingStream {
   /** Minimum time between two measurements of the round trip. */
   private static final long PING_INTERVAL_NANOS = 1_000_000_000L;
 
+  /** The first messages on a connection are small, and pass where large packets get lost. */
+  private static final long PROVEN_AFTER_NANOS = 3_000_000_000L;
+
   private final Target target;
+  private final Runnable delivered;
   private final EventLoop loop;
   private final AtomicLong nextAttemptNanos = new AtomicLong(System.nanoTime());
   private volatile Optional<Connection> connection = Optional.empty();
@@ -74,12 +78,15 @@ final class OutgoingStream {
    */
   record Target(
       String address,
+      PeerRoutes routes,
       Boot boot,
       Optional<PeerTls> tls,
       Optional<InetSocketAddress> from,
       Traffic traffic) {}
 
-  OutgoingStream(Target target, EventLoop loop) {
+  /** Creates a stream that calls {@code delivered} about once a second while its data arrives. */
+  OutgoingStream(Target target, EventLoop loop, Runnable delivered) {
+    this.delivered = delivered;
     this.target = target;
     this.loop = loop;
   }
@@ -109,7 +116,8 @@ final class OutgoingStream {
     String host = PeerAddress.hostName(target.address().substring(0, colon));
     int port = Integer.parseInt(target.address().substring(colon + 1));
     try {
-      InetAddress address = InetAddress.getByName(host);
+      Optional<InetAddress> chosen = target.routes().chosenFor(target.address());
+      InetAddress address = chosen.isPresent() ? chosen.get() : InetAddress.getByName(host);
       ChannelFuture connecting =
           EventLoops.connecting()
               .group(loop)
@@ -151,6 +159,7 @@ final class OutgoingStream {
    */
   private final class Connection extends ChannelInboundHandlerAdapter {
     private final Channel channel;
+    private final long openedNanos = System.nanoTime();
 
     /** Frames that wait to be written. Successive sends may come from different threads. */
     private final Queue<ByteBuf> frames = new ConcurrentLinkedQueue<>();
@@ -266,11 +275,16 @@ final class OutgoingStream {
     public void channelRead(ChannelHandlerContext context, Object message) {
       ByteBuf response = (ByteBuf) message;
       unacknowledgedSinceNanos.set(0);
+      if (System.nanoTime() - openedNanos > PROVEN_AFTER_NANOS) {
+        delivered.run();
+      }
       accepted |=
           response.isReadable() && response.getByte(response.readerIndex()) == MessageStreams.ACK;
       if (awaitsPong && response.bytesBefore(MessageStreams.PONG) >= 0) {
         awaitsPong = false;
-        target.traffic().roundTripSeconds().accept((System.nanoTime() - pingNanos) / 1e9);
+        long nanos = System.nanoTime() - pingNanos;
+        target.traffic().roundTripSeconds().accept(nanos / 1e9);
+        target.traffic().link().measured(nanos);
       }
       response.release();
       if (!accepted) {

@@ -1,9 +1,11 @@
 package io.conclave.node.peerport;
 
 import com.typesafe.config.Config;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.AbstractExtensionId;
 import org.apache.pekko.actor.ActorRef;
@@ -33,6 +35,9 @@ public final class PeerRoutes implements Extension {
 
   private volatile Map<String, String> routes = Map.of();
 
+  /** The IP address for each route whose name has several, of which the first does not work. */
+  private volatile Map<String, InetAddress> chosen = Map.of();
+
   /** Returns the routes of the member that runs in {@code system}. */
   public static PeerRoutes of(ActorSystem system) {
     return ID.get(system);
@@ -46,8 +51,18 @@ public final class PeerRoutes implements Extension {
   InetSocketAddress to(String host, int port) {
     String route = to(host + ":" + port);
     int colon = route.lastIndexOf(':');
-    return InetSocketAddress.createUnresolved(
-        route.substring(0, colon), Integer.parseInt(route.substring(colon + 1)));
+    int routePort = Integer.parseInt(route.substring(colon + 1));
+    return chosenFor(route)
+        .map(address -> new InetSocketAddress(address, routePort))
+        .orElseGet(() -> InetSocketAddress.createUnresolved(route.substring(0, colon), routePort));
+  }
+
+  Optional<InetAddress> chosenFor(String route) {
+    return Optional.ofNullable(chosen.get(route));
+  }
+
+  void choose(Map<String, InetAddress> byRoute) {
+    chosen = Map.copyOf(byRoute);
   }
 
   /** Replaces all routes, and returns the addresses of the peers whose route has changed. */

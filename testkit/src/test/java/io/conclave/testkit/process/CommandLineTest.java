@@ -217,6 +217,7 @@ final class CommandLineTest {
                   && well.output()
                       .matches(
                           "Healthy: 3 of 3 members reachable, 1 may fail.\n"
+                              + "note: round trips: .* ms.\n"
                               + "(note: .* etcd 2's conventions.*\n)+"));
         });
     var latest = new AtomicReference<Printed>();
@@ -231,7 +232,10 @@ final class CommandLineTest {
     List<String> said =
         dead.output()
             .lines()
-            .filter(line -> !line.matches("(the disk of|.* to spare|note: .* follows?) .*"))
+            .filter(
+                line ->
+                    !line.matches(
+                        "(the disk of|.* to spare|note: .* follows?|note: round trips:) .*"))
             .toList();
     assertEquals(2, said.size(), dead::output);
     assertTrue(said.getFirst().startsWith("Needs attention: 3 of 3"), dead::output);

@@ -13,6 +13,7 @@ import io.conclave.ctl.syntax.Arguments;
 import io.conclave.ctl.v2.MemberCommands;
 import io.conclave.diagnosis.Diagnosis;
 import io.conclave.diagnosis.MemberReport;
+import io.conclave.diagnosis.NetworkFindings;
 import io.conclave.diagnosis.Rollback;
 import io.conclave.diagnosis.StorageFindings;
 import io.conclave.member.recovery.Wait;
@@ -32,6 +33,9 @@ import java.util.stream.Stream;
 public final class Doctor {
   /** A member counts a peer as silent after five seconds; the rest is a margin. */
   private static final Duration PEERS_NOTICE_WITHIN = Duration.ofSeconds(8);
+
+  /** The peers of a member that has just returned report their links as broken for this long. */
+  private static final Duration LINKS_SETTLE_WITHIN = Duration.ofSeconds(3);
 
   private static final Duration RETRY_INTERVAL = Duration.ofMillis(500);
 
@@ -109,6 +113,7 @@ public final class Doctor {
       findings = diagnosis.findings();
       console.out().println(diagnosis.headline());
       notes.addAll(diagnosis.notes());
+      new NetworkFindings(members).roundTrips().ifPresent(notes::add);
       notes.addAll(Checklist.notes(listed, members));
       Rollback.note(members).ifPresent(notes::add);
       notes.addAll(Reports.conventions(members, cluster));
@@ -227,14 +232,19 @@ public final class Doctor {
    * reachable, so this asks again until they must have noticed.
    */
   private Survey settledReports() throws Failure {
-    long deadline = System.nanoTime() + PEERS_NOTICE_WITHIN.toNanos();
+    long began = System.nanoTime();
     while (true) {
-      boolean isLast = System.nanoTime() - deadline >= 0;
+      long waited = System.nanoTime() - began;
       Survey survey = Reports.ofAll(cluster);
-      if (isLast
-          || survey.members().stream()
-              .noneMatch(
-                  one -> one.runs() && one.contact().failed() && one.contact().hasSilentUrl())) {
+      boolean mayHaveStopped =
+          waited < PEERS_NOTICE_WITHIN.toNanos()
+              && survey.members().stream()
+                  .anyMatch(
+                      one -> one.runs() && one.contact().failed() && one.contact().hasSilentUrl());
+      boolean mayHaveReturned =
+          waited < LINKS_SETTLE_WITHIN.toNanos()
+              && !new NetworkFindings(survey.members()).findings().isEmpty();
+      if (!mayHaveStopped && !mayHaveReturned) {
         return survey;
       }
       Console.pause(RETRY_INTERVAL);

@@ -225,7 +225,34 @@ final class Reports {
     Optional<String> anonymousAccess =
         Optional.of(own.cluster().at(AccessWarning.FIELD).text()).filter(text -> !text.isEmpty());
     return new MemberReport(
-        own.id(), own.name(), isLearner, runs, status, gap, own.contact(), anonymousAccess);
+        own.id(),
+        own.name(),
+        isLearner,
+        runs,
+        status,
+        gap,
+        own.contact(),
+        anonymousAccess,
+        entries.stream().anyMatch(one -> one.at("isStuck").isTrue()),
+        links(entries));
+  }
+
+  private static Map<String, MemberReport.Link> links(List<Json> entries) {
+    Map<String, MemberReport.Link> links = new HashMap<>();
+    for (Json entry : entries) {
+      entry
+          .at("links")
+          .fields()
+          .forEach(
+              (peer, link) ->
+                  links.put(
+                      peer,
+                      new MemberReport.Link(
+                          link.at("isSilent").isTrue(),
+                          link.at("error").text(),
+                          link.at("roundTripMicros").number())));
+    }
+    return links;
   }
 
   private static boolean hasStatus(Json entry) {
