@@ -319,6 +319,7 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
     if (handedOver) {
       stopHttp();
     } else if (stopping.isEmpty()) {
+      new LinkWatch(getContext().getSystem(), published, messages, this::peerUrls).start();
       timers.startTimerWithFixedDelay(Event.CHECK_READY, READY_CHECK);
       timers.startTimerWithFixedDelay(Event.SAVE_PEER_URLS, PEER_URLS_CHECK);
       timers.startSingleTimer(Event.FIND_ROUTES, PEER_URLS_CHECK);
@@ -374,9 +375,13 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
     return this;
   }
 
+  private PeerUrls peerUrls() {
+    return savedMembers.isEmpty() ? knownAtStart : PeerUrls.of(savedMembers);
+  }
+
   /** The search has its own thread, because it would delay name lookups on the blocking pool. */
   private Behavior<Command> onFindRoutes() {
-    PeerUrls known = savedMembers.isEmpty() ? knownAtStart : PeerUrls.of(savedMembers);
+    PeerUrls known = peerUrls();
     getContext()
         .pipeToSelf(
             CompletableFuture.supplyAsync(

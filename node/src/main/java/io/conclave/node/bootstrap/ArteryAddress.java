@@ -15,7 +15,7 @@ public record ArteryAddress(String host, int port) {
   /** Placeholder for a member whose peer URL is not an address that can be connected to. */
   private static final ArteryAddress NOWHERE = new ArteryAddress("localhost", 1);
 
-  static ArteryAddress of(List<MemberUrl> peerUrls) {
+  public static ArteryAddress of(List<MemberUrl> peerUrls) {
     return peerUrls.stream().sorted().findFirst().flatMap(ArteryAddress::of).orElse(NOWHERE);
   }
 
