@@ -21,6 +21,7 @@ import io.conclave.raft.core.Stamp;
 import io.conclave.watch.WatchFeed;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -129,6 +130,7 @@ public final class ApplyingMember {
       }
       case Request.Leases asked -> asked.caller().responded(respond(asked));
       case Request.HandOver transfer -> transfer.ended().run();
+      case Request.GiveUp choice -> choice.ended().accept(Optional.of(List.of()));
       default -> {}
     }
   }
