@@ -171,6 +171,9 @@ final class OutgoingStream {
 
     private volatile boolean accepted;
 
+    /** A peer that was paused or cut off has not refused the stream. */
+    private volatile boolean timedOut;
+
     /** The time of the last ping. Used only on the event loop, like {@link #awaitsPong}. */
     private long pingNanos = System.nanoTime() - PING_INTERVAL_NANOS;
 
@@ -187,7 +190,7 @@ final class OutgoingStream {
       long now = System.nanoTime() | 1;
       if (!unacknowledgedSinceNanos.compareAndSet(0, now)
           && now - unacknowledgedSinceNanos.get() > ACK_TIMEOUT_NANOS) {
-        end();
+        timeOut();
       }
       if (!accepted || !channel.isActive()) {
         return false;
@@ -245,6 +248,11 @@ final class OutgoingStream {
       }
     }
 
+    private void timeOut() {
+      timedOut = true;
+      end();
+    }
+
     void end() {
       EventLoops.reset(channel);
     }
@@ -264,7 +272,7 @@ final class OutgoingStream {
       loop.schedule(
           () -> {
             if (!accepted) {
-              end();
+              timeOut();
             }
           },
           2 * ACK_TIMEOUT_NANOS,
@@ -294,7 +302,7 @@ final class OutgoingStream {
 
     @Override
     public void channelInactive(ChannelHandlerContext context) {
-      tryAgainIn(accepted ? RETRY_NANOS : RETRY_AFTER_REFUSAL_NANOS);
+      tryAgainIn(accepted || timedOut ? RETRY_NANOS : RETRY_AFTER_REFUSAL_NANOS);
       connection = Optional.empty();
       write(); // the writes fail, which releases the buffers
     }
