@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.repairs.ExpectsRepair;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.net.InetAddress;
@@ -76,6 +77,7 @@ final class FileSettingsTest {
   }
 
   @Test
+  @ExpectsRepair("repaired_value")
   void theScrubReachesDamageAtItsRate() throws Exception {
     String settings =
         """
@@ -108,6 +110,7 @@ final class FileSettingsTest {
   }
 
   @Test
+  @ExpectsRepair("repaired_value")
   void theScrubRepeatsAfterItsInterval() throws Exception {
     String settings =
         "persistence.values { file-size = 64 KiB, cache-size = 0, scrub-interval = 1 s }";
