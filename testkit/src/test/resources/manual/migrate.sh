@@ -37,6 +37,7 @@ await follow migrate/in-place-1
 [ "$(keys)" = "$before" ] || fail "the move has changed the keys"
 for n in $MEMBERS; do
   grep -q 'took over from etcd' "$n.log" || fail "machine $n reports no import"
+  ! grep 'overruled' "$n.log" || fail "machine $n takes the move for a loss"
   rm -r "$n/var/lib/etcd/member/before-move" "$n/var/lib/etcd/member/wal/before-move"
 done
 write_keys

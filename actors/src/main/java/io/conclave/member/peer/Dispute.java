@@ -91,6 +91,12 @@ record Dispute(
     return theirs.map(Holdings::hasWrites).orElse(true);
   }
 
+  /** In a move from etcd, members import logs of different lengths before one of them is chosen. */
+  boolean isWithUnusedImport() {
+    return why == IdentityRefusal.OTHER_FIRST_ENTRY
+        && theirs.filter(data -> data.lastChange() == Holdings.LastChange.RESTORE).isPresent();
+  }
+
   boolean isStoredRemoval() {
     return state == State.STORED && why == IdentityRefusal.REMOVED;
   }

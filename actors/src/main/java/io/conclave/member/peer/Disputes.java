@@ -288,6 +288,7 @@ final class Disputes {
     return dispute != null
         && (dispute.why().endsProcess()
             || (isStranger(dispute)
+                && !dispute.isWithUnusedImport()
                 && peers.membership().members().values().stream()
                     .anyMatch(member -> PeerAddress.isIn(member.peerUrls(), address))));
   }

@@ -343,6 +343,7 @@ public final class DataDirectory implements AutoCloseable {
             DataFile.PINS,
             DataFile.STARTS,
             DataFile.ANCESTRY,
+            DataFile.CONFLICTS,
             DataFile.PEER_URLS,
             DataFile.DAMAGED_KEYS)) {
       Files.deleteIfExists(file.in(member));
