@@ -265,7 +265,10 @@ public final class MemberProcess implements AutoCloseable {
   @Override
   public void close() {
     if (process != null) {
-      process.destroyForcibly().onExit().join();
+      // onExit waits for the pid, which another process may have got since this one ended.
+      if (process.isAlive()) {
+        process.destroyForcibly().onExit().join();
+      }
       repairs.relay();
     }
   }
