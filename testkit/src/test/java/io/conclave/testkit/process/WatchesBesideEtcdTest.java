@@ -15,10 +15,12 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The same watches in JSON at a member and at etcd 3, which must tell the same. */
@@ -77,20 +79,26 @@ class WatchesBesideEtcdTest {
       return Long.parseLong(found.group(1));
     }
 
-    /** Reads so many lines before something is done, and so many behind it. */
-    private void watch(String requests, int before, Step step, int behind) throws Exception {
+    /**
+     * Reads {@code before} lines, and then {@code behind} lines after each step. A server whose
+     * watch lags sends the events of several steps in one line, so each step waits for the lines of
+     * the last.
+     */
+    private void watch(String requests, int before, int behind, Step... steps) throws Exception {
       var answer = http.send(request("watch", requests), BodyHandlers.ofInputStream());
       List<String> told = new ArrayList<>();
       try (var in = new BufferedReader(new InputStreamReader(answer.body()))) {
         for (int i = 0; i < before; i++) {
           told.add(HEADER.matcher(in.readLine()).replaceAll(""));
         }
-        step.run();
-        for (int i = 0; i < behind; i++) {
-          told.add(HEADER.matcher(in.readLine()).replaceAll(""));
+        for (Step step : steps) {
+          step.run();
+          for (int i = 0; i < behind; i++) {
+            told.add(HEADER.matcher(in.readLine()).replaceAll(""));
+          }
+          told.subList(told.size() - behind, told.size()).sort(null); // watches have no order
         }
       }
-      told.subList(before, told.size()).sort(null); // watches of one stream have no order
       lines.add(requests.replaceAll("\"start_revision\":\\d+", "") + told);
     }
 
@@ -119,41 +127,37 @@ class WatchesBesideEtcdTest {
     to.watch(
         create(",\"range_end\":\"" + key("l") + "\",\"prev_kv\":true"),
         1,
-        () -> {
-          to.put("x");
-          to.call("kv/txn", BOTH);
-          to.delete();
-        },
-        3);
+        1,
+        () -> to.put("x"),
+        () -> to.call("kv/txn", BOTH),
+        to::delete);
     for (String filter : List.of("NOPUT", "NODELETE")) {
       to.watch(
           create(",\"filters\":[\"" + filter + "\"]"),
           1,
+          1,
           () -> {
             to.put("x");
             to.delete();
-          },
-          1);
+          });
     }
-    to.watch(create(",\"range_end\":\"AA==\",\"start_revision\":" + first), 1, () -> {}, 1);
-    to.watch(create(",\"range_end\":\"" + key("a") + "\""), 1, () -> {}, 0);
+    to.watch(create(",\"range_end\":\"AA==\",\"start_revision\":" + first), 2, 0);
+    to.watch(create(",\"range_end\":\"" + key("a") + "\""), 1, 0);
     String five = create(",\"watch_id\":5");
-    to.watch(five + five + create(""), 3, () -> to.put("y"), 2);
+    to.watch(five + five + create(""), 3, 2, () -> to.put("y"));
     to.watch(
-        five + "{\"cancel_request\":{\"watch_id\":6}}{\"cancel_request\":{\"watch_id\":5}}",
-        2,
-        () -> {},
-        0);
-    to.watch(create("") + "{\"progress_request\":{}}", 2, () -> {}, 0);
-    to.watch(create(",\"fragment\":true"), 1, () -> to.put("z"), 1);
+        five + "{\"cancel_request\":{\"watch_id\":6}}{\"cancel_request\":{\"watch_id\":5}}", 2, 0);
+    to.watch(create("") + "{\"progress_request\":{}}", 2, 0);
+    to.watch(create(",\"fragment\":true"), 1, 1, () -> to.put("z"));
     long last = to.revision();
     to.call("kv/compaction", "{\"revision\":%d}".formatted(last));
-    to.watch(create(",\"start_revision\":" + first), 2, () -> {}, 0);
-    to.watch(create(",\"start_revision\":-1"), 2, () -> {}, 0);
-    to.watch(create(",\"start_revision\":" + last), 1, () -> {}, 1);
+    to.watch(create(",\"start_revision\":" + first), 2, 0);
+    to.watch(create(",\"start_revision\":-1"), 2, 0);
+    to.watch(create(",\"start_revision\":" + last), 2, 0);
   }
 
   @Test
+  @Timeout(value = 5, unit = TimeUnit.MINUTES)
   void bothTellTheSame() throws Exception {
     try (var ours = ConclaveCluster.builder().withAdditionalArgs("--v3=on").start();
         MemberProcess etcd = RealEtcd.member("etcd", home)) {
