@@ -104,16 +104,34 @@ groups:
           summary: "{{ $labels.instance }} has had no contact with member {{ $labels.peer }} for five minutes"
           runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#a-member-is-unreachable"
       - alert: ConclaveAtRisk
-        # Only voters count. Members before 1.3.0 do not report which peers are learners.
+        # Members up to 1.3.0 lack conclave_spare_voters, and those before it do not report which peers are learners.
         expr: >-
-          sum by (instance) (((conclave_peer_stuck == 1) * 0 or etcd_peer_active) unless conclave_peer_is_learner == 1)
+          sum by (instance) (etcd_peer_active unless conclave_peer_is_learner == 1)
           < 1 + floor((1 + count by (instance) (etcd_peer_active unless conclave_peer_is_learner == 1)) / 2)
+          or min by (instance) (conclave_spare_voters) <= 0
+          and on (instance) (etcd_peer_active unless conclave_peer_is_learner == 1)
         for: 5m
         labels:
           severity: critical
         annotations:
-          summary: "{{ $labels.instance }} reaches {{ $value }} other voters: one more failure ends the quorum, if it is not lost already"
+          summary: "{{ $labels.instance }} knows no voter to spare: one more failure ends the quorum, if it is not lost already"
           runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#a-member-is-unreachable"
+      - alert: ConclaveFaultyLink
+        expr: conclave_peer_link_faulty > 0 or conclave_peer_stuck > 0 and etcd_peer_active > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} reports that member {{ $labels.peer }} runs, but misses packets or entries; conclavectl doctor names the cause"
+          runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#a-member-is-unreachable"
+      - alert: ConclaveMemberStarved
+        expr: conclave_starved > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} is paused or busy for most of the time"
+          runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#a-member-or-its-network-is-slow"
       - alert: ConclaveMemberLags
         expr: etcd_peer_lag_entries > 10000
         for: 5m

@@ -135,7 +135,7 @@ tests:
         exp_alerts:
           - exp_labels: {instance: a, severity: critical}
             exp_annotations:
-              summary: "a reaches 1 other voters: one more failure ends the quorum, if it is not lost already"
+              summary: "a knows no voter to spare: one more failure ends the quorum, if it is not lost already"
               runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#a-member-is-unreachable"
   - name: Two voters and a learner tolerate no failure
     interval: 1m
@@ -150,7 +150,7 @@ tests:
         exp_alerts:
           - exp_labels: {instance: a, severity: critical}
             exp_annotations:
-              summary: "a reaches 1 other voters: one more failure ends the quorum, if it is not lost already"
+              summary: "a knows no voter to spare: one more failure ends the quorum, if it is not lost already"
               runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#a-member-is-unreachable"
   - name: A voter that receives no entries does not count
     interval: 1m
@@ -159,13 +159,15 @@ tests:
       - {series: 'conclave_peer_stuck{instance="a",peer="b"}', values: 0x6}
       - {series: 'etcd_peer_active{instance="a",peer="c"}', values: 1x6}
       - {series: 'conclave_peer_stuck{instance="a",peer="c"}', values: 1x6}
+      - {series: 'conclave_spare_voters{instance="a"}', values: 0x6}
+      - {series: 'conclave_spare_voters{instance="single"}', values: 0x6}
     alert_rule_test:
       - eval_time: 6m
         alertname: ConclaveAtRisk
         exp_alerts:
           - exp_labels: {instance: a, severity: critical}
             exp_annotations:
-              summary: "a reaches 1 other voters: one more failure ends the quorum, if it is not lost already"
+              summary: "a knows no voter to spare: one more failure ends the quorum, if it is not lost already"
               runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#a-member-is-unreachable"
   - name: A member of an older release misses a voter
     interval: 1m
@@ -178,7 +180,7 @@ tests:
         exp_alerts:
           - exp_labels: {instance: a, severity: critical}
             exp_annotations:
-              summary: "a reaches 1 other voters: one more failure ends the quorum, if it is not lost already"
+              summary: "a knows no voter to spare: one more failure ends the quorum, if it is not lost already"
               runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#a-member-is-unreachable"
   - name: Refusals by a quota are no failures
     interval: 1m

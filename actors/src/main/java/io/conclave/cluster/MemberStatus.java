@@ -129,6 +129,10 @@ public record MemberStatus(
     JOURNAL_STALLS("journalStalls"),
     /** 1 while the log is full because no snapshot gets saved; otherwise absent. */
     SNAPSHOT_STALLS("snapshotStalls"),
+    /** 1 while the member is paused or busy for most of the time; otherwise absent. */
+    STARVED("starved"),
+    /** 1 while the member applies writes five election timeouts late; otherwise absent. */
+    LAGS("lags"),
     /** The time until the first of the member's certificates expires; absent without TLS. */
     CERTIFICATE_SECONDS("certificateSeconds"),
     /** 1 if authentication is on, and otherwise 0. */

@@ -13,7 +13,9 @@ public final class RecentSyncs {
   /** A disk whose syncs take longer than this on average is slow. */
   public static final long MICROS_MAX = 50_000;
 
-  private static final long WINDOW_MILLIS = Duration.ofMinutes(1).toMillis();
+  /** The rest of the minute is for the gossip, so that all members know of a repair by then. */
+  private static final long WINDOW_MILLIS = Duration.ofSeconds(50).toMillis();
+
   private static final long INTERVAL_MILLIS = 1000;
 
   /** Any disk is slow now and then, for example after a start. */

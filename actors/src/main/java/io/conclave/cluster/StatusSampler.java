@@ -47,9 +47,7 @@ public final class StatusSampler implements Supplier<MemberStatus> {
 
   /** Records what a status says about the last minute. Call this at least once a second. */
   public void sample() {
-    for (HistogramDataPointSnapshot point : metrics.journalAppends.collect().getDataPoints()) {
-      syncs.sample(uptimeMillis(), point.getCount(), (long) (point.getSum() * 1e6));
-    }
+    syncs.sample(uptimeMillis(), metrics.journalSyncs.get(), metrics.journalSyncNanos.get() / 1000);
   }
 
   private long uptimeMillis() {
@@ -110,6 +108,11 @@ public final class StatusSampler implements Supplier<MemberStatus> {
     addDurations(metrics.journalAppends, Figure.SYNCS, Figure.SYNC_MICROS, figures);
     figures.put(Figure.SLOW_SYNC_MICROS, syncs.slowMicros());
     raft.stall().get().ifPresent(stall -> figures.put(Figure.ofStall(stall), 1L));
+    switch (raft.fitness().get().conditionOf(view.self())) {
+      case STARVED -> figures.put(Figure.STARVED, 1L);
+      case LAGGING -> figures.put(Figure.LAGS, 1L);
+      default -> {}
+    }
     addRepairs(figures);
     Role role = view.isLeader() ? Role.LEADER : view.hasLeader() ? Role.FOLLOWER : Role.NO_LEADER;
     return new MemberStatus(role, version, figures, peerLag(raft.progress().get()));

@@ -4,11 +4,11 @@ import io.conclave.keyspace.Published;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.agreement.Agreement;
 import io.conclave.member.loop.ClusterNow;
+import io.conclave.member.loop.FitnessTable;
 import io.conclave.member.peer.PeerMessage.AlarmReport;
 import io.conclave.member.recovery.Conflict;
 import io.conclave.member.recovery.Wait;
 import io.conclave.raft.core.MemberId;
-import io.conclave.raft.core.Membership;
 import io.conclave.raft.core.PeerProgress;
 import io.conclave.raft.core.Role;
 import io.conclave.raft.core.Stall;
@@ -33,7 +33,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * @param reachable the members that sent messages within the last seconds, and this one
  * @param silent the members that have sent nothing for several seconds. A member that this one has
  *     only just learned of is neither reachable nor silent
- * @param stuck the members with which the leader makes no progress, even if they respond
+ * @param fitness the condition and the links of each member, and which members are stuck
  * @param ownAlarms the alarms that the subtree is to report; its owner measures and sets them
  * @param peerAlarms the latest report of each peer that has sent one lately
  * @param agreement the result of the latest comparison with the other members
@@ -56,7 +56,7 @@ public record Publications(
     Published<List<PeerProgress>> progress,
     Published<NavigableSet<MemberId>> reachable,
     Published<Set<MemberId>> silent,
-    Published<Set<MemberId>> stuck,
+    Published<FitnessTable> fitness,
     Published<Optional<AlarmReport>> ownAlarms,
     Published<Map<MemberId, AlarmReport>> peerAlarms,
     Published<Agreement> agreement,
@@ -79,7 +79,7 @@ public record Publications(
         new Published<>(List.of()),
         new Published<>(new TreeSet<>()),
         new Published<>(Set.of()),
-        new Published<>(Set.of()),
+        new Published<>(FitnessTable.EMPTY),
         new Published<>(Optional.empty()),
         new Published<>(Map.of()),
         new Published<>(Agreement.UNCHECKED),
@@ -94,19 +94,7 @@ public record Publications(
 
   /** Returns why this member cannot advance although it has a leader. */
   public Optional<String> standstill() {
-    Set<MemberId> members = stuck.get();
-    if (members.isEmpty()) {
-      return Optional.empty();
-    }
-    if (members.contains(view.get().self())) {
-      return Optional.of(
-          "the leader makes no progress with this member: check the network and its MTU");
-    }
-    Membership membership = tree.get().membership();
-    return membership.voters().stream().filter(voter -> !members.contains(voter)).count()
-            < membership.quorum()
-        ? Optional.of("the leader's entries reach no quorum: check the network and its MTU")
-        : Optional.empty();
+    return fitness.get().standstill(tree.get().membership());
   }
 
   /** Whether this member has a leader that brings it new writes. */

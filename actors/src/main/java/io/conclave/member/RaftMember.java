@@ -11,14 +11,15 @@ import io.conclave.member.agreement.AgreementPort;
 import io.conclave.member.loop.MemberLoop;
 import io.conclave.member.loop.MemberPort;
 import io.conclave.member.peer.BacklogStore;
+import io.conclave.member.peer.Fitness;
 import io.conclave.member.peer.PeerDirectory;
 import io.conclave.member.peer.PeerEnvelope;
 import io.conclave.member.peer.PeerHandshakes;
 import io.conclave.member.peer.PeerLane;
-import io.conclave.member.peer.PeerMessage;
 import io.conclave.member.peer.PeerMessage.AlarmReport;
 import io.conclave.member.peer.PeerMessage.SnapshotOffer;
 import io.conclave.member.peer.TreeNotLoaded;
+import io.conclave.metrics.LinkState;
 import io.conclave.metrics.Metrics;
 import io.conclave.raft.core.Effect;
 import io.conclave.raft.core.Input;
@@ -32,6 +33,7 @@ import io.conclave.raft.core.RaftMessage;
 import io.conclave.raft.core.SnapshotMeta;
 import io.conclave.raft.core.Stall;
 import java.io.IOException;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -81,6 +83,7 @@ final class RaftMember implements MemberPort {
   /** The index of the last snapshot that was logged as unreadable. Its offer is repeated often. */
   private final AtomicLong unreadableSnapshot = new AtomicLong();
 
+  private final Map<MemberId, LogPosition> loggedOffers = new HashMap<>();
   private final CompactionLog compactions = new CompactionLog();
   private RoleBehavior behavior;
   private boolean begun;
@@ -145,8 +148,7 @@ final class RaftMember implements MemberPort {
                 .apply(durable -> self.tell(new MemberCommand.PinsSaved(durable))),
             setup.random());
     this.begun = loop.core().lastPosition().index() > 0;
-    this.view =
-        new ViewPublisher(environment.metrics().peers, setup, environment.directory(), loop);
+    this.view = new ViewPublisher(setup, environment.directory(), loop);
     this.session = setup.access().connect(() -> self.tell(new MemberCommand.RequestsQueued()));
     setup
         .streams()
@@ -186,6 +188,7 @@ final class RaftMember implements MemberPort {
         countIfLate(now - tickedNanos);
         tickedNanos = now;
         loop.tick();
+        view.publishFitness(loop);
         setup.published().now().set(loop.now());
       }
       case MemberCommand.RequestsQueued() -> session.takeAll(loop::take);
@@ -202,7 +205,10 @@ final class RaftMember implements MemberPort {
       case MemberCommand.PinsSaved(boolean durable) -> loop.pinsSaved(durable);
       case MemberCommand.SnapshotReceived(SnapshotOffer offer) -> loop.snapshotReceived(offer);
       case MemberCommand.FromBacklog(Input.BacklogRead result) -> loop.backlogRead(result);
-      case MemberCommand.SnapshotFound found -> loop.snapshotFound(found.offer(), found.to());
+      case MemberCommand.SnapshotFound found -> {
+        found.offer().ifPresent(offer -> logOffer(offer, found.to()));
+        loop.snapshotFound(found.offer(), found.to());
+      }
       // The supervisor ends the process, so that unreadable data does not reach the log.
       case MemberCommand.SnapshotUnusable(MemberUnfit cause) -> throw cause;
     }
@@ -354,8 +360,32 @@ final class RaftMember implements MemberPort {
   }
 
   @Override
-  public void stuckReported(MemberId leader, PeerMessage.StuckReport report) {
-    view.stuckReported(leader, report);
+  public Optional<Fitness.Link> linkTo(MemberId peer) {
+    boolean isSilent = setup.published().silent().get().contains(peer);
+    if (!isSilent && !setup.published().reachable().get().contains(peer)) {
+      return Optional.empty();
+    }
+    LinkState link = environment.metrics().peers.linkTo(peer.toString());
+    return Optional.of(
+        new Fitness.Link(
+            isSilent ? Fitness.Quality.SILENT : qualityOf(link),
+            link.error(),
+            link.roundTripMicros()));
+  }
+
+  private static Fitness.Quality qualityOf(LinkState link) {
+    if (!link.error().isEmpty()) {
+      return Fitness.Quality.ONE_WAY;
+    }
+    if (link.dropsLargePackets()) {
+      return Fitness.Quality.DROPS_LARGE_PACKETS;
+    }
+    return link.isLossy() ? Fitness.Quality.LOSSY : Fitness.Quality.SOUND;
+  }
+
+  @Override
+  public long deliveriesTo(MemberId peer) {
+    return environment.metrics().peers.linkTo(peer.toString()).deliveries();
   }
 
   @Override
@@ -413,6 +443,16 @@ final class RaftMember implements MemberPort {
         .name("conclave-snapshot-offer")
         .daemon()
         .start(() -> self.tell(new MemberCommand.SnapshotFound(readOffer(saved), to)));
+  }
+
+  private void logOffer(SnapshotOffer offer, MemberId to) {
+    LogPosition position = offer.meta().position();
+    if (!position.equals(loggedOffers.put(to, position))) {
+      log(LOG.atInfo(), position)
+          .addKeyValue("peer", to)
+          .addKeyValue("bytes", offer.sizeBytes())
+          .log("starting to send a snapshot");
+    }
   }
 
   private Optional<SnapshotOffer> readOffer(SnapshotMeta saved) {

@@ -1,7 +1,6 @@
 package io.conclave.member;
 
 import io.conclave.keyspace.state.ClusterMember;
-import io.conclave.member.loop.StuckPeers;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
 import java.time.Duration;
@@ -48,8 +47,7 @@ final class ReachabilityMonitor {
   static final Duration REPEATED_EVERY = Duration.ofMinutes(1);
 
   private static final Logger LOG = LoggerFactory.getLogger(ReachabilityMonitor.class);
-  private static final long CHECK_INTERVAL_NANOS =
-      Duration.ofMillis(StuckPeers.ROUND_MILLIS).toNanos();
+  private static final long CHECK_INTERVAL_NANOS = Duration.ofMillis(500).toNanos();
 
   private final MemberId self;
   private final long noQuorumAfterNanos;

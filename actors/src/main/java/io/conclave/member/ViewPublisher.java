@@ -1,16 +1,13 @@
 package io.conclave.member;
 
 import io.conclave.keyspace.Published;
+import io.conclave.member.loop.FitnessTable;
 import io.conclave.member.loop.MemberLoop;
-import io.conclave.member.loop.StuckPeers;
 import io.conclave.member.peer.PeerDirectory;
-import io.conclave.member.peer.PeerLane;
 import io.conclave.member.peer.PeerLink;
-import io.conclave.member.peer.PeerMessage;
 import io.conclave.member.recovery.Conflict;
 import io.conclave.member.recovery.Conflicts;
 import io.conclave.member.recovery.Wait;
-import io.conclave.metrics.PeerMetrics;
 import io.conclave.raft.core.Effect;
 import io.conclave.raft.core.Input;
 import io.conclave.raft.core.MemberId;
@@ -37,8 +34,6 @@ final class ViewPublisher {
   private final MemberSetup setup;
   private final PeerDirectory directory;
   private final ReachabilityMonitor reachability;
-  private final PeerMetrics links;
-  private final StuckPeers stuck;
   private final Published<MemberView> published;
   private final ReplicationStats stats;
   private final long recoveredCommit;
@@ -51,9 +46,7 @@ final class ViewPublisher {
   /**
    * @param loop the member loop, just after its start
    */
-  ViewPublisher(PeerMetrics links, MemberSetup setup, PeerDirectory directory, MemberLoop loop) {
-    this.links = links;
-    this.stuck = new StuckPeers(setup.identity().self(), setup.raft().electionTimeout().toMillis());
+  ViewPublisher(MemberSetup setup, PeerDirectory directory, MemberLoop loop) {
     this.setup = setup;
     this.directory = directory;
     this.waits = loop::waits;
@@ -78,7 +71,6 @@ final class ViewPublisher {
       setup.published().reachable().set(reachability.check(known(core), nanos()));
       setup.published().silent().set(reachability.silent());
       publishWaits(waits.get());
-      publishStuck(core);
     }
     if (input instanceof Input.Tick) {
       publishStall(core);
@@ -86,39 +78,26 @@ final class ViewPublisher {
     }
   }
 
-  void stuckReported(MemberId leader, PeerMessage.StuckReport report) {
-    stuck.received(leader, report);
-  }
-
-  private void publishStuck(RaftCore core) {
-    Set<MemberId> before = stuck.current();
-    if (core.role() == Role.LEADER) {
-      List<PeerProgress> peers = core.peers();
-      stuck
-          .lead(
-              peers,
-              core.lastPosition().index(),
-              peer -> links.linkTo(peer.toString()).deliveries())
-          .ifPresent(
-              report ->
-                  peers.stream()
-                      .flatMap(peer -> directory.peer(peer.peer()).stream())
-                      .forEach(peer -> peer.send(PeerLane.MEMBER, report)));
-      for (PeerProgress peer : peers) {
-        if (peer.active()
-            && stuck.current().contains(peer.peer())
-            && !before.contains(peer.peer())) {
-          LOG.atWarn()
-              .addKeyValue("peer", known(core).name(peer.peer()))
-              .log(
-                  "a peer responds to heartbeats, but receives no entries: check the MTU of the"
-                      + " path to it");
-        }
+  /**
+   * Publishes the fitness of the members after a tick, and logs the peers that have become stuck.
+   */
+  void publishFitness(MemberLoop loop) {
+    FitnessTable before = setup.published().fitness().get();
+    FitnessTable now = loop.fitness();
+    setup.published().fitness().set(now);
+    for (PeerProgress peer : loop.core().peers()) {
+      if (peer.active()
+          && now.stuck().contains(peer.peer())
+          && !before.stuck().contains(peer.peer())) {
+        LOG.atWarn()
+            .addKeyValue("peer", known(loop.core()).name(peer.peer()))
+            .log(
+                now.conditionOf(peer.peer()).canStore()
+                    ? "a peer responds to heartbeats, but receives no entries: check the MTU of the"
+                        + " path to it"
+                    : "a peer responds to heartbeats, but stores no entries: check its disk");
       }
-    } else {
-      stuck.follow(core.leader());
     }
-    setup.published().stuck().set(stuck.current());
   }
 
   private void publishConflicts() {
@@ -222,10 +201,7 @@ final class ViewPublisher {
       }
     }
     MemberView old = published.get();
-    if (core.commitIndex() > old.commitIndex() && setup.published().standstill().isPresent()) {
-      stuck.disproved();
-      setup.published().stuck().set(stuck.current());
-    }
+
     boolean isNewLeader = !core.leader().equals(old.leader()) && !core.leader().isNone();
     if (isNewLeader) {
       stats.leaderSeen();
@@ -252,7 +228,7 @@ final class ViewPublisher {
     setup.published().progress().set(List.of());
     setup.published().reachable().set(new TreeSet<>());
     setup.published().silent().set(Set.of());
-    setup.published().stuck().set(Set.of());
+    setup.published().fitness().set(FitnessTable.EMPTY);
     MemberView old = published.get();
     published.set(
         new MemberView(

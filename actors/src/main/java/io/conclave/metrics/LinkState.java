@@ -1,12 +1,28 @@
 package io.conclave.metrics;
 
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** The latest observations about the connections to one peer. Thread-safe. */
 public final class LinkState {
+  private static final int ROUND_TRIPS = 8;
+
+  /** A large probe is lost if this many small pings, which are a second apart, overtake it. */
+  private static final int OVERTAKING_PINGS = 5;
+
+  private static final int LAST_PROBES_MASK = (1 << 15) - 1;
+  private static final int REPEATED_PROBES_MIN = 3;
+
   private final AtomicLong deliveries = new AtomicLong();
+  private final Deque<Long> roundTrips = new ArrayDeque<>();
   private volatile long roundTripMicros;
   private volatile String error = "";
+  private boolean awaitsProbe;
+  private long overtakingPings;
+
+  /** One bit for each of the last probes, which is set if its packets had to be repeated. */
+  private int repeatedProbes;
 
   /** Records that the peer has confirmed more data on the connection for entries and snapshots. */
   public void delivered() {
@@ -17,13 +33,41 @@ public final class LinkState {
     return deliveries.get();
   }
 
-  public void measured(long roundTripNanos) {
-    roundTripMicros = Math.max(1, roundTripNanos / 1000);
+  /** Records the round trip of a small ping. */
+  public synchronized void measured(long roundTripNanos) {
+    roundTrips.addLast(Math.max(1, roundTripNanos / 1000));
+    if (roundTrips.size() > ROUND_TRIPS) {
+      roundTrips.removeFirst();
+    }
+    int count = Math.max(1, roundTrips.size() - 1);
+    roundTripMicros =
+        roundTrips.stream().mapToLong(Long::longValue).sorted().limit(count).sum() / count;
+    overtakingPings += awaitsProbe ? 1 : 0;
   }
 
-  /** Returns the last round trip, or 0 if none was measured. */
+  /** Returns the recent average, or 0. It omits the longest, so that one pause does not count. */
   public long roundTripMicros() {
     return roundTripMicros;
+  }
+
+  /** Records that packets of the full size are on their way. */
+  public synchronized void probeBegan() {
+    awaitsProbe = true;
+  }
+
+  /** Records the peer's response to them. */
+  public synchronized void probeEnded(boolean wasRepeated) {
+    awaitsProbe = false;
+    overtakingPings = 0;
+    repeatedProbes = ((repeatedProbes << 1) | (wasRepeated ? 1 : 0)) & LAST_PROBES_MASK;
+  }
+
+  public synchronized boolean dropsLargePackets() {
+    return overtakingPings > OVERTAKING_PINGS;
+  }
+
+  public synchronized boolean isLossy() {
+    return Integer.bitCount(repeatedProbes) >= REPEATED_PROBES_MIN;
   }
 
   /** Records why no connection can be opened, or "" if one can. */

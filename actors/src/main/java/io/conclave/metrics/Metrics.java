@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -262,6 +263,11 @@ public final class Metrics extends Declarations implements Extension {
   public final Histogram journalAppends =
       durations(
           "etcd_wal_fsync_durations_seconds", "Duration of one journal write, including its sync.");
+
+  /** The finished syncs of the journal, including the seals of an idle one. Not exported. */
+  public final AtomicLong journalSyncs = new AtomicLong();
+
+  public final AtomicLong journalSyncNanos = new AtomicLong();
   public final Value journalIndex =
       gauge("etcd_wal_last_index_saved", "Index of the journal's newest entry.");
   public final Counter journalBytes =
@@ -305,6 +311,17 @@ public final class Metrics extends Declarations implements Extension {
           "peer");
   public final Value peerStuck =
       gauge("conclave_peer_stuck", "1 if the leader makes no progress with the peer.", "peer");
+  public final Value peerLinkFaulty =
+      gauge(
+          "conclave_peer_link_faulty",
+          "1 if the peer's messages arrive, but the link to it loses packets or is closed.",
+          "peer");
+  public final Value spareVoters =
+      gauge(
+          "conclave_spare_voters",
+          "The number of further voters that may fail; negative if too many have.");
+  public final Value starved =
+      gauge("conclave_starved", "1 while this member is paused or busy for most of the time.");
   public final Value peerIsLearner =
       gauge("conclave_peer_is_learner", "1 if the peer has no vote.", "peer");
 

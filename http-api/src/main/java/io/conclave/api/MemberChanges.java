@@ -1,5 +1,7 @@
 package io.conclave.api;
 
+import io.conclave.diagnosis.Margin;
+import io.conclave.diagnosis.MemberReport;
 import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.state.ClusterMember;
@@ -141,14 +143,27 @@ public final class MemberChanges {
         || (entry.clientUrls().isEmpty() && PeerAddress.isIn(entry.peerUrls(), conflict.address()));
   }
 
-  /** Refuses a strict removal without asking the leader if too many voters are known to be down. */
+  /**
+   * Refuses a strict removal without asking the leader if too many voters are known to be down or
+   * impaired. The leader checks only which voters respond. A cluster that has too few reliable
+   * voters already may need the removal for its repair.
+   */
   private Optional<Result> unhealthy(Proposal.Change proposal) {
-    if (!proposal.strict() || !(proposal.change() instanceof Change.Remove removal)) {
+    if (!(proposal.change() instanceof Change.Remove removal)
+        || !(proposal.strict() || gateways.strictReconfigCheck())) {
       return Optional.empty();
     }
     Membership membership = gateways.published().tree().get().membership();
-    Set<MemberId> absent = new HashSet<>(gateways.published().silent().get());
-    absent.addAll(gateways.published().stuck().get());
+    Set<MemberId> absent = new HashSet<>();
+    List<MemberReport> members = LocalReports.of(gateways);
+    if (gateways.published().view().get().hasLeader() && Margin.mayFail(members) >= 0) {
+      Margin.impaired(
+              members.stream().filter(one -> !one.id().equals(removal.id().toString())).toList())
+          .forEach(one -> absent.add(MemberId.parse(one.id())));
+    }
+    if (proposal.strict() || !absent.isEmpty()) {
+      absent.addAll(gateways.published().silent().get());
+    }
     return StrictReconfiguration.problemOfSilence(membership, removal.id(), absent)
         .map(Result.Unhealthy::new);
   }

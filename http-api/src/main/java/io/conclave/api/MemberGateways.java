@@ -1,5 +1,6 @@
 package io.conclave.api;
 
+import io.conclave.cluster.StatusBoard;
 import io.conclave.keyspace.DiskLimit;
 import io.conclave.keyspace.Published;
 import io.conclave.keyspace.SpaceAlarm;
@@ -41,6 +42,7 @@ import org.slf4j.event.Level;
  * @param disk the limit that the free disk space sets
  * @param backups creates the files that {@code /v2/backup} sends
  * @param snapshots creates the files that the v3 call {@code Snapshot} sends
+ * @param statuses the newest status of each member
  */
 public record MemberGateways(
     Publications published,
@@ -57,7 +59,8 @@ public record MemberGateways(
     Consumer<Level> logLevels,
     DiskLimit disk,
     Backups backups,
-    SnapshotFile.Source snapshots) {
+    SnapshotFile.Source snapshots,
+    StatusBoard statuses) {
 
   /** Returns the latest command version that all members support. */
   public int commandVersion() {

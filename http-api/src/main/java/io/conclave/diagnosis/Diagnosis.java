@@ -83,8 +83,9 @@ public record Diagnosis(
     long running = voters.stream().filter(MemberReport::runs).count();
     long hung = voters.stream().filter(voter -> DiskState.of(voter) == DiskState.HUNG).count();
     int quorum = quorum(voters);
-    long cutOff = running - hung - working(members).size();
-    long mayFail = mayFail(members);
+    long full = voters.stream().filter(Margin::lacksDisk).count() - hung;
+    long cutOff = voters.stream().filter(NetworkFindings::isCutOff).count();
+    long mayFail = Margin.mayFail(members);
     // These findings come first, because they may explain why a member is down.
     for (MemberReport member : members) {
       for (Wait wait : Wait.fromBits(member.current(Figure.WAITS).orElse(0))) {
@@ -145,7 +146,12 @@ public record Diagnosis(
       return new Diagnosis(Verdict.AT_RISK, text, findings, notes);
     }
     if (mayFail <= 0 && voters.size() > 1) {
-      String text = "%s. No further member may fail.".formatted(count);
+      count += full == 0 ? "" : " (" + full + " with a full disk)";
+      String text =
+          count
+              + (running - hung - cutOff - full < quorum
+                  ? ". Puts fail."
+                  : ". No further member may fail.");
       return new Diagnosis(Verdict.AT_RISK, text, findings, notes);
     }
     Verdict verdict = anonymousAccess.isPresent() ? Verdict.OPEN : Verdict.HEALTHY;
@@ -154,23 +160,6 @@ public record Diagnosis(
             ? "a single member, so no failure is tolerated."
             : "%s, %s.".formatted(count, margin(mayFail, disks));
     return new Diagnosis(verdict, text, findings, notes);
-  }
-
-  /** Returns how many more voters may fail, whichever they are. It may be negative. */
-  static int mayFail(List<MemberReport> members) {
-    return NetworkFindings.connected(working(members))
-        - quorum(members.stream().filter(MemberReport::votes).toList());
-  }
-
-  private static List<MemberReport> working(List<MemberReport> members) {
-    return members.stream()
-        .filter(
-            one ->
-                one.votes()
-                    && one.runs()
-                    && DiskState.of(one) != DiskState.HUNG
-                    && !NetworkFindings.isCutOff(one))
-        .toList();
   }
 
   /** The summary must not promise more than the finding about spare disks does. */
@@ -324,6 +313,11 @@ public record Diagnosis(
           "%s knows no leader: check that it can reach a quorum of the members at their peer URLs."
               .formatted(name));
     }
+    if (status.get(Figure.STARVED).isPresent()) {
+      findings.add(
+          "%s is paused or busy for most of the time: check its processor limit, load and memory."
+              .formatted(name));
+    }
     findings.addAll(StorageFindings.of(name, status));
     status.clients().stream()
         .flatMap(clients -> clients.nearLimits().stream())
@@ -387,7 +381,7 @@ public record Diagnosis(
     }
     for (MemberReport member : members) {
       long lag = lag(member, members).orElse(0);
-      if (lag > LAG_MAX) {
+      if (lag > LAG_MAX || (member.current(Figure.LAGS).isPresent() && !member.isStuck())) {
         findings.add(
             "%s is %d changes behind: check whether its processor, disk or network is too slow."
                 .formatted(member.title(), lag));

@@ -4,6 +4,7 @@ import io.conclave.cluster.KnownStatus;
 import io.conclave.cluster.MemberStatus;
 import io.conclave.cluster.MemberStatus.Figure;
 import io.conclave.cluster.StatusGap;
+import io.conclave.member.peer.Fitness.Link;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -20,7 +21,7 @@ import java.util.OptionalLong;
  * @param gap the reason if the status is missing, incomplete or out of date
  * @param anonymousAccess the member's {@link AccessWarning}, if it was asked and has one
  * @param isStuck whether the leader makes no progress with the member
- * @param links its links by the peers' ids, if it was asked
+ * @param links its links by the peers' ids, as far as they are known
  */
 public record MemberReport(
     String id,
@@ -45,19 +46,6 @@ public record MemberReport(
       Contact contact,
       Optional<String> anonymousAccess) {
     this(id, name, isLearner, runs, status, gap, contact, anonymousAccess, false, Map.of());
-  }
-
-  /**
-   * A member's view of its link to one peer.
-   *
-   * @param isSilent whether the peer has sent nothing for some seconds
-   * @param error why no connection can be opened, or ""
-   * @param roundTripMicros 0 if it is unknown
-   */
-  public record Link(boolean isSilent, String error, long roundTripMicros) {
-    boolean isBroken() {
-      return isSilent || !error.isEmpty();
-    }
   }
 
   /**

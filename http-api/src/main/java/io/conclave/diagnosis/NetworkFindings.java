@@ -1,18 +1,16 @@
 package io.conclave.diagnosis;
 
 import io.conclave.cluster.MemberStatus.Role;
-import io.conclave.diagnosis.MemberReport.Link;
+import io.conclave.member.peer.Fitness;
+import io.conclave.member.peer.Fitness.Link;
 import java.util.ArrayList;
-import java.util.Collections;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Describes the faults between members that run, and what they mean for the quorum. */
+/** Describes the faults between members that run. */
 public final class NetworkFindings {
   private final List<MemberReport> running;
 
@@ -20,27 +18,20 @@ public final class NetworkFindings {
     this.running = members.stream().filter(one -> one.isStarted() && one.runs()).toList();
   }
 
-  /** Whether the member runs, but takes no part in the commits of a leader. */
+  /** Whether the member runs and has a disk, but takes no part in the commits of a leader. */
   static boolean isCutOff(MemberReport member) {
-    return member.runs() && (member.isStuck() || lacksLeader(member));
+    return member.runs() && !Margin.lacksDisk(member) && (member.isStuck() || lacksLeader(member));
   }
 
+  /** A gossiped role may date from the last election, so only the member's own response counts. */
   private static boolean lacksLeader(MemberReport member) {
-    return member.current().filter(status -> status.role() == Role.NO_LEADER).isPresent();
+    return member
+        .status()
+        .filter(known -> known.age().isZero() && known.status().role() == Role.NO_LEADER)
+        .isPresent();
   }
 
-  /** Returns how many of these voters all reach each other, and so can elect the next leader. */
-  static int connected(List<MemberReport> voters) {
-    List<MemberReport> left = new ArrayList<>(voters);
-    ToLongFunction<MemberReport> faults =
-        one -> left.stream().filter(other -> isBroken(one, other)).count();
-    while (left.stream().anyMatch(one -> faults.applyAsLong(one) > 0)) {
-      left.remove(Collections.max(left, Comparator.comparingLong(faults)));
-    }
-    return left.size();
-  }
-
-  private static boolean isBroken(MemberReport one, MemberReport other) {
+  static boolean isBroken(MemberReport one, MemberReport other) {
     return Stream.concat(link(one, other).stream(), link(other, one).stream())
         .anyMatch(Link::isBroken);
   }
@@ -53,7 +44,7 @@ public final class NetworkFindings {
     List<String> findings = new ArrayList<>();
     for (MemberReport to : running) {
       running.forEach(from -> fault(from, to).ifPresent(findings::add));
-      if (to.isStuck()
+      if (isCutOff(to)
           && !lacksLeader(to)
           && running.stream().noneMatch(other -> isLeader(other) && isBroken(to, other))) {
         findings.add(
@@ -77,15 +68,26 @@ public final class NetworkFindings {
 
   private static Optional<String> fault(MemberReport from, MemberReport to) {
     return link(from, to)
-        .filter(Link::isBroken)
-        .map(
-            link ->
-                link.error().isEmpty()
-                    ? "%s receives nothing from %s: check the network between them, and their logs."
-                        .formatted(from.title(), to.title())
-                    : ("%s cannot connect to %s (%s): check the peer URL, the network and the"
-                            + " firewall. The peer port must be open in both directions.")
-                        .formatted(from.title(), to.title(), link.error()));
+        .filter(link -> link.quality() != Fitness.Quality.SOUND)
+        .map(link -> describe(from.title(), to.title(), link));
+  }
+
+  private static String describe(String from, String to, Link link) {
+    if (!link.error().isEmpty()) {
+      return ("%s cannot connect to %s (%s): check the peer URL, the network and the firewall. The"
+              + " peer port must be open in both directions.")
+          .formatted(from, to, link.error());
+    }
+    return switch (link.quality()) {
+      case LOSSY ->
+          "the link from %s to %s loses packets: check whether it is faulty or overloaded."
+              .formatted(from, to);
+      case DROPS_LARGE_PACKETS ->
+          "the link from %s to %s drops large packets: correct its MTU.".formatted(from, to);
+      default ->
+          "%s receives nothing from %s: check the network between them, its MTU, and their logs."
+              .formatted(from, to);
+    };
   }
 
   /** Returns a note with the round trip of each pair of members whose link works. */

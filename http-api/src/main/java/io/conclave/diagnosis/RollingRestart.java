@@ -24,7 +24,7 @@ public final class RollingRestart {
     if (members.stream().filter(MemberReport::votes).count() < 3) {
       return "the cluster has fewer than three voters, so writes fail while one of them restarts.";
     }
-    if (Diagnosis.mayFail(members) <= 0) {
+    if (Margin.mayFail(members) <= 0) {
       return "do not stop a member yet: a link between the members is broken.";
     }
     return new SpareDisks(members).count() <= 0
@@ -64,7 +64,9 @@ public final class RollingRestart {
     }
     boolean isStarting =
         status.get(Figure.HOLDS_VERSION).isPresent() && status.get(Figure.NEW_FORMATS).isEmpty();
-    return isStarting || Diagnosis.lag(member, members).orElse(Long.MAX_VALUE) > Diagnosis.LAG_MAX
+    return isStarting
+            || status.get(Figure.LAGS).isPresent()
+            || Diagnosis.lag(member, members).orElse(Long.MAX_VALUE) > Diagnosis.LAG_MAX
         ? Optional.of("is not known to have caught up")
         : Optional.empty();
   }

@@ -8,7 +8,8 @@ import io.conclave.cluster.MemberStatus;
 import io.conclave.cluster.MemberStatus.Figure;
 import io.conclave.cluster.MemberStatus.Role;
 import io.conclave.diagnosis.MemberReport.Contact;
-import io.conclave.diagnosis.MemberReport.Link;
+import io.conclave.member.peer.Fitness;
+import io.conclave.member.peer.Fitness.Link;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -42,13 +43,47 @@ class NetworkFindingsTest {
 
   @Test
   void followersWithoutALinkCannotSpareTheLeader() {
-    var links = Map.of("a", new Link(false, "", 1500), "b", new Link(false, "refused", 9));
+    var links =
+        Map.of(
+            "a",
+            new Link(Fitness.Quality.SOUND, "", 1500),
+            "b",
+            new Link(Fitness.Quality.ONE_WAY, "refused", 9));
     List<MemberReport> members = List.of(A, B, member("c", Role.FOLLOWER, false, links));
     assertEquals(Verdict.AT_RISK, Diagnosis.of(members).verdict());
     assertTrue(
         Diagnosis.of(members).findings().getFirst().startsWith("c cannot connect to b (refused)"));
     assertEquals(
         Optional.of("round trips: a to c 1.5 ms."), new NetworkFindings(members).roundTrips());
+  }
+
+  @Test
+  void onlyTheEndsOfABrokenLinkMayBeRemoved() {
+    MemberReport third =
+        member(
+            "c",
+            Role.FOLLOWER,
+            false,
+            Map.of("b", new Link(Fitness.Quality.DROPS_LARGE_PACKETS, "", 1)));
+    assertEquals(List.of(B), Margin.impaired(List.of(third, A, B)));
+    assertEquals(List.of(B), Margin.impaired(List.of(B, third)));
+    assertEquals(List.of(), Margin.impaired(List.of(A, third)));
+  }
+
+  @Test
+  void aLossyLinkIsNamedButStillCounts() {
+    Diagnosis diagnosis =
+        Diagnosis.of(
+            List.of(
+                A,
+                B,
+                member(
+                    "c",
+                    Role.FOLLOWER,
+                    false,
+                    Map.of("b", new Link(Fitness.Quality.LOSSY, "", 1)))));
+    assertEquals("Needs attention: 3 of 3 members reachable, 1 may fail.", diagnosis.headline());
+    assertTrue(diagnosis.findings().getFirst().startsWith("the link from c to b loses packets"));
   }
 
   private static MemberReport member(

@@ -63,7 +63,7 @@ record LinkWatch(
                   && MemberUrl.problemOf(texts).isEmpty()) {
                 boolean isInDoubt =
                     !published.hasWorkingLeader()
-                        || published.stuck().get().contains(id)
+                        || published.fitness().get().stuck().contains(id)
                         || !published.reachable().get().contains(id);
                 peers.add(
                     new LinkProbe.Peer(

@@ -49,9 +49,9 @@ final class Listeners {
   private static final Logger LOG = LoggerFactory.getLogger(Listeners.class);
 
   /**
-   * Maximum number of Artery connections: five for each member, and one more while it reconnects.
+   * Maximum number of Artery connections: six for each member, and one more while it reconnects.
    */
-  private static final int ARTERY_CONNECTIONS_MAX = 6 * Membership.MEMBERS_MAX;
+  private static final int ARTERY_CONNECTIONS_MAX = 7 * Membership.MEMBERS_MAX;
 
   /** A warning is logged if the descriptor limit allows fewer client connections than this. */
   private static final int FEW_CLIENTS = 5000;

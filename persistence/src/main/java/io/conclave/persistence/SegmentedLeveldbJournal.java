@@ -258,6 +258,12 @@ public class SegmentedLeveldbJournal extends AsyncWriteJournal {
     usable().append(write.events());
     metrics.journalAppends.observe(Unit.nanosToSeconds(System.nanoTime() - begunNanos));
     metrics.journalBytes.inc(write.bytes());
+    countSync(begunNanos);
+  }
+
+  private void countSync(long begunNanos) {
+    metrics.journalSyncNanos.addAndGet(System.nanoTime() - begunNanos);
+    metrics.journalSyncs.incrementAndGet();
   }
 
   private SegmentedLog usable() throws IOException {
@@ -284,7 +290,10 @@ public class SegmentedLeveldbJournal extends AsyncWriteJournal {
       return;
     }
     try {
-      if (!log.seal()) {
+      long begunNanos = System.nanoTime();
+      if (log.seal()) {
+        countSync(begunNanos);
+      } else {
         scheduleSeal(SEAL_AFTER);
       }
     } catch (IOException | RuntimeException e) {

@@ -112,6 +112,12 @@ final class DelayWindows {
     return count(Grade.BAD) >= BAD_WINDOWS_MIN;
   }
 
+  /** Whether late ticks took at least half of each of eight of the last ten windows. */
+  boolean isStarved() {
+    return recent.stream().filter(window -> 2 * window.lateNanos >= window.nanos).count()
+        >= BAD_WINDOWS_MIN;
+  }
+
   private long count(Grade grade) {
     return recent.stream().filter(window -> window.grade == grade).count();
   }

@@ -1,51 +1,62 @@
 package io.conclave.member.loop;
 
+import io.conclave.member.peer.Fitness;
 import io.conclave.member.peer.PeerMessage.FitnessReport;
 import io.conclave.raft.core.MemberId;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.BiConsumer;
 
-/**
- * Tells the leader that this member is fit to replace it, and collects such reports of others. A
- * member that sends none, like one of an earlier release, is unfit.
- */
+/** Sends this member's {@link Fitness} to all peers, and collects theirs. It needs no leader. */
 final class FitnessExchange {
   private static final int VALID_INTERVALS = 3;
 
   private final BiConsumer<MemberId, FitnessReport> send;
   private final long intervalNanos;
-  private final Map<MemberId, Long> arrivals = new HashMap<>();
-  private boolean reportedFit;
+  private final Map<MemberId, Arrival> arrivals = new HashMap<>();
+  private Optional<Fitness> reported = Optional.empty();
   private long reportedNanos;
+
+  private record Arrival(FitnessReport report, long nanos) {}
 
   FitnessExchange(BiConsumer<MemberId, FitnessReport> send, long intervalNanos) {
     this.send = send;
     this.intervalNanos = intervalNanos;
   }
 
-  /**
-   * Reports fitness once per interval, and its end at once: with a short election timeout, a leader
-   * finds itself slow before a report expires.
-   */
-  void tick(boolean isFit, MemberId leader, long now) {
-    arrivals.values().removeIf(arrival -> now - arrival >= VALID_INTERVALS * intervalNanos);
-    if (isFit != reportedFit || (isFit && now - reportedNanos >= intervalNanos)) {
-      reportedFit = isFit;
+  /** Reports once per interval, and a change at once. */
+  void tick(Fitness own, Collection<MemberId> members, MemberId leader, long now) {
+    arrivals.values().removeIf(arrival -> now - arrival.nanos >= VALID_INTERVALS * intervalNanos);
+    if (reported.map(own::isNewsAfter).orElse(true) || now - reportedNanos >= intervalNanos) {
+      reported = Optional.of(own);
       reportedNanos = now;
-      send.accept(leader, new FitnessReport(isFit));
+      var report = new FitnessReport(own);
+      members.forEach(member -> send.accept(member, report));
+      if (of(leader).isEmpty()) { // The leader may run release 1.3.0.
+        send.accept(leader, new FitnessReport(report.fit()));
+      }
     }
   }
 
   void received(MemberId from, FitnessReport report, long now) {
-    if (report.fit()) {
-      arrivals.put(from, now);
-    } else {
-      arrivals.remove(from);
+    if (report.details().isPresent() || of(from).isEmpty()) {
+      arrivals.put(from, new Arrival(report, now));
     }
   }
 
+  /** A member that sends no reports, like one of release 1.2.0, is unfit. */
   boolean isFit(MemberId peer) {
-    return arrivals.containsKey(peer);
+    return reportOf(peer).filter(FitnessReport::fit).isPresent();
+  }
+
+  /** Returns the current details of a peer. Releases up to 1.3.0 send none. */
+  Optional<Fitness> of(MemberId peer) {
+    return reportOf(peer).flatMap(FitnessReport::details);
+  }
+
+  private Optional<FitnessReport> reportOf(MemberId peer) {
+    return Optional.ofNullable(arrivals.get(peer)).map(Arrival::report);
   }
 }

@@ -76,6 +76,7 @@ public final class MemberLoop {
   private final AlarmExchange alarms;
   private final DelayWindows delays;
   private final FitnessExchange fitness;
+  private final FitnessMonitor monitor;
   private final Succession succession;
   private final ClientWrites writes;
   private final Ancestry ancestry;
@@ -184,10 +185,8 @@ public final class MemberLoop {
     this.snapshots = new MemberSnapshots(port, core, directory);
     this.alarms = new AlarmExchange(directory, port);
     this.delays = new DelayWindows(settings.core().timing(), intervals.tick(), clock.nanos());
-    this.fitness =
-        new FitnessExchange(
-            (to, report) -> directory.peer(to).ifPresent(peer -> peer.send(PeerLane.BULK, report)),
-            intervals.greeting());
+    this.fitness = new FitnessExchange(this::sendFitness, intervals.greeting());
+    this.monitor = new FitnessMonitor(settings, core, port, delays, fitness);
     core.preferAsSuccessors(fitness::isFit);
     this.succession = new Succession(core, fitness::isFit);
     this.writes =
@@ -267,6 +266,14 @@ public final class MemberLoop {
     directory.peer(to).ifPresent(peer -> peer.send(PeerLane.MEMBER, message));
   }
 
+  /**
+   * The details must arrive where entries do not. Release 1.3.0 reads reports on the other lane.
+   */
+  private void sendFitness(MemberId to, PeerMessage.FitnessReport report) {
+    PeerLane lane = report.details().isPresent() ? PeerLane.MEMBER : PeerLane.BULK;
+    directory.peer(to).ifPresent(peer -> peer.send(lane, report));
+  }
+
   /** The term that this member leads now, if any. */
   private Optional<LeaderTerm> leading() {
     leaderTerm = leaderTerm.filter(LeaderTerm::isCurrent);
@@ -309,8 +316,7 @@ public final class MemberLoop {
   /** Reports this member's fitness, and hands over if it leads and has stayed slow. */
   private void judgeDelays(long now) {
     Optional<DelayWindows.Grade> ended = delays.tick(now);
-    boolean isFit = delays.isPunctual() && isReady() && core.canStore() && !agreement.differs();
-    fitness.tick(isFit, core.leader(), now);
+    monitor.tick(isReady() && !agreement.differs(), now);
     ended
         .flatMap(grade -> succession.windowEnded(grade, delays.isSlow()))
         .ifPresent(
@@ -352,9 +358,9 @@ public final class MemberLoop {
       if (directory.accept(PeerLane.MEMBER, envelope)) {
         compactions.received(envelope.origin().member(), need, applied.tree(), clock.nanos());
       }
-    } else if (envelope.message() instanceof PeerMessage.StuckReport report) {
+    } else if (envelope.message() instanceof PeerMessage.FitnessReport report) {
       if (directory.accept(PeerLane.MEMBER, envelope)) {
-        port.stuckReported(envelope.origin().member(), report);
+        fitness.received(envelope.origin().member(), report, clock.nanos());
       }
     } else if (envelope.message() instanceof LeaseResponse response) {
       if (directory.accept(PeerLane.MEMBER, envelope)) {
@@ -701,6 +707,11 @@ public final class MemberLoop {
   /** Returns the core, which callers must only read. */
   public RaftCore core() {
     return core;
+  }
+
+  /** Returns what this member knew about all members at the last tick. */
+  public FitnessTable fitness() {
+    return monitor.table();
   }
 
   /** The tree and position that the key space reported last. */

@@ -4,7 +4,7 @@ import io.conclave.keyspace.CompactionPolicy;
 import io.conclave.keyspace.Proposer;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.agreement.AgreementPort;
-import io.conclave.member.peer.PeerMessage;
+import io.conclave.member.peer.Fitness;
 import io.conclave.member.peer.PeerMessage.AlarmReport;
 import io.conclave.raft.core.Effect;
 import io.conclave.raft.core.Input;
@@ -118,8 +118,15 @@ public interface MemberPort {
   /** Publishes the latest report of each peer that has sent one lately. */
   default void peerAlarms(Map<MemberId, AlarmReport> reports) {}
 
-  /** Observes a leader's verdict on its peers. */
-  default void stuckReported(MemberId leader, PeerMessage.StuckReport report) {}
+  /** Returns the state of the link to a peer; empty while it is too early to tell. */
+  default Optional<Fitness.Link> linkTo(MemberId peer) {
+    return Optional.empty();
+  }
+
+  /** Returns a count that grows while the connection for entries and snapshots to a peer moves. */
+  default long deliveriesTo(MemberId peer) {
+    return 0;
+  }
 
   /** Observes that this leader begins a transfer because it has stayed slow. */
   default void slowLeaderHandsOver(MemberId successor, String reason) {}

@@ -70,7 +70,8 @@ public final class PeerDirectory {
         sender.isPresent()
             && from.clusterId() == origin.clusterId()
             && envelope.receiver().equals(origin.boot());
-    if (accepted) {
+    // Reports on the lane of heartbeats must not suppress the greetings between followers.
+    if (accepted && !(envelope.message() instanceof PeerMessage.FitnessReport)) {
       sender.get().accepted(lane, from);
     }
     return accepted;

@@ -17,7 +17,6 @@ import io.conclave.member.peer.PeerMessage.Raft;
 import io.conclave.member.peer.PeerMessage.Refused;
 import io.conclave.member.peer.PeerMessage.SnapshotGone;
 import io.conclave.member.peer.PeerMessage.SnapshotOffer;
-import io.conclave.member.peer.PeerMessage.StuckReport;
 import io.conclave.member.peer.PeerMessage.ValueRequest;
 import io.conclave.member.peer.PeerMessage.ValueResponse;
 import io.conclave.member.peer.PeerMessage.Welcome;
@@ -27,7 +26,6 @@ import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.SnapshotMeta;
 import java.util.List;
-import java.util.Set;
 
 /**
  * The binary form of {@link PeerEnvelope}: a version, a byte for the kind, the sender and receiver,
@@ -56,7 +54,7 @@ public final class PeerEnvelopeCodec {
   private static final int COMPACTION_NEED = 20;
   private static final int ALARM_REPORT = 21;
   private static final int FITNESS_REPORT = 22;
-  private static final int STUCK_REPORT = 23;
+  private static final int FITNESS_DETAILS = 23;
 
   private static final int KNOWN_PEER_BYTES_MIN = 35;
   private static final int KNOWN_PEER_BYTES_MAX = 62;
@@ -122,8 +120,7 @@ public final class PeerEnvelopeCodec {
       case LeaseRequest request -> LEASE_REQUEST;
       case LeaseResponse response -> LEASE_RESPONSE;
       case AlarmReport report -> ALARM_REPORT;
-      case FitnessReport report -> FITNESS_REPORT;
-      case StuckReport report -> STUCK_REPORT;
+      case FitnessReport report -> report.details().isPresent() ? FITNESS_DETAILS : FITNESS_REPORT;
       case CompactionNeed need -> COMPACTION_NEED;
       case ValueRequest request -> VALUE_REQUEST;
       case ValueResponse response -> VALUE_RESPONSE;
@@ -141,7 +138,6 @@ public final class PeerEnvelopeCodec {
       case LeaseRequest request -> Long.BYTES * request.leases().size() + 32;
       case AlarmReport report -> SMALL_MESSAGE_BYTES;
       case FitnessReport report -> SMALL_MESSAGE_BYTES;
-      case StuckReport report -> SMALL_MESSAGE_BYTES;
       case CompactionNeed need -> SMALL_MESSAGE_BYTES;
       case LeaseResponse response -> Long.BYTES * response.seconds().size() + 32;
       case ValueRequest request ->
@@ -193,11 +189,12 @@ public final class PeerEnvelopeCodec {
               .writeBoolean(report.noSpace())
               .writeBoolean(report.corrupt())
               .writeBoolean(report.disputed());
-      case FitnessReport report -> out.writeBoolean(report.fit());
-      case StuckReport(Set<MemberId> members) -> {
-        out.writeVarint(members.size());
-        members.stream().sorted().forEach(member -> out.writeLong(member.value()));
-      }
+      case FitnessReport report ->
+          report
+              .details()
+              .ifPresentOrElse(
+                  details -> FitnessCodec.write(out, details),
+                  () -> out.writeBoolean(report.fit()));
       case CompactionNeed need -> out.writeBoolean(need.asks()).writeVarint(need.revision());
       case LeaseResponse response -> {
         out.writeVarint(response.id()).writeVarint(response.seconds().size());
@@ -224,9 +221,7 @@ public final class PeerEnvelopeCodec {
       case ALARM_REPORT ->
           new AlarmReport(in.readBoolean(), in.readBoolean(), in.readBoolean(), in.readBoolean());
       case FITNESS_REPORT -> new FitnessReport(in.readBoolean());
-      case STUCK_REPORT ->
-          new StuckReport(
-              Set.copyOf(in.readList(Long.BYTES, list -> new MemberId(list.readLong()))));
+      case FITNESS_DETAILS -> new FitnessReport(FitnessCodec.read(in));
       case COMPACTION_NEED -> new CompactionNeed(in.readBoolean(), in.readNatural());
       case LEASE_REQUEST ->
           new LeaseRequest(

@@ -6,12 +6,10 @@ import io.conclave.base.Bytes;
 import io.conclave.keyspace.key.ValueName;
 import io.conclave.member.recovery.Holdings;
 import io.conclave.raft.core.LogPosition;
-import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.RaftMessage;
 import io.conclave.raft.core.SnapshotMeta;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 
 /** A message between members; the content of a {@link PeerEnvelope}. */
 public sealed interface PeerMessage {
@@ -159,16 +157,18 @@ public sealed interface PeerMessage {
   }
 
   /**
-   * Tells the leader whether the sender could replace it. Releases up to 1.2.0 cannot decode it, so
-   * it is sent only on {@link PeerStreams}.
+   * Tells a peer how well the sender works. Releases up to 1.2.0 cannot decode it, and 1.3.0 only
+   * without details, so it is sent only on {@link PeerStreams}.
    */
-  record FitnessReport(boolean fit) implements PeerMessage {}
+  record FitnessReport(boolean fit, Optional<Fitness> details) implements PeerMessage {
+    public FitnessReport(boolean fit) {
+      this(fit, Optional.empty());
+    }
 
-  /**
-   * The leader makes no progress with these members. Like {@link AlarmReport}, it is sent only on
-   * {@link PeerStreams}.
-   */
-  record StuckReport(Set<MemberId> members) implements PeerMessage {}
+    public FitnessReport(Fitness details) {
+      this(details.condition() == Fitness.Condition.FIT, Optional.of(details));
+    }
+  }
 
   /**
    * Asks for values that are damaged at the sender. Members send it only when all of them read

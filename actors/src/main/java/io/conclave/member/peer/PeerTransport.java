@@ -148,8 +148,7 @@ public final class PeerTransport implements PeerHandshakes.Effects {
   /** Artery logs a warning for each message that the receiver's release cannot decode. */
   private static boolean suitsArtery(PeerEnvelope envelope) {
     return !(envelope.message() instanceof PeerMessage.AlarmReport
-        || envelope.message() instanceof PeerMessage.FitnessReport
-        || envelope.message() instanceof PeerMessage.StuckReport);
+        || envelope.message() instanceof PeerMessage.FitnessReport);
   }
 
   @Override

@@ -301,6 +301,10 @@ public final class RaftCore {
     return member.canStore();
   }
 
+  public boolean diskHasSpace() {
+    return member.diskHasSpace;
+  }
+
   /** Whether this member leads and is handing over. */
   public boolean isTransferring() {
     return member.rules().isTransferring();

@@ -4,10 +4,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.member.peer.Fitness;
 import io.conclave.member.peer.PeerMessage.FitnessReport;
 import io.conclave.raft.core.MemberId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 final class FitnessExchangeTest {
@@ -18,19 +22,19 @@ final class FitnessExchangeTest {
       new FitnessExchange((to, report) -> sent.add(report.fit()), 10);
 
   @Test
-  void fitnessIsRepeatedAndWithdrawnOnce() {
-    for (int now = 0; now < 100; now++) {
-      exchange.tick(now >= 20 && now < 45, PEER, now);
+  void aLeaderWithoutDetailsGetsPlainReportsAndEachChangeAtOnce() {
+    for (int now = 0; now < 50; now++) {
+      tick(now >= 20 && now < 45, now);
     }
-    assertEquals(List.of(true, true, true, false), sent);
+    assertEquals(List.of(false, false, true, true, true, false), sent);
   }
 
   @Test
   void aReportExpiresAfterThreeIntervals() {
     exchange.received(PEER, new FitnessReport(true), 0);
-    exchange.tick(false, PEER, 29);
+    tick(false, 29);
     assertTrue(exchange.isFit(PEER));
-    exchange.tick(false, PEER, 30);
+    tick(false, 30);
     assertFalse(exchange.isFit(PEER));
   }
 
@@ -39,5 +43,21 @@ final class FitnessExchangeTest {
     exchange.received(PEER, new FitnessReport(true), 0);
     exchange.received(PEER, new FitnessReport(false), 1);
     assertFalse(exchange.isFit(PEER));
+  }
+
+  @Test
+  void aPlainReportDoesNotReplaceDetails() {
+    exchange.received(PEER, new FitnessReport(details(true)), 0);
+    exchange.received(PEER, new FitnessReport(true), 1);
+    assertEquals(Optional.of(details(true)), exchange.of(PEER));
+  }
+
+  private void tick(boolean isFit, long now) {
+    exchange.tick(details(isFit), List.of(), PEER, now);
+  }
+
+  private static Fitness details(boolean isFit) {
+    return new Fitness(
+        isFit ? Fitness.Condition.FIT : Fitness.Condition.SLOW, Map.of(), Set.of(), 0);
   }
 }

@@ -66,7 +66,14 @@ final class PeerEnvelopeCodecTest {
     messages.put("lease-response", new PeerMessage.LeaseResponse(300, List.of(60L, -1L), 9));
     messages.put("alarm-report", new PeerMessage.AlarmReport(false, true, false));
     messages.put("fitness-report", new PeerMessage.FitnessReport(true));
-    messages.put("stuck-report", new PeerMessage.StuckReport(Set.of(new MemberId(2))));
+    messages.put(
+        "fitness-details",
+        new PeerMessage.FitnessReport(
+            new Fitness(
+                Fitness.Condition.FULL,
+                Map.of(new MemberId(2), new Fitness.Link(Fitness.Quality.SILENT, "e", 5)),
+                Set.of(new MemberId(2)),
+                7)));
     messages.put("compaction-need", new PeerMessage.CompactionNeed(true, 300));
     messages.put(
         "value-request",

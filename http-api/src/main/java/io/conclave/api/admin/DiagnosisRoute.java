@@ -1,6 +1,7 @@
 package io.conclave.api.admin;
 
 import com.fasterxml.jackson.core.JsonGenerator;
+import io.conclave.api.LocalReports;
 import io.conclave.api.MemberGateways;
 import io.conclave.auth.AnonymousAccess;
 import io.conclave.auth.AuthState;
@@ -14,6 +15,7 @@ import io.conclave.diagnosis.ClusterClients;
 import io.conclave.diagnosis.Diagnosis;
 import io.conclave.diagnosis.DiskState;
 import io.conclave.diagnosis.FullPrefixes;
+import io.conclave.diagnosis.Margin;
 import io.conclave.diagnosis.MemberReport;
 import io.conclave.diagnosis.SpareDisks;
 import io.conclave.keyspace.command.Lookup;
@@ -21,9 +23,8 @@ import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.MemberView;
-import io.conclave.metrics.LinkState;
+import io.conclave.member.peer.Fitness;
 import io.conclave.metrics.Metrics;
-import io.conclave.metrics.PeerMetrics;
 import io.conclave.net.http.Responses;
 import io.conclave.raft.core.MemberId;
 import io.conclave.settings.v3.V3Settings;
@@ -33,10 +34,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Function;
 import org.apache.pekko.http.javadsl.model.HttpHeader;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
@@ -59,28 +58,22 @@ public final class DiagnosisRoute {
   private final MemberGateways gateways;
   private final StatusBoard statuses;
   private final V3Settings settings;
-  private final PeerMetrics peers;
 
   private final Document forAnybody = new Document(false);
   private final Document forRoot = new Document(true);
 
-  public DiagnosisRoute(
-      MemberGateways gateways, StatusBoard statuses, V3Settings settings, PeerMetrics peers) {
-    this.peers = peers;
+  public DiagnosisRoute(MemberGateways gateways, StatusBoard statuses, V3Settings settings) {
     this.settings = settings;
     this.gateways = gateways;
     this.statuses = statuses;
   }
 
-  /** Exports the judgement of the disks, so that alerts agree with the diagnosis. */
+  /** Exports the judgement of the disks and voters, so that alerts agree with the diagnosis. */
   public void registerMetrics(Metrics metrics) {
     metrics.diskSlow.read(() -> ownDisk().isSlowOrHung() ? 1 : 0);
     metrics.diskHung.read(() -> ownDisk() == DiskState.HUNG ? 1 : 0);
-    metrics.spareDisks.read(
-        () -> {
-          KeySpace tree = gateways.published().tree().get();
-          return new SpareDisks(reports(tree, statuses::of, Optional.empty())).count();
-        });
+    metrics.spareDisks.read(() -> new SpareDisks(LocalReports.of(gateways)).count());
+    metrics.spareVoters.read(() -> Margin.mayFail(LocalReports.of(gateways)));
   }
 
   private DiskState ownDisk() {
@@ -134,10 +127,10 @@ public final class DiagnosisRoute {
     boolean mayName =
         isForRoot || gateways.published().caughtUp().isDone() && !tree.auth().isEnabled();
     List<MemberReport> reports =
-        reports(
+        LocalReports.of(
+            gateways,
             tree,
-            id -> statusWithClients(id).map(known -> mayName ? known : known.anonymous()),
-            anonymousAccess);
+            id -> statusWithClients(id).map(known -> mayName ? known : known.anonymous()));
     long now = gateways.published().now().get().at(System.nanoTime()).clusterTime();
     List<String> prefixFindings = FullPrefixes.findings(tree, now, mayName);
     Diagnosis diagnosis = Diagnosis.of(reports).with(List.of(), prefixFindings);
@@ -179,65 +172,12 @@ public final class DiagnosisRoute {
         : statuses.of(member);
   }
 
-  private List<MemberReport> reports(
-      KeySpace tree,
-      Function<MemberId, Optional<KnownStatus>> statusOf,
-      Optional<String> anonymousAccess) {
-    return tree.members().stream()
-        .map(
-            one ->
-                report(
-                    one,
-                    tree.membership().isLearner(one.id()),
-                    statusOf.apply(one.id()),
-                    anonymousAccess))
-        .toList();
-  }
-
-  private MemberReport report(
-      ClusterMember member,
-      boolean isLearner,
-      Optional<KnownStatus> status,
-      Optional<String> anonymousAccess) {
-    boolean isSelf = member.id().equals(self());
-    boolean isReachable = gateways.published().reachable().get().contains(member.id());
-    return new MemberReport(
-        member.id().toString(),
-        isSelf ? gateways.name() : member.name(),
-        isLearner,
-        isSelf || isReachable,
-        status,
-        status.filter(KnownStatus::isCurrent).isPresent()
-            ? Optional.empty()
-            : Optional.of(statuses.gap(member.id())),
-        MemberReport.Contact.NONE,
-        anonymousAccess,
-        gateways.published().stuck().get().contains(member.id()),
-        isSelf ? links() : Map.of());
-  }
-
-  private Map<String, MemberReport.Link> links() {
-    Map<String, MemberReport.Link> links = new TreeMap<>();
-    for (ClusterMember peer : gateways.published().tree().get().members()) {
-      if (!peer.id().equals(self())) {
-        LinkState link = peers.linkTo(peer.id().toString());
-        links.put(
-            peer.id().toString(),
-            new MemberReport.Link(
-                gateways.published().silent().get().contains(peer.id()),
-                link.error(),
-                link.roundTripMicros()));
-      }
-    }
-    return links;
-  }
-
-  private static void writeLinks(JsonGenerator json, Map<String, MemberReport.Link> links)
+  private static void writeLinks(JsonGenerator json, Map<String, Fitness.Link> links)
       throws IOException {
     json.writeObjectFieldStart("links");
     for (var link : links.entrySet()) {
       json.writeObjectFieldStart(link.getKey());
-      json.writeBooleanField("isSilent", link.getValue().isSilent());
+      json.writeStringField("quality", link.getValue().quality().text());
       json.writeStringField("error", link.getValue().error());
       json.writeNumberField("roundTripMicros", link.getValue().roundTripMicros());
       json.writeEndObject();
@@ -256,6 +196,9 @@ public final class DiagnosisRoute {
     }
     if (member.isStuck()) {
       json.writeBooleanField("isStuck", true);
+    }
+    if (Margin.impaired(all).contains(member)) {
+      json.writeBooleanField("isImpaired", true);
     }
     if (!member.links().isEmpty()) {
       writeLinks(json, member.links());

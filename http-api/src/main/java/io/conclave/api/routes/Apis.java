@@ -172,8 +172,7 @@ public final class Apis {
     this.servesV2 = settings.access().v2();
     this.servesUi = settings.ui();
     statuses.readClientsFrom(() -> ClientFindings.summarize(clients.report()));
-    this.diagnosis =
-        new DiagnosisRoute(gateways, statuses, settings.v3Api(), Metrics.of(system).peers);
+    this.diagnosis = new DiagnosisRoute(gateways, statuses, settings.v3Api());
     diagnosis.registerMetrics(metrics);
     ReplyHeader header = new ReplyHeader(gateways);
     var executor = system.executionContext();

@@ -100,20 +100,15 @@ public final class TestServer implements AutoCloseable {
             (tree, position) -> {
               throw new IOException("not in this test");
             },
-            (tree, position) -> snapshots.open(tree, position));
-    var settings = HttpSettings.from(config);
-    apis =
-        new Apis(
-            kit.system(),
-            settings,
-            gateways,
+            (tree, position) -> snapshots.open(tree, position),
             new StatusBoard(
                 published,
                 new StatusSampler(
                     published, Metrics.of(kit.system()), "test", VersionPolicy.DEFAULT, Set.of()),
                 false,
-                nanoTime),
-            nanoTime);
+                nanoTime));
+    var settings = HttpSettings.from(config);
+    apis = new Apis(kit.system(), settings, gateways, gateways.statuses(), nanoTime);
     var handlers = new RootHandlers(kit.system(), settings, gateways, apis);
     client = start(settings, clientPort, handlers.clients(), apis.grpc(), apis.tracking());
     monitoring =

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import io.conclave.member.peer.Boot;
 import io.conclave.member.peer.PeerEnvelope;
 import io.conclave.member.peer.PeerLane;
+import io.conclave.member.peer.PeerMessage;
 import io.conclave.member.peer.PeerStreams;
 import io.conclave.metrics.PeerMetrics.Traffic;
 import io.conclave.net.transport.EventLoops;
@@ -18,7 +19,8 @@ import org.apache.pekko.actor.typed.ActorRef;
 /**
  * Carries Raft messages over two Netty connections to each member: one for urgent messages, and one
  * for messages that may be large. A message goes straight from the thread that produces it to the
- * kernel, and at the receiver from the kernel to the thread that handles it.
+ * kernel, and at the receiver from the kernel to the thread that handles it. Between different
+ * hosts, a third connection tests whether packets of the full size arrive.
  *
  * <p>The connecting side must name the receiver's current boot, which a non-member cannot know.
  */
@@ -54,14 +56,20 @@ public final class MessageStreams implements PeerStreams, PeerPort.Messages {
   private final PeerRoutes routes;
   private final Optional<PeerTls> tls;
   private final Optional<InetSocketAddress> from;
-  private final Map<String, Pair> peers = new ConcurrentHashMap<>();
+  private final Map<String, Peer> peers = new ConcurrentHashMap<>();
   private final Map<PeerLane, ActorRef<PeerEnvelope>> receivers = new ConcurrentHashMap<>();
   private volatile Boot ownBoot = Boot.NONE;
 
-  private record Pair(Boot boot, Traffic traffic, OutgoingStream urgent, OutgoingStream large) {
+  private record Peer(
+      Boot boot,
+      Traffic traffic,
+      OutgoingStream urgent,
+      OutgoingStream large,
+      OutgoingStream probe) {
     private void end() {
       urgent.end();
       large.end();
+      probe.end();
     }
   }
 
@@ -101,8 +109,8 @@ public final class MessageStreams implements PeerStreams, PeerPort.Messages {
   @Override
   public Optional<Traffic> trafficOf(Boot sender) {
     return peers.values().stream()
-        .filter(pair -> pair.boot.equals(sender))
-        .map(Pair::traffic)
+        .filter(peer -> peer.boot.equals(sender))
+        .map(Peer::traffic)
         .findAny();
   }
 
@@ -128,18 +136,24 @@ public final class MessageStreams implements PeerStreams, PeerPort.Messages {
         });
   }
 
-  private Pair open(String address, Boot boot, Traffic traffic) {
+  private Peer open(String address, Boot boot, Traffic traffic) {
     var target = new OutgoingStream.Target(routes.to(address), routes, boot, tls, from, traffic);
-    return new Pair(
+    return new Peer(
         boot,
         traffic,
-        new OutgoingStream(target, urgentLoop, () -> {}),
-        new OutgoingStream(target, largeLoop, traffic.link()::delivered));
+        new OutgoingStream(target, urgentLoop, OutgoingStream.Purpose.URGENT),
+        new OutgoingStream(target, largeLoop, OutgoingStream.Purpose.LARGE),
+        new OutgoingStream(target, largeLoop, OutgoingStream.Purpose.PROBE));
   }
 
   @Override
   public boolean send(String address, PeerLane lane, PeerEnvelope envelope) {
-    Pair to = peers.get(address);
+    Peer to = peers.get(address);
+    if (to != null
+        && envelope.message() instanceof PeerMessage.FitnessReport
+        && to.urgent.leavesHost()) {
+      to.probe.probe(); // These reports go to each peer once a second.
+    }
     return to != null && (lane == PeerLane.MEMBER ? to.urgent : to.large).send(lane, envelope);
   }
 }

@@ -9,6 +9,7 @@ import io.conclave.member.peer.PeerEnvelopeCodec;
 import io.conclave.member.peer.PeerLane;
 import io.conclave.metrics.PeerMetrics.Traffic;
 import io.conclave.net.transport.EventLoops;
+import io.conclave.net.transport.SocketFacts;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -57,13 +58,13 @@ final class OutgoingStream {
   private static final long ACK_TIMEOUT_NANOS = 5_000_000_000L;
 
   /** Minimum time between two measurements of the round trip. */
-  private static final long PING_INTERVAL_NANOS = 1_000_000_000L;
+  private static final long PING_INTERVAL_NANOS = 900_000_000L;
 
   /** The first messages on a connection are small, and pass where large packets get lost. */
   private static final long PROVEN_AFTER_NANOS = 3_000_000_000L;
 
   private final Target target;
-  private final Runnable delivered;
+  private final Purpose purpose;
   private final EventLoop loop;
   private final AtomicLong nextAttemptNanos = new AtomicLong(System.nanoTime());
   private volatile Optional<Connection> connection = Optional.empty();
@@ -84,9 +85,18 @@ final class OutgoingStream {
       Optional<InetSocketAddress> from,
       Traffic traffic) {}
 
-  /** Creates a stream that calls {@code delivered} about once a second while its data arrives. */
-  OutgoingStream(Target target, EventLoop loop, Runnable delivered) {
-    this.delivered = delivered;
+  /** What a stream carries, and so what it shows about the link. */
+  enum Purpose {
+    /** Small messages. Its pings measure the round trip. */
+    URGENT,
+    /** Entries and snapshots. Its acknowledgements show that a transfer moves. */
+    LARGE,
+    /** Only pings that fill a packet. Where these get lost, they hold up no message. */
+    PROBE
+  }
+
+  OutgoingStream(Target target, EventLoop loop, Purpose purpose) {
+    this.purpose = purpose;
     this.target = target;
     this.loop = loop;
   }
@@ -97,12 +107,26 @@ final class OutgoingStream {
     if (to.isPresent()) {
       return to.get().send(lane, envelope);
     }
+    connectIfDue();
+    return false;
+  }
+
+  /** Sends a ping if one is due, and no message. */
+  void probe() {
+    connection.ifPresentOrElse(Connection::probe, this::connectIfDue);
+  }
+
+  /** Whether this stream is connected to another host. */
+  boolean leavesHost() {
+    return connection.filter(open -> open.leavesHost).isPresent();
+  }
+
+  private void connectIfDue() {
     long due = nextAttemptNanos.get();
     long now = System.nanoTime();
     if (now - due >= 0 && nextAttemptNanos.compareAndSet(due, now + RETRY_AFTER_REFUSAL_NANOS)) {
       Thread.ofVirtual().name("peer-stream").start(this::connect); // DNS may take seconds
     }
-    return false;
   }
 
   /** Closes the stream permanently. */
@@ -182,17 +206,32 @@ final class OutgoingStream {
     /** A stream begins with a message, whose lane shows what the stream is for. */
     private boolean hasSentMessage;
 
+    private boolean leavesHost;
+    private int pingPaddingBytes;
+    private long retransmissions;
+
     Connection(Channel channel) {
       this.channel = channel;
     }
 
-    boolean send(PeerLane lane, PeerEnvelope envelope) {
+    /** Starts the wait for an acknowledgement, and returns whether the connection takes frames. */
+    private boolean beginSend() {
       long now = System.nanoTime() | 1;
       if (!unacknowledgedSinceNanos.compareAndSet(0, now)
           && now - unacknowledgedSinceNanos.get() > ACK_TIMEOUT_NANOS) {
         timeOut();
       }
-      if (!accepted || !channel.isActive()) {
+      return accepted && channel.isActive();
+    }
+
+    void probe() {
+      if (beginSend()) {
+        writeSoon();
+      }
+    }
+
+    boolean send(PeerLane lane, PeerEnvelope envelope) {
+      if (!beginSend()) {
         return false;
       }
       if (channel.isWritable()) {
@@ -237,14 +276,20 @@ final class OutgoingStream {
     /** A ping precedes other frames, so it needs neither a timer nor a packet of its own. */
     private void pingIfDue() {
       long now = System.nanoTime();
-      if (hasSentMessage
+      if ((hasSentMessage || purpose == Purpose.PROBE)
           && !awaitsPong
           && now - pingNanos >= PING_INTERVAL_NANOS
           && channel.isActive()) {
         awaitsPong = true;
         pingNanos = now;
-        ByteBuf ping = channel.alloc().directBuffer(Integer.BYTES + 1);
-        channel.write(ping.writeInt(1).writeByte(MessageStreams.PING), channel.voidPromise());
+        ByteBuf ping = channel.alloc().directBuffer(Integer.BYTES + 1 + pingPaddingBytes);
+        ping.writeInt(1 + pingPaddingBytes)
+            .writeByte(MessageStreams.PING)
+            .writeZero(pingPaddingBytes);
+        channel.write(ping, channel.voidPromise());
+        if (purpose == Purpose.PROBE) {
+          target.traffic().link().probeBegan();
+        }
       }
     }
 
@@ -259,6 +304,11 @@ final class OutgoingStream {
 
     @Override
     public void channelActive(ChannelHandlerContext context) {
+      leavesHost = SocketFacts.leavesHost(channel);
+      if (purpose == Purpose.PROBE) {
+        pingPaddingBytes = SocketFacts.packetBytes(channel);
+        target.traffic().link().probeBegan(); // A handshake of TLS has large packets too.
+      }
       connection = Optional.of(this);
       if (ended) {
         end();
@@ -283,16 +333,14 @@ final class OutgoingStream {
     public void channelRead(ChannelHandlerContext context, Object message) {
       ByteBuf response = (ByteBuf) message;
       unacknowledgedSinceNanos.set(0);
-      if (System.nanoTime() - openedNanos > PROVEN_AFTER_NANOS) {
-        delivered.run();
+      if (purpose == Purpose.LARGE && System.nanoTime() - openedNanos > PROVEN_AFTER_NANOS) {
+        target.traffic().link().delivered();
       }
       accepted |=
           response.isReadable() && response.getByte(response.readerIndex()) == MessageStreams.ACK;
       if (awaitsPong && response.bytesBefore(MessageStreams.PONG) >= 0) {
         awaitsPong = false;
-        long nanos = System.nanoTime() - pingNanos;
-        target.traffic().roundTripSeconds().accept(nanos / 1e9);
-        target.traffic().link().measured(nanos);
+        recordPong(System.nanoTime() - pingNanos);
       }
       response.release();
       if (!accepted) {
@@ -300,8 +348,22 @@ final class OutgoingStream {
       }
     }
 
+    private void recordPong(long nanos) {
+      target.traffic().roundTripSeconds().accept(nanos / 1e9);
+      if (purpose == Purpose.URGENT) {
+        target.traffic().link().measured(nanos);
+      } else if (purpose == Purpose.PROBE) {
+        long before = retransmissions;
+        retransmissions = SocketFacts.retransmissions(channel);
+        target.traffic().link().probeEnded(retransmissions > before);
+      }
+    }
+
     @Override
     public void channelInactive(ChannelHandlerContext context) {
+      if (purpose == Purpose.PROBE && !accepted && !timedOut && !ended) {
+        target.traffic().link().probeEnded(false); // A refusal says nothing about packets.
+      }
       tryAgainIn(accepted || timedOut ? RETRY_NANOS : RETRY_AFTER_REFUSAL_NANOS);
       connection = Optional.empty();
       write(); // the writes fail, which releases the buffers

@@ -7,11 +7,13 @@ import io.conclave.keyspace.CompactionPolicy;
 import io.conclave.keyspace.Proposer;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.loop.Clocks;
+import io.conclave.member.loop.FitnessTable;
 import io.conclave.member.loop.MemberIdentity;
 import io.conclave.member.loop.MemberLoop;
 import io.conclave.member.loop.MemberPort;
 import io.conclave.member.loop.Request;
 import io.conclave.member.peer.Boot;
+import io.conclave.member.peer.Fitness;
 import io.conclave.member.peer.Origin;
 import io.conclave.member.peer.PeerDirectory;
 import io.conclave.member.peer.PeerEnvelope;
@@ -420,6 +422,28 @@ final class SimMember implements MemberPort {
   @Override
   public void peerAlarms(Map<MemberId, AlarmReport> reports) {
     knownAlarms = reports;
+  }
+
+  @Override
+  public Optional<Fitness.Link> linkTo(MemberId peer) {
+    return peers
+        .addressOf(peer)
+        .flatMap(
+            to ->
+                cluster.network.observe(
+                    host.address(), to, 5 * cluster.plan.pace().greetingMicros()));
+  }
+
+  @Override
+  public long deliveriesTo(MemberId peer) {
+    return peers
+        .addressOf(peer)
+        .map(to -> cluster.network.deliveries(host.address(), to))
+        .orElse(0L);
+  }
+
+  FitnessTable fitness() {
+    return loop.fitness();
   }
 
   Map<MemberId, AlarmReport> knownAlarms() {

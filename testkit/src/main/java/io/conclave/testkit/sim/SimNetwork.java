@@ -2,12 +2,14 @@ package io.conclave.testkit.sim;
 
 import io.conclave.base.Bytes;
 import io.conclave.member.peer.Boot;
+import io.conclave.member.peer.Fitness;
 import io.conclave.member.peer.PeerEnvelope;
 import io.conclave.member.peer.PeerEnvelopeCodec;
 import io.conclave.member.peer.PeerLane;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.random.RandomGenerator;
 
@@ -70,6 +72,13 @@ final class SimNetwork {
   private final Tally tally;
   private final Map<String, Receiver> receivers = new HashMap<>();
   private final Set<Link> cut = new HashSet<>();
+
+  /** The links that pass heartbeats but no entries, each with the time at which that began. */
+  private final Map<Link, Long> narrow = new HashMap<>();
+
+  private final Map<Link, Long> distanceMicros = new HashMap<>();
+  private final Map<Link, Long> lastDeliveries = new HashMap<>();
+  private final Map<Link, Long> largeDeliveries = new HashMap<>();
   private final Map<Stream, Long> arrivals = new HashMap<>();
   private final Map<Stream, Long> busyUntil = new HashMap<>();
   private final Map<String, Long> slowReceivers = new HashMap<>();
@@ -79,6 +88,9 @@ final class SimNetwork {
   double dropRate;
   long delayMicrosMax = 1000;
   boolean reorders;
+
+  /** Whether probes show a narrow link to its sender. They do not behind a proxy. */
+  boolean showsNarrowLinks = true;
 
   /**
    * @param laneBytesMax maximum size of the entries that a leader may have in flight to one
@@ -106,6 +118,50 @@ final class SimNetwork {
 
   void healAll() {
     cut.clear();
+    narrow.clear();
+    distanceMicros.clear();
+  }
+
+  /** Makes a link drop all messages of the connection for entries. */
+  void narrow(String from, String to) {
+    narrow.putIfAbsent(new Link(from, to), clock.nowMicros());
+  }
+
+  /** Adds a constant delay to all messages of a link. */
+  void lengthen(String from, String to, long micros) {
+    distanceMicros.put(new Link(from, to), micros);
+  }
+
+  /** Returns what a member measures on a link. A fault shows after {@code noticeMicros}. */
+  Optional<Fitness.Link> observe(String from, String to, long noticeMicros) {
+    Link out = new Link(from, to);
+    Link back = new Link(to, from);
+    if (!lastDeliveries.containsKey(back)) {
+      return Optional.empty();
+    }
+    long noticed = clock.nowMicros() - noticeMicros;
+    Fitness.Quality quality = Fitness.Quality.SOUND;
+    if (lastDeliveries.get(back) < noticed) {
+      quality = Fitness.Quality.SILENT;
+    } else if (showsNarrowLinks && narrow.getOrDefault(out, Long.MAX_VALUE) < noticed) {
+      quality = Fitness.Quality.DROPS_LARGE_PACKETS;
+    }
+    return Optional.of(
+        new Fitness.Link(quality, "", delayMicrosMax + distance(out) + distance(back)));
+  }
+
+  /** Returns a count that grows while the connection for entries moves. */
+  long deliveries(String from, String to) {
+    Link link = new Link(from, to);
+    boolean transmits =
+        !narrow.containsKey(link)
+            && !cut.contains(link)
+            && busyUntil.getOrDefault(new Stream(from, to, true), 0L) > clock.nowMicros();
+    return largeDeliveries.merge(link, transmits ? 1L : 0L, Long::sum);
+  }
+
+  private long distance(Link link) {
+    return distanceMicros.getOrDefault(link, 0L);
   }
 
   /** Large messages to {@code receiver} queue behind each other at this speed. */
@@ -135,7 +191,8 @@ final class SimNetwork {
       return;
     }
     Stream stream = new Stream(from, to, channel.isLarge());
-    long delay = delay(channel) + transmission(stream, bytes.length());
+    long delay =
+        delay(channel) + distance(new Link(from, to)) + transmission(stream, bytes.length());
     if (!reorders) {
       delay = behindOthers(stream, delay);
     }
@@ -200,9 +257,14 @@ final class SimNetwork {
 
   private void deliver(String from, String to, Channel channel, Bytes bytes) {
     Receiver receiver = receivers.get(to);
-    if (receiver == null || cut.contains(new Link(from, to))) {
+    Link link = new Link(from, to);
+    if (receiver == null || cut.contains(link) || (channel.isLarge() && narrow.containsKey(link))) {
       tally.count(CountedEvent.MESSAGE_DROPPED);
       return;
+    }
+    lastDeliveries.put(link, clock.nowMicros());
+    if (channel.isLarge()) {
+      largeDeliveries.merge(link, 1L, Long::sum);
     }
     receiver.arrive(channel, bytes);
   }

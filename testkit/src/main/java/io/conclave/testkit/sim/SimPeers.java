@@ -16,6 +16,9 @@ import io.conclave.raft.core.RaftMessage;
 import io.conclave.testkit.sim.SimNetwork.Channel;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
 import java.util.function.BiConsumer;
 
 /**
@@ -28,6 +31,7 @@ final class SimPeers implements PeerHandshakes.Effects {
   private final PeerDirectory directory;
   private final SimMember member;
   private final SnapshotTransfer snapshots;
+  private final Map<MemberId, String> addresses = new HashMap<>();
 
   SimPeers(SimHost host, ProcessScheduler life, PeerDirectory directory, SimMember member) {
     this.host = host;
@@ -91,6 +95,7 @@ final class SimPeers implements PeerHandshakes.Effects {
   @Override
   public BiConsumer<PeerLane, PeerEnvelope> connect(MemberId peer, Boot boot, String address) {
     host.count(CountedEvent.MEETING);
+    addresses.put(peer, address);
     SafetyChecker.check(
         host.disk().pins().of(peer).filter(pin -> pin.boot().equals(boot)).isPresent(),
         "%s accepts a boot of %s that it has not saved",
@@ -132,5 +137,10 @@ final class SimPeers implements PeerHandshakes.Effects {
   @Override
   public void exit(IdentityRefusal why, String message) {
     life.after(0, () -> host.refused(why, message));
+  }
+
+  /** Returns the address of a peer that this boot has met. */
+  Optional<String> addressOf(MemberId peer) {
+    return Optional.ofNullable(addresses.get(peer));
   }
 }

@@ -15,6 +15,7 @@ import io.conclave.diagnosis.AccessWarning;
 import io.conclave.diagnosis.Diagnosis;
 import io.conclave.diagnosis.MemberReport;
 import io.conclave.diagnosis.MemberReport.Contact;
+import io.conclave.member.peer.Fitness;
 import io.conclave.member.recovery.Wait;
 import io.conclave.raft.core.MemberId;
 import java.io.IOException;
@@ -234,11 +235,11 @@ final class Reports {
         own.contact(),
         anonymousAccess,
         entries.stream().anyMatch(one -> one.at("isStuck").isTrue()),
-        links(entries));
+        links(responded ? own.about(own.id()).toList() : entries));
   }
 
-  private static Map<String, MemberReport.Link> links(List<Json> entries) {
-    Map<String, MemberReport.Link> links = new HashMap<>();
+  private static Map<String, Fitness.Link> links(List<Json> entries) {
+    Map<String, Fitness.Link> links = new HashMap<>();
     for (Json entry : entries) {
       entry
           .at("links")
@@ -247,8 +248,8 @@ final class Reports {
               (peer, link) ->
                   links.put(
                       peer,
-                      new MemberReport.Link(
-                          link.at("isSilent").isTrue(),
+                      new Fitness.Link(
+                          Fitness.Quality.of(link.at("quality").text()),
                           link.at("error").text(),
                           link.at("roundTripMicros").number())));
     }

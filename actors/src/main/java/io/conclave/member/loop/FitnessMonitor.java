@@ -1,0 +1,110 @@
+package io.conclave.member.loop;
+
+import io.conclave.member.peer.Fitness;
+import io.conclave.member.peer.Fitness.Condition;
+import io.conclave.raft.core.MemberId;
+import io.conclave.raft.core.RaftCore;
+import io.conclave.raft.core.Role;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+
+/** Judges this member and its peers at each tick, and keeps the {@link FitnessTable}. */
+final class FitnessMonitor {
+  /** A peer is stuck after this many election timeouts, and at least as many report intervals. */
+  private static final int PATIENCE = 5;
+
+  private final RaftCore core;
+  private final MemberPort port;
+  private final DelayWindows delays;
+  private final FitnessExchange exchange;
+  private final StuckPeers stuckPeers;
+  private final long periodTicks;
+  private FitnessTable table = FitnessTable.EMPTY;
+  private long appliedIndex;
+  private long ticksBehind;
+  private long awaitedCommit;
+  private long ticksAwaited;
+  private boolean isLagging;
+
+  FitnessMonitor(
+      MemberLoop.Settings settings,
+      RaftCore core,
+      MemberPort port,
+      DelayWindows delays,
+      FitnessExchange exchange) {
+    this.core = core;
+    this.port = port;
+    this.delays = delays;
+    this.exchange = exchange;
+    this.periodTicks =
+        Math.max(
+            settings.core().timing().electionTicks(),
+            settings.intervals().greeting() / settings.intervals().tick());
+    this.stuckPeers = new StuckPeers(PATIENCE * periodTicks);
+  }
+
+  void tick(boolean isReady, long now) {
+    Set<MemberId> members = core.membership().members().keySet();
+    Map<MemberId, Fitness> reports = new HashMap<>();
+    Map<MemberId, Fitness.Link> links = new HashMap<>();
+    for (MemberId member : members) {
+      if (!member.equals(core.self())) {
+        exchange.of(member).ifPresent(report -> reports.put(member, report));
+        port.linkTo(member).ifPresent(link -> links.put(member, link));
+      }
+    }
+    // A member whose disk takes nothing still receives data.
+    Set<MemberId> stuck =
+        stuckPeers.tick(
+            core.peers(),
+            core.lastPosition().index(),
+            peer -> table.conditionOf(peer).canStore() ? port.deliveriesTo(peer) : 0);
+    var own = new Fitness(condition(isReady), links, stuck, core.commitIndex());
+    reports.put(core.self(), own);
+    exchange.tick(own, members, core.leader(), now);
+    Fitness leader = reports.getOrDefault(core.leader(), own);
+    countTicksBehind(leader);
+    table = new FitnessTable(reports, leader.stuck(), ticksBehind > periodTicks);
+  }
+
+  /**
+   * A member with a hung disk is stuck, but for a while it still applies what the others commit.
+   */
+  private void countTicksBehind(Fitness leader) {
+    boolean isBehind =
+        leader.stuck().contains(core.self())
+            && appliedIndex == core.appliedIndex()
+            && (core.canStore() || appliedIndex < leader.commitIndex());
+    appliedIndex = core.appliedIndex();
+    ticksBehind = isBehind ? ticksBehind + 1 : 0;
+    if (appliedIndex >= awaitedCommit || core.leader().isNone()) {
+      awaitedCommit = leader.commitIndex();
+      isLagging &= ticksAwaited > periodTicks;
+      ticksAwaited = 0;
+    } else {
+      isLagging |= ++ticksAwaited > PATIENCE * periodTicks;
+    }
+  }
+
+  private Condition condition(boolean isReady) {
+    if (!core.canStore()) {
+      return core.diskHasSpace() ? Condition.HUNG : Condition.FULL;
+    }
+    if (!isReady) {
+      return Condition.UNREADY;
+    }
+    if (isLagging && core.role() != Role.LEADER) {
+      return Condition.LAGGING;
+    }
+    if (delays.isSlow()) {
+      return delays.isStarved() ? Condition.STARVED : Condition.SLOW;
+    }
+
+    return delays.isPunctual() ? Condition.FIT : Condition.USABLE;
+  }
+
+  FitnessTable table() {
+    return table;
+  }
+}

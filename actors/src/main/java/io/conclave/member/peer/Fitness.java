@@ -1,0 +1,89 @@
+package io.conclave.member.peer;
+
+import io.conclave.raft.core.MemberId;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * What one member knows about its ability to take part in commits.
+ *
+ * @param links its links to the peers that it has met or has waited for long enough
+ * @param stuck if it leads, the members with which it makes no progress
+ */
+public record Fitness(
+    Condition condition, Map<MemberId, Link> links, Set<MemberId> stuck, long commitIndex) {
+  /** The state of a member itself. The ordinals are sent to peers. */
+  public enum Condition {
+    /** It has had hardly any delay for ten election timeouts. */
+    FIT,
+    USABLE,
+    SLOW,
+    /** It is slow, and was paused or busy for at least half of the time. */
+    STARVED,
+    /** It is starting, or its data differs from the majority's. */
+    UNREADY,
+    HUNG,
+    FULL,
+    /** It has not applied what the leader had committed five election timeouts ago. */
+    LAGGING;
+
+    public boolean canStore() {
+      return this != HUNG && this != FULL;
+    }
+  }
+
+  /** The state of a link. The ordinals are sent to peers. */
+  public enum Quality {
+    SOUND,
+    /** Messages arrive, but their packets often have to be repeated. */
+    LOSSY,
+    DROPS_LARGE_PACKETS,
+    /** The peer's messages arrive, but no connection to it can be opened. */
+    ONE_WAY,
+    SILENT;
+
+    public boolean isBroken() {
+      return this != SOUND && this != LOSSY;
+    }
+
+    /** Returns the name in JSON. */
+    public String text() {
+      return name().toLowerCase(Locale.ROOT);
+    }
+
+    /** Returns the quality with this name. One of a later release counts as sound. */
+    public static Quality of(String text) {
+      return Stream.of(values()).filter(one -> one.text().equals(text)).findAny().orElse(SOUND);
+    }
+  }
+
+  /**
+   * A member's view of its link to one peer.
+   *
+   * @param error why no connection can be opened, or ""
+   * @param roundTripMicros the recent average, or 0 if it is unknown
+   */
+  public record Link(Quality quality, String error, long roundTripMicros) {
+    public boolean isBroken() {
+      return quality.isBroken();
+    }
+  }
+
+  public Optional<Link> linkTo(MemberId peer) {
+    return Optional.ofNullable(links.get(peer));
+  }
+
+  /** Whether the two differ in more than the measurements that change all the time. */
+  public boolean isNewsAfter(Fitness earlier) {
+    return condition != earlier.condition
+        || !stuck.equals(earlier.stuck)
+        || links.entrySet().stream()
+            .anyMatch(
+                link ->
+                    link.getValue().quality()
+                        != earlier.linkTo(link.getKey()).map(Link::quality).orElse(Quality.SOUND));
+  }
+}
