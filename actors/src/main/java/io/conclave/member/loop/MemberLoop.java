@@ -563,6 +563,9 @@ public final class MemberLoop {
           .filter(each -> inForce.isLearner(each.id()) && !each.clientUrls().isEmpty())
           .map(ClusterMember::id)
           .forEach(each -> step(new Input.MemberPublished(each)));
+    } else if (core.lastPosition().term() == core.term()) {
+      // No heartbeat reports on the leader itself, but it has at least the first entry of this log.
+      recordDurableIndex(new PeerProgress(core.leader(), 1, true));
     }
   }
 

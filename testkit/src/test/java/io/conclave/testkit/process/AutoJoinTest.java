@@ -3,9 +3,13 @@ package io.conclave.testkit.process;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.base.Bytes;
+import io.conclave.member.peer.Pins;
 import io.conclave.member.recovery.Wait;
 import io.conclave.persistence.disk.DurableFiles;
 import io.conclave.repairs.ExpectsRepair;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -39,6 +43,7 @@ class AutoJoinTest {
       cluster.start(third, flags);
       cluster.awaitReady(cluster.members());
       Keys.of(third).set("acknowledged", "1");
+      cluster.awaitFact("the stored progress of its peers", () -> hasSharedLogWithAll(third));
 
       third.kill();
       Path old = Files.move(third.dataDirectory(), home.resolve("old"));
@@ -109,5 +114,18 @@ class AutoJoinTest {
         member.name() + " to vote",
         () -> ProcessCluster.ask(member, "/readyz/non_learner").equals("ok\n"));
     assertEquals(Optional.of("1"), Keys.of(member).firstAnswer("acknowledged"));
+  }
+
+  /** Until then, the member does not take a single peer's word for its removal. */
+  private static boolean hasSharedLogWithAll(MemberProcess member) {
+    try {
+      Bytes file = Bytes.adopt(Files.readAllBytes(member.dataDirectory().resolve("member/pins")));
+      return Pins.decode(file.slice(Integer.BYTES, file.length())).byMember().values().stream()
+              .filter(pin -> pin.now().index() > 0)
+              .count()
+          == 2;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 }
