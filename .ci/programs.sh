@@ -11,6 +11,8 @@ need \
   gpg gpg \
   gpg-agent gpg-agent \
   dnsmasq dnsmasq-base \
+  ip iproute2 \
+  nft nftables \
   faketime faketime \
   chromium chromium \
   npm npm \

@@ -58,6 +58,12 @@ public enum Program {
   BSD_AWK("original-awk", "", "--version", "", "Debian's original-awk"),
   DPKG_DEB("dpkg-deb", "", "--version", "", "dpkg-deb"),
   DNSMASQ("dnsmasq /usr/sbin/dnsmasq", "", "--version", "", "dnsmasq"),
+  NAMESPACES(
+      "unshare",
+      "",
+      "--net --mount nft list ruleset",
+      "",
+      "nftables, iproute2 and the right to create namespaces"),
   PATRONI("patroni", "", "--version", "", "Patroni with PostgreSQL"),
   NODE("node", "", "--version", "", "Node.js"),
   PYTHON_WITH_ETCD("/usr/bin/python3", "", "-c __import__('etcd')", "", "Debian's python3-etcd"),

@@ -20,6 +20,7 @@ import picocli.CommandLine.Parameters;
       ArchiveBench.class,
       CopyBench.class,
       EverydayBench.class,
+      FaultBench.class,
       KubernetesBench.class,
       PageBench.class,
       SnapshotBench.class,

@@ -33,7 +33,8 @@ import picocli.CommandLine.Parameters;
       "",
       "Each section saves its result in docs/performance.json, and rewrites the performance page,"
           + " the chart and the README. A section that fails keeps its old result. It needs Linux,"
-          + " etcd and etcdctl 3.4, openssl, 16 GB of memory, cc for 'slow-member', and minio"
+          + " etcd and etcdctl 3.4, openssl, 16 GB of memory, for 'slow-member' what"
+          + " 'conclave-bench faults' needs, and minio"
           + " for 'copy'.",
       ""
     })

@@ -42,7 +42,7 @@ enum Section {
     var writes = new WriteSections(servers, scale, origin);
     return switch (this) {
       case TRANSACTIONS -> writes.transactions();
-      case SLOW_MEMBER -> new SlowMemberSection(servers, scale).measure(origin);
+      case SLOW_MEMBER -> FaultBench.section(servers, scale, origin);
       case FIRST_SECONDS -> requests.firstSeconds();
       case KUBERNETES -> objects.writes();
       case LISTS -> objects.lists();

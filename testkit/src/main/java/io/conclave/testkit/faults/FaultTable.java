@@ -1,0 +1,105 @@
+package io.conclave.testkit.faults;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.conclave.testkit.process.LaunchCommand;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.IntStream;
+
+/**
+ * Runs rows of the table of faults against some servers, all at the same time.
+ *
+ * @param rows the names of the rows; none stands for all
+ * @param clusters how many clusters of each server share the rows
+ * @param checks whether the verdicts are tested, which etcd does not have
+ */
+public record FaultTable(List<String> rows, int members, int clusters, boolean checks) {
+  public FaultTable {
+    rows =
+        (rows.isEmpty() ? Row.ALL.stream() : rows.stream().distinct().map(Row::named))
+            .map(Row::name)
+            .toList();
+    if (members != 3 && members != 5) {
+      throw new IllegalArgumentException("the table needs 3 or 5 members");
+    }
+    if (clusters < 1) {
+      throw new IllegalArgumentException("the table needs at least one cluster");
+    }
+    clusters = Math.min(clusters, rows.size());
+  }
+
+  /** Returns the results of each server. The logs stay below {@code home}. */
+  public List<List<RowResult>> run(List<LaunchCommand> servers, Path home)
+      throws IOException, InterruptedException {
+    var json = new ObjectMapper();
+    Map<Path, Process> runs = new ConcurrentHashMap<>();
+    Runnable stopAll = () -> runs.values().forEach(Process::destroy);
+    Runtime.getRuntime().addShutdownHook(new Thread(stopAll));
+    try {
+      for (int server = 0; server < servers.size(); server++) {
+        for (int first = 0; first < clusters; first++) {
+          Path directory = Files.createDirectories(directory(home, server, first));
+          List<String> share =
+              IntStream.iterate(first, i -> i < rows.size(), i -> i + clusters)
+                  .mapToObj(rows::get)
+                  .toList();
+          json.writeValue(
+              directory.resolve(RowRun.Plan.FILE).toFile(),
+              new RowRun.Plan(servers.get(server), members, checks, share));
+          runs.put(directory, start(directory));
+        }
+      }
+      for (var run : runs.entrySet()) {
+        if (run.getValue().waitFor() != 0) {
+          throw new IOException(
+              "The table failed. It needs Linux, root, iproute2, nftables, dnsmasq and cc.\n"
+                  + Files.readString(run.getKey().resolve("log")));
+        }
+      }
+    } finally {
+      stopAll.run();
+    }
+    List<List<RowResult>> results = new ArrayList<>();
+    for (int server = 0; server < servers.size(); server++) {
+      results.add(new ArrayList<>());
+      for (int row = 0; row < rows.size(); row++) {
+        results
+            .getLast()
+            .add(
+                json.readValue(
+                    directory(home, server, row).resolve(rows.get(row) + ".json").toFile(),
+                    RowResult.class));
+      }
+    }
+    return results;
+  }
+
+  private Path directory(Path home, int server, int row) {
+    return home.toAbsolutePath().resolve("server" + server + "-cluster" + row % clusters);
+  }
+
+  private static Process start(Path directory) throws IOException {
+    List<String> command = new ArrayList<>(Network.ISOLATION);
+    command.addAll(
+        List.of(
+            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+            "-XX:TieredStopAtLevel=1",
+            "-XX:+UseSerialGC",
+            "-Xmx256m",
+            "-Dconclave.ignore-etcd-variables=true",
+            "-classpath",
+            System.getProperty("surefire.test.class.path", System.getProperty("java.class.path")),
+            RowRun.class.getName(),
+            directory.toString()));
+    var builder = new ProcessBuilder(command).redirectErrorStream(true);
+    builder
+        .environment()
+        .remove("JAVA_OPTS"); // A launcher must not inherit the heap of this client.
+    return builder.redirectOutput(directory.resolve("log").toFile()).start();
+  }
+}

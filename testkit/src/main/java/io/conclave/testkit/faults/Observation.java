@@ -1,0 +1,83 @@
+package io.conclave.testkit.faults;
+
+import io.conclave.testkit.wire.WireRequest;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** What clients get from a cluster, and what it says at the same time. */
+record Observation(List<Member> members, Statement doctor, Set<String> alerts) {
+  /** A probe. The metrics port follows etcd 3, and the client port etcd 2. */
+  enum Probe {
+    LIVE(Host.METRICS_PORT, "/livez"),
+    READY(Host.METRICS_PORT, "/readyz"),
+    HEALTH(Host.METRICS_PORT, "/health"),
+    READY_OF_V2(Host.CLIENT_PORT, "/readyz"),
+    HEALTH_OF_V2(Host.CLIENT_PORT, "/health");
+
+    private final int port;
+    private final String path;
+
+    Probe(int port, String path) {
+      this.port = port;
+      this.path = path;
+    }
+
+    private boolean passesAt(Host host) {
+      return HostedCluster.send(host.url(port), WireRequest.get(path))
+          .filter(response -> response.status() == 200)
+          .isPresent();
+    }
+  }
+
+  /** The observations at one member. */
+  record Member(
+      Host host,
+      boolean writes,
+      boolean reads,
+      boolean isWatchSilent,
+      Set<Probe> passed,
+      Statement page) {
+    boolean serves() {
+      return writes && reads;
+    }
+  }
+
+  static Observation of(HostedCluster cluster, Map<Host, Client> clients)
+      throws InterruptedException, ExecutionException {
+    try (ExecutorService threads = Executors.newCachedThreadPool()) {
+      Future<Statement> doctor = threads.submit(() -> Statement.ofDoctor(cluster));
+      Future<Set<String>> alerts = threads.submit(() -> Alerts.firing(cluster));
+      List<Future<Member>> pending = new ArrayList<>();
+      clients.forEach(
+          (host, client) -> pending.add(threads.submit(() -> at(host, client, threads))));
+      List<Member> members = new ArrayList<>();
+      for (Future<Member> member : pending) {
+        members.add(member.get());
+      }
+      return new Observation(members, doctor.get(), alerts.get());
+    }
+  }
+
+  private static Member at(Host host, Client client, ExecutorService threads)
+      throws InterruptedException, ExecutionException {
+    boolean isWatchSilent = client.isWatchSilent();
+    Future<Boolean> writes = threads.submit(() -> client.put());
+    Future<Boolean> reads = threads.submit(client::read);
+    Statement page = Statement.ofPage(host);
+    Set<Probe> passed =
+        Stream.of(Probe.values()).filter(probe -> probe.passesAt(host)).collect(Collectors.toSet());
+    return new Member(host, writes.get(), reads.get(), isWatchSilent, passed, page);
+  }
+
+  boolean commits() {
+    return members.stream().anyMatch(Member::writes);
+  }
+}

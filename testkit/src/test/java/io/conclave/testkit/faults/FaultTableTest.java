@@ -1,0 +1,62 @@
+package io.conclave.testkit.faults;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.conclave.programs.Needs;
+import io.conclave.programs.Program;
+import io.conclave.testkit.process.LaunchCommand;
+import io.conclave.testkit.process.ReleasedBuild;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
+
+/** The probes, doctor, the page and the alerts say what clients get. */
+@Isolated
+@Needs({Program.NAMESPACES, Program.DNSMASQ, Program.CC, Program.PROMTOOL})
+final class FaultTableTest {
+  private static final List<String> FEW = List.of("mtu-leader", "cut-followers", "slow-disk-all");
+
+  @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+  private Path home;
+
+  @Test
+  @Tag("campaign")
+  void verdictsAreTrueInThreeRows() throws Exception {
+    assertEquals(List.of(), untrue(new FaultTable(FEW, 3, 1, true), LaunchCommand.member()));
+  }
+
+  @Test
+  @Tag("nightly")
+  void verdictsAreTrueInAllRows() throws Exception {
+    assertEquals(List.of(), untrue(new FaultTable(List.of(), 3, 2, true), LaunchCommand.member()));
+  }
+
+  @Test
+  @Tag("nightly")
+  void verdictsAreTrueWithFiveMembers() throws Exception {
+    var rows =
+        List.of("no-fault", "isolated-minority", "cut-followers", "mtu-leader", "hung-disk-leader");
+    assertEquals(List.of(), untrue(new FaultTable(rows, 5, 1, true), LaunchCommand.member()));
+  }
+
+  @Test
+  @Tag("nightly")
+  void theCheckFindsTheFalseVerdictsOfThePreviousRelease() throws Exception {
+    var table = new FaultTable(List.of("mtu-leader", "cut-followers"), 3, 1, true);
+    assertEquals(
+        table.rows(),
+        untrue(table, LaunchCommand.member(ReleasedBuild.launcher(), List.of())).stream()
+            .map(RowResult::row)
+            .toList());
+  }
+
+  private List<RowResult> untrue(FaultTable table, LaunchCommand server) throws Exception {
+    List<List<RowResult>> results = table.run(List.of(server), home);
+    System.out.println(RowResult.markdown(results));
+    return results.getFirst().stream().filter(row -> !row.violations().isEmpty()).toList();
+  }
+}
