@@ -354,10 +354,9 @@ final class Leader extends RoleRules {
   @Override
   void flush() {
     boolean own = hasCommittedOwn();
-    boolean round = heartbeatDue || own && reads.hasWaiting();
-    boolean begins = round && !reads.isUnderWay();
+    boolean begins = heartbeatDue || own && reads.wantsRound();
     if (begins) {
-      reads.begin(own, member.log.commit());
+      reads.begin(own, member.log.commit(), nowMillis());
     }
     if (heartbeatDue) {
       heartbeatDue = false;
@@ -372,15 +371,15 @@ final class Leader extends RoleRules {
   }
 
   private void confirmRound() {
-    reads
-        .confirm(replication.majorityRound(reads.newest()))
-        .ifPresent(
-            round -> {
-              replication.confirmed(reads.newest());
-              round
-                  .requestNumbers()
-                  .forEach((from, last) -> sendReadIndex(from, last, round.index()));
-            });
+    for (ReadIndexQueue.Round round :
+        reads.confirm(replication.majorityRound(reads.newest()), nowMillis())) {
+      replication.confirmed(round.number());
+      round.requestNumbers().forEach((from, last) -> sendReadIndex(from, last, round.index()));
+    }
+  }
+
+  private long nowMillis() {
+    return member.time.now(member.log.lastStamp()).clusterTime();
   }
 
   private void sendReadIndex(MemberId from, long question, long index) {

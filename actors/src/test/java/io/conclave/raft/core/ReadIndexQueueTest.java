@@ -1,63 +1,59 @@
 package io.conclave.raft.core;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.conclave.raft.core.ReadIndexQueue.Confirmed;
+import io.conclave.raft.core.ReadIndexQueue.Round;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 final class ReadIndexQueueTest {
-  private static final MemberId ONE = new MemberId(1);
-  private static final MemberId TWO = new MemberId(2);
+  private static final MemberId A = new MemberId(1);
+  private static final MemberId B = new MemberId(2);
 
   private final ReadIndexQueue queue = new ReadIndexQueue();
 
   @Test
-  void theNewestQuestionsOfAllMembersShareARound() {
-    queue.add(ONE, 1);
-    queue.add(TWO, 5);
-    queue.add(ONE, 2);
-    queue.begin(true, 10);
-    assertEquals(
-        new Confirmed(Map.of(ONE, 2L, TWO, 5L), 10), queue.confirm(queue.newest()).orElseThrow());
-    assertFalse(queue.isUnderWay());
+  void aRoundConfirmsOnlyTheNewestRequestsThatPrecededIt() {
+    queue.add(A, 5);
+    queue.add(A, 4);
+    queue.add(B, 1);
+    queue.begin(true, 10, 0);
+    queue.add(A, 6);
+    queue.begin(true, 11, 0);
+    assertEquals(List.of(), queue.confirm(0, 0));
+    assertEquals(List.of(new Round(1, Map.of(A, 5L, B, 1L), 10, 0)), queue.confirm(1, 0));
+    assertEquals(List.of(), queue.confirm(1, 0));
+    assertEquals(List.of(new Round(2, Map.of(A, 6L), 11, 0)), queue.confirm(2, 0));
   }
 
   @Test
-  void whatComesDuringARoundWaitsForTheNext() {
-    queue.add(ONE, 1);
-    queue.begin(true, 10);
-    queue.add(ONE, 2);
-    assertEquals(Map.of(ONE, 1L), queue.confirm(1).orElseThrow().requestNumbers());
-    assertTrue(queue.hasWaiting());
-    queue.begin(true, 12);
-    assertTrue(queue.confirm(1).isEmpty());
-    assertEquals(new Confirmed(Map.of(ONE, 2L), 12), queue.confirm(2).orElseThrow());
-    assertFalse(queue.hasWaiting());
+  void aRoundWithoutReadsNeitherConfirmsNorDelaysThem() {
+    queue.add(A, 1);
+    queue.begin(false, 10, 0);
+    assertTrue(queue.wantsRound());
+    assertEquals(List.of(new Round(1, Map.of(), 10, 0)), queue.confirm(1, 0));
   }
 
   @Test
-  void aLateQuestionDoesNotReplaceANewerOne() {
-    queue.add(ONE, 2);
-    queue.add(ONE, 1);
-    queue.begin(true, 10);
-    assertEquals(Map.of(ONE, 2L), queue.confirm(1).orElseThrow().requestNumbers());
+  void readsWaitForEachOtherOnlyOnAQuickNetwork() {
+    for (int round = 1; round <= 9; round++) {
+      queue.add(A, round);
+      queue.begin(true, 10, 0);
+      queue.add(B, round);
+      assertEquals(round == 9, queue.wantsRound());
+      queue.confirm(round, 200);
+    }
   }
 
   @Test
-  void oneRoundAtATime() {
-    queue.begin(true, 10);
-    assertThrows(IllegalStateException.class, () -> queue.begin(true, 11));
-  }
-
-  @Test
-  void aRoundWithoutReadsLeavesThemWaiting() {
-    queue.add(ONE, 1);
-    queue.begin(false, 10);
-    assertEquals(Map.of(), queue.confirm(1).orElseThrow().requestNumbers());
-    assertTrue(queue.hasWaiting());
+  void theRoundsInProgressAreLimited() {
+    for (int round = 0; round < 2000; round++) {
+      queue.add(A, round);
+      queue.begin(true, 10, 0);
+    }
+    assertEquals(1024, queue.confirm(queue.newest(), 0).size());
+    assertTrue(queue.wantsRound());
   }
 }
