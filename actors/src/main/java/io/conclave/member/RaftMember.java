@@ -89,6 +89,7 @@ final class RaftMember implements MemberPort {
   private boolean begun;
   private long tickedNanos = System.nanoTime();
   private boolean flushQueued;
+  private long journalSyncs;
 
   /** The commit index at which the member was asked to stop. */
   private OptionalLong stopIndex = OptionalLong.empty();
@@ -332,6 +333,13 @@ final class RaftMember implements MemberPort {
   @Override
   public void noteCommit(long commit) {
     environment.journal().tell(new Journal.Note(commit));
+  }
+
+  @Override
+  public boolean takeJournalProgress() {
+    long before = journalSyncs;
+    journalSyncs = environment.metrics().journalSyncs.get();
+    return journalSyncs != before;
   }
 
   @Override

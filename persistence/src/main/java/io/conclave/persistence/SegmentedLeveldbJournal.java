@@ -255,7 +255,7 @@ public class SegmentedLeveldbJournal extends AsyncWriteJournal {
 
   private void append(WaitingWrite write) throws IOException {
     long begunNanos = System.nanoTime();
-    usable().append(write.events());
+    usable().append(write.events(), metrics.journalSyncs::incrementAndGet);
     metrics.journalAppends.observe(Unit.nanosToSeconds(System.nanoTime() - begunNanos));
     metrics.journalBytes.inc(write.bytes());
     countSync(begunNanos);

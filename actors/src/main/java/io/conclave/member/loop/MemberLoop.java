@@ -622,6 +622,9 @@ public final class MemberLoop {
   }
 
   private void tickCore() {
+    if (port.takeJournalProgress()) {
+      stepCore(new Input.JournalAdvanced());
+    }
     if (clock.missedTicks() > 0) {
       stepCore(new Input.TicksMissed(clock.missedTicks()));
     }

@@ -118,6 +118,11 @@ public interface MemberPort {
   /** Publishes the latest report of each peer that has sent one lately. */
   default void peerAlarms(Map<MemberId, AlarmReport> reports) {}
 
+  /** Whether the journal has finished a sync since the last call. An event can take several. */
+  default boolean takeJournalProgress() {
+    return false;
+  }
+
   /** Returns the state of the link to a peer; empty while it is too early to tell. */
   default Optional<Fitness.Link> linkTo(MemberId peer) {
     return Optional.empty();

@@ -19,9 +19,14 @@ final class Candidate extends RoleRules {
     TRANSFER
   }
 
+  /** A voter may need a sync for its last write, one for the new term, and one for its vote. */
+  private static final int SYNCS_OF_A_VOTER = 3;
+
+  private static final int EXTRA_TIMEOUTS_MAX = 8;
+
   private final Stage stage;
   private final Quorum.Tally tally = new Quorum.Tally();
-  private final int electionTimeoutTicks;
+  private long electionTimeoutTicks;
   private int ticks;
 
   Candidate(MemberState member, Stage stage) {
@@ -29,6 +34,11 @@ final class Candidate extends RoleRules {
     this.stage = stage;
     int electionTicks = member.options.timing().electionTicks();
     this.electionTimeoutTicks = electionTicks + member.random.nextInt(electionTicks);
+    if (stage
+        != Stage.PRE_VOTE) { // After one split vote, the likelier cause is a voter's slow disk.
+      electionTimeoutTicks +=
+          (long) Math.clamp(member.timedOutElections - 1, 0, EXTRA_TIMEOUTS_MAX) * electionTicks;
+    }
   }
 
   @Override
@@ -61,8 +71,19 @@ final class Candidate extends RoleRules {
 
   @Override
   void tick() {
+    if (stage != Stage.PRE_VOTE && member.disk.awaitsHardState()) {
+      // The vote requests have not been sent yet, and the voters' disks may be just as slow.
+      electionTimeoutTicks =
+          Math.min(
+              electionTimeoutTicks + SYNCS_OF_A_VOTER,
+              (2L + EXTRA_TIMEOUTS_MAX) * member.options.timing().electionTicks());
+      return;
+    }
     if (++ticks < electionTimeoutTicks || !member.disk.isIdle()) {
-      return; // while the disk is busy, the vote requests have not been sent yet
+      return;
+    }
+    if (stage != Stage.PRE_VOTE) {
+      member.timedOutElections++;
     }
     if (member.isPromotable()) {
       member.becomePreCandidate();

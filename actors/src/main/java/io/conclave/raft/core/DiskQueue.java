@@ -146,6 +146,15 @@ final class DiskQueue {
     return released;
   }
 
+  /** Whether the current term and vote are still on their way to the disk. */
+  boolean awaitsHardState() {
+    return durableVersion < version;
+  }
+
+  void advanced() {
+    ticksWaited = 0;
+  }
+
   boolean isIdle() {
     return writingTo.isEmpty();
   }
@@ -154,7 +163,7 @@ final class DiskQueue {
     ticksWaited = writingTo.isEmpty() ? 0 : ticksWaited + 1;
   }
 
-  /** Number of ticks for which the current event has been in flight; 0 if there is none. */
+  /** Number of ticks for which an event has been in flight without any sync finishing. */
   int ticksWaited() {
     return ticksWaited;
   }

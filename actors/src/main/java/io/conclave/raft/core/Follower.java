@@ -34,6 +34,9 @@ final class Follower extends RoleRules {
 
   @Override
   void tick() {
+    if (member.isVoting()) {
+      return; // The candidate cannot have won yet.
+    }
     ticksWithoutLeader++;
     suspicion.tick();
     // A sole voter campaigns at once, unless it still has a leader: a leader that has just removed

@@ -54,6 +54,9 @@ public sealed interface Input {
    */
   record SnapshotWanted() implements Input {}
 
+  /** The journal has finished a sync, perhaps not that of the event, so its disk does not hang. */
+  record JournalAdvanced() implements Input {}
+
   /** More of the requested snapshot was written or verified, so its disk does not hang. */
   record SnapshotAdvanced() implements Input {}
 

@@ -31,6 +31,10 @@ final class MemberState {
   final Set<MemberId> published = new HashSet<>();
   boolean diskHasSpace = true;
   boolean campaignedOnRequest;
+
+  /** The elections of this member that have timed out since it last knew a leader. */
+  int timedOutElections;
+
   Predicate<MemberId> isFit = peer -> false;
   Predicate<Bytes> isUrgent = command -> false;
 
@@ -115,6 +119,11 @@ final class MemberState {
   /** Whether this member's disks are neither full nor stalled. */
   boolean canStore() {
     return diskHasSpace && stalls.current().isEmpty();
+  }
+
+  /** Whether an election waits for the disk of this member. */
+  boolean isVoting() {
+    return leader.isNone() && disk.awaitsHardState();
   }
 
   boolean isOnlyVoter() {

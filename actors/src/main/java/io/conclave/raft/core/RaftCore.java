@@ -76,6 +76,7 @@ public final class RaftCore {
       case Input.StoreSize(long bytes) -> member.backlog.storeSize(bytes);
       case Input.BacklogRead result -> member.backlog.read(result);
       case Input.SnapshotWanted() -> member.snapshots.takeIfPossible();
+      case Input.JournalAdvanced() -> member.disk.advanced();
       case Input.SnapshotAdvanced() -> member.stalls.snapshotAdvanced();
       case Input.SnapshotFailed() -> {
         if (!member.snapshots.isInstalling()) { // An obsolete tree says nothing about the disk.
@@ -131,6 +132,9 @@ public final class RaftCore {
   }
 
   private void onTick() {
+    if (!member.leader().isNone()) {
+      member.timedOutElections = 0;
+    }
     member.disk.tick();
     member.snapshots.tick();
     member.stalls.tick();

@@ -18,6 +18,7 @@ final class Voting {
     boolean granted =
         request.term() > member.term()
             && !member.rules().protectsLeader()
+            && !member.isVoting()
             && member.log.isUpToDate(request.last());
     long term = granted ? request.term() : member.term();
     member.send(from, new PreVoteResponse(term, granted));

@@ -139,6 +139,11 @@ public final class SegmentedLog implements Closeable {
    * @throws IOException if the events may have been written in part; no further append is allowed
    */
   public void append(List<Event> events) throws IOException {
+    append(events, () -> {});
+  }
+
+  /** Like {@link #append(List)}, and reports the additional sync that ends a full segment. */
+  public void append(List<Event> events, Runnable rolledOver) throws IOException {
     long first = events.getFirst().sequenceNr();
     require(first == last + 1, "event %d does not follow %d", first, last);
     long bytes = ShortLists.sum(events, event -> event.payload().length);
@@ -151,6 +156,7 @@ public final class SegmentedLog implements Closeable {
     }
     if (full) {
       rollOver();
+      rolledOver.run();
     }
     active.append(events);
     last = events.getLast().sequenceNr();
