@@ -8,6 +8,7 @@ import io.conclave.keyspace.KeySpaceActor;
 import io.conclave.keyspace.Proposer;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.agreement.AgreementPort;
+import io.conclave.member.loop.HandOver;
 import io.conclave.member.loop.MemberLoop;
 import io.conclave.member.loop.MemberPort;
 import io.conclave.member.peer.BacklogStore;
@@ -397,10 +398,12 @@ final class RaftMember implements MemberPort {
   }
 
   @Override
-  public void slowLeaderHandsOver(MemberId successor, String reason) {
-    LOG.atWarn()
-        .addKeyValue("successor", successor)
-        .log("this member hands over its leadership, because " + reason);
+  public void handsOver(HandOver decision) {
+    (decision.reason() == Fitness.Reason.STOPPING ? LOG.atInfo() : LOG.atWarn())
+        .addKeyValue("successor", decision.successor())
+        .addKeyValue("own", decision.own())
+        .addKeyValue("theirs", decision.theirs())
+        .log("this member hands over its leadership, because " + decision.cause());
   }
 
   @Override

@@ -135,8 +135,6 @@ final class ViewPublisher {
     setup.published().stall().set(stall);
     if (stall.isEmpty()) {
       LOG.info("this member stores writes again");
-    } else if (core.role() == Role.LEADER && core.membership().voters().size() > 1) {
-      LOG.warn("this member hands over its leadership, because {}", stall.get().message());
     } else {
       LOG.warn("this member is stalled, because {}", stall.get().message());
     }

@@ -11,7 +11,6 @@ import io.conclave.member.recovery.StateRules.Finding;
 import io.conclave.member.recovery.StateRules.Vote;
 import io.conclave.raft.core.Input;
 import io.conclave.raft.core.LogEntry;
-import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.RaftCore;
 import io.conclave.raft.core.RaftMessage;
 import io.conclave.raft.core.Role;
@@ -38,7 +37,6 @@ public final class AgreementCheck {
 
   // These times are in election timeouts.
   private static final int PROPOSAL_RETRY = 5;
-  private static final int HAND_OVER_RETRY = 2;
   private static final int CHECK_RETRY = 30;
   private static final int REPORT_WAIT = 10;
   private static final int START_WAIT = 10;
@@ -73,7 +71,6 @@ public final class AgreementCheck {
   private long checkedCompaction;
   private long retryNanos;
   private long nextProposalNanos;
-  private long nextHandOverNanos;
 
   private record Logged(long index, Command.OfAgreement command) {}
 
@@ -97,7 +94,6 @@ public final class AgreementCheck {
     this.checkedNanos = nowNanos;
     this.retryNanos = nowNanos;
     this.nextProposalNanos = nowNanos;
-    this.nextHandOverNanos = nowNanos;
     this.gate = new SnapshotGate(core, loop, port, electionNanos);
   }
 
@@ -217,10 +213,7 @@ public final class AgreementCheck {
     nowNanos = nanos;
     judge();
     gate.advance(result.alarm(), nanos);
-    if (differs() && core.role() == Role.LEADER && nanos - nextHandOverNanos >= 0) {
-      nextHandOverNanos = after(HAND_OVER_RETRY);
-      loop.step(new Input.TransferLeadership(MemberId.NONE));
-    }
+
     fetch = fetch.filter(attempt -> attempt.advance(nanos));
     if (isReady && isPossible(tree) && isDue(tree)) {
       nextProposalNanos = after(PROPOSAL_RETRY);

@@ -11,7 +11,7 @@ import java.util.Set;
 
 /** Judges this member and its peers at each tick, and keeps the {@link FitnessTable}. */
 final class FitnessMonitor {
-  /** A peer is stuck after this many election timeouts, and at least as many report intervals. */
+  /** A peer is stuck after this many periods. */
   private static final int PATIENCE = 5;
 
   private final RaftCore core;
@@ -21,14 +21,16 @@ final class FitnessMonitor {
   private final StuckPeers stuckPeers;
   private final long periodTicks;
   private FitnessTable table = FitnessTable.EMPTY;
+  private Fitness.Departure departure = Fitness.Departure.NONE;
   private long appliedIndex;
   private long ticksBehind;
   private long awaitedCommit;
   private long ticksAwaited;
   private boolean isLagging;
 
+  /** A period is an election timeout, or the interval of the reports if that is longer. */
   FitnessMonitor(
-      MemberLoop.Settings settings,
+      long periodTicks,
       RaftCore core,
       MemberPort port,
       DelayWindows delays,
@@ -37,10 +39,7 @@ final class FitnessMonitor {
     this.port = port;
     this.delays = delays;
     this.exchange = exchange;
-    this.periodTicks =
-        Math.max(
-            settings.core().timing().electionTicks(),
-            settings.intervals().greeting() / settings.intervals().tick());
+    this.periodTicks = periodTicks;
     this.stuckPeers = new StuckPeers(PATIENCE * periodTicks);
   }
 
@@ -60,7 +59,7 @@ final class FitnessMonitor {
             core.peers(),
             core.lastPosition().index(),
             peer -> table.conditionOf(peer).canStore() ? port.deliveriesTo(peer) : 0);
-    var own = new Fitness(condition(isReady), links, stuck, core.commitIndex());
+    var own = new Fitness(condition(isReady), links, stuck, core.commitIndex(), departure);
     reports.put(core.self(), own);
     exchange.tick(own, members, core.leader(), now);
     Fitness leader = reports.getOrDefault(core.leader(), own);
@@ -102,6 +101,21 @@ final class FitnessMonitor {
     }
 
     return delays.isPunctual() ? Condition.FIT : Condition.USABLE;
+  }
+
+  /** Tells the peers at once why this leader leaves, because it may be about to stop. */
+  void announce(Fitness.Reason reason, long now) {
+    departure = new Fitness.Departure(core.term(), reason);
+    table
+        .of(core.self())
+        .ifPresent(
+            own ->
+                exchange.tick(
+                    own.with(departure), core.membership().members().keySet(), core.leader(), now));
+  }
+
+  boolean isFit(MemberId peer) {
+    return exchange.isFit(peer);
   }
 
   FitnessTable table() {

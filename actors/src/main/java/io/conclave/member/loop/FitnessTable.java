@@ -4,9 +4,12 @@ import io.conclave.member.peer.Fitness;
 import io.conclave.member.peer.Fitness.Condition;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
+import java.util.stream.LongStream;
 
 /**
  * One member's current knowledge of the fitness of all members.
@@ -46,11 +49,40 @@ public record FitnessTable(
   }
 
   /** Full disks have their own alarm, and must not keep clients from reading. */
-  boolean lacksQuorum(Membership membership) {
+  private boolean lacksQuorum(Membership membership) {
     return !stuck.isEmpty()
         && membership.voters().stream()
                 .filter(voter -> !stuck.contains(voter) || conditionOf(voter) == Condition.FULL)
                 .count()
             < membership.quorum();
+  }
+
+  /** Returns these of the voters that a member is known to reach, including itself. */
+  List<MemberId> reachedBy(MemberId member, List<MemberId> voters) {
+    return voters.stream()
+        .filter(
+            voter ->
+                voter.equals(member)
+                    || (link(member, voter).filter(out -> !out.isBroken()).isPresent()
+                        && link(voter, member).filter(Fitness.Link::isBroken).isEmpty()))
+        .toList();
+  }
+
+  /** Returns the round trip from a member to its nearest quorum; empty if that is not known. */
+  OptionalLong quorumMicros(MemberId member, Membership membership) {
+    LongStream toPeers =
+        reachedBy(member, membership.voters()).stream()
+            .filter(voter -> conditionOf(voter).canStore())
+            .flatMap(voter -> link(member, voter).stream())
+            .mapToLong(Fitness.Link::roundTripMicros)
+            .filter(micros -> micros > 0);
+    return LongStream.concat(LongStream.of(0), toPeers)
+        .sorted()
+        .skip(membership.quorum() - 1L)
+        .findFirst();
+  }
+
+  private Optional<Fitness.Link> link(MemberId from, MemberId to) {
+    return of(from).flatMap(report -> report.linkTo(to));
   }
 }

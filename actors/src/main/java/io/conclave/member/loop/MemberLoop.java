@@ -8,6 +8,7 @@ import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.agreement.AgreementCheck;
 import io.conclave.member.peer.BulkIntake;
+import io.conclave.member.peer.Fitness;
 import io.conclave.member.peer.Introduction;
 import io.conclave.member.peer.PeerDirectory;
 import io.conclave.member.peer.PeerEnvelope;
@@ -186,9 +187,15 @@ public final class MemberLoop {
     this.alarms = new AlarmExchange(directory, port);
     this.delays = new DelayWindows(settings.core().timing(), intervals.tick(), clock.nanos());
     this.fitness = new FitnessExchange(this::sendFitness, intervals.greeting());
-    this.monitor = new FitnessMonitor(settings, core, port, delays, fitness);
-    core.preferAsSuccessors(fitness::isFit);
-    this.succession = new Succession(core, fitness::isFit);
+    this.monitor =
+        new FitnessMonitor(
+            Math.max(electionTicks, intervals.greeting() / intervals.tick()),
+            core,
+            port,
+            delays,
+            fitness);
+    this.succession = new Succession(core, monitor, delays, electionTicks);
+    core.preferAsSuccessors(succession::isBest);
     this.writes =
         new ClientWrites(
             start.log(), start.tree(), start.restoreFlags(), start.pins().lineage().covered());
@@ -300,7 +307,12 @@ public final class MemberLoop {
       transfer.ended().run();
       return;
     }
-    step(new Input.TransferLeadership(transfer.to()));
+    if (!transfer.to().isNone()) {
+      monitor.announce(Fitness.Reason.OPERATOR, clock.nanos());
+      step(new Input.TransferLeadership(transfer.to()));
+    } else if (!core.isTransferring()) {
+      succession.forStop().ifPresent(this::leave);
+    }
     boolean stays = transfer.to().equals(core.self());
     if (stays) {
       succession.hold();
@@ -313,17 +325,17 @@ public final class MemberLoop {
     }
   }
 
-  /** Reports this member's fitness, and hands over if it leads and has stayed slow. */
-  private void judgeDelays(long now) {
+  /** Reports this member's fitness, and hands over if another member would lead better. */
+  private void judgeFitness(long now) {
     Optional<DelayWindows.Grade> ended = delays.tick(now);
     monitor.tick(isReady() && !agreement.differs(), now);
-    ended
-        .flatMap(grade -> succession.windowEnded(grade, delays.isSlow()))
-        .ifPresent(
-            successor -> {
-              port.slowLeaderHandsOver(successor, delays.explain());
-              step(new Input.TransferLeadership(successor));
-            });
+    succession.tick(ended, agreement.differs()).ifPresent(this::leave);
+  }
+
+  private void leave(HandOver decision) {
+    port.handsOver(decision);
+    monitor.announce(decision.reason(), clock.nanos());
+    step(decision.input());
   }
 
   private void endHandOvers(Predicate<Request.HandOver> over) {
@@ -519,7 +531,7 @@ public final class MemberLoop {
             now - transfer.deadlineNanos() >= 0
                 || (staysLeader && transfer.to().equals(core.self())));
     agreement.tick(applied.tree(), isReady(), now);
-    judgeDelays(now);
+    judgeFitness(now);
     note(now);
     if (hasSpace) {
       compact(now);
@@ -638,6 +650,7 @@ public final class MemberLoop {
   private void stepCore(Input input) {
     stepped = true;
     core.step(input);
+    succession.stepped();
     port.stepped(input, core);
   }
 

@@ -133,8 +133,8 @@ public interface MemberPort {
     return 0;
   }
 
-  /** Observes that this leader begins a transfer because it has stayed slow. */
-  default void slowLeaderHandsOver(MemberId successor, String reason) {}
+  /** Observes that this leader has decided to leave. */
+  default void handsOver(HandOver decision) {}
 
   /** Observes a compaction that this member is about to propose. */
   void compacting(CompactionPolicy.Due due);

@@ -1,87 +1,263 @@
 package io.conclave.member.loop;
 
+import io.conclave.member.peer.Fitness.Reason;
 import io.conclave.raft.core.MemberId;
-import io.conclave.raft.core.PeerProgress;
 import io.conclave.raft.core.RaftCore;
-import java.util.Comparator;
+import io.conclave.raft.core.Role;
+import io.conclave.raft.core.Stall;
+import java.util.EnumMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 
 /**
- * Decides when a slow leader hands over, and to which voter. It only reads the core.
+ * Decides every voluntary change of the leader. A leader leaves only on evidence that another would
+ * do better. This class only reads the core. A window is one election timeout.
  *
  * @see "docs/adr/0020-slow-leader.md"
  */
 final class Succession {
-  private static final int HOLD_WINDOWS = 600;
-  private static final int RETRY_WINDOWS = 600;
+  /** Within this time, the peers report a fault that they have too. */
+  private static final int SETTLING_WINDOWS = 3;
+
+  private static final int LAST_WINDOWS_MASK = (1 << 10) - 1;
+  private static final int EVIDENCE_WINDOWS_MIN = 8;
+  private static final int RETRY_WINDOWS_MIN = 10;
+  private static final int RETRY_WINDOWS_MAX = 600;
 
   private final RaftCore core;
-  private final Predicate<MemberId> isFit;
-  private long term;
-  private int goodWindowsOwed;
-  private int windowsUntilRetry;
-  private MemberId attempted = MemberId.NONE;
-  private long lastIndexAtWindowStart;
+  private final FitnessMonitor fitness;
+  private final DelayWindows delays;
+  private final Contenders contenders;
+  private final int electionTicks;
 
-  Succession(RaftCore core, Predicate<MemberId> isFit) {
+  /** The voters that were asked to take over. The others are asked first. */
+  private final Set<MemberId> asked = new HashSet<>();
+
+  /** The waits after failed attempts outlast the term, because an attempt may cause an election. */
+  private final Map<Reason, Retry> retries = new EnumMap<>(Reason.class);
+
+  /** For a reason, one bit for each of the last windows, which is set if a voter was better. */
+  private final Map<Reason, Integer> evidence = new EnumMap<>(Reason.class);
+
+  private Tenure tenure = new Tenure(0, false);
+  private long ledTerm;
+  private long windows;
+  private long ticksWithoutDisk;
+  private long windowsWithoutQuorum;
+
+  private record Retry(long notBefore, long pause) {}
+
+  Succession(RaftCore core, FitnessMonitor fitness, DelayWindows delays, int electionTicks) {
     this.core = core;
-    this.isFit = isFit;
+    this.fitness = fitness;
+    this.delays = delays;
+    this.electionTicks = electionTicks;
+    this.contenders = new Contenders(core, fitness, electionTicks);
   }
 
-  /** Treats the current term as if a transfer had just begun it. */
+  /** Notices a new leader. It must be called after each step of the core. */
+  void stepped() {
+    if (core.leader().isNone() || ledTerm == core.term()) {
+      return;
+    }
+    tenure = new Tenure(ledTerm, core.campaignedOnRequest());
+    ledTerm = core.term();
+    evidence.clear();
+    windowsWithoutQuorum = 0;
+    if (core.role() != Role.LEADER) {
+      asked.clear();
+      retries.clear();
+    }
+  }
+
+  /** Treats the current term as if an operator's transfer had just begun it. */
   void hold() {
-    term = core.term();
-    goodWindowsOwed = HOLD_WINDOWS;
-  }
-
-  /** Counts a window, and returns the voter to which this member must now hand over, if any. */
-  Optional<MemberId> windowEnded(DelayWindows.Grade grade, boolean isSlow) {
-    count(grade);
-    long matchMin = lastIndexAtWindowStart;
-    lastIndexAtWindowStart = core.lastPosition().index();
-    if (!isSlow
-        || goodWindowsOwed > 0
-        || windowsUntilRetry > 0
-        || fitVoters().count() < core.membership().quorum()) {
-      return Optional.empty();
-    }
-    Optional<MemberId> successor = fitSuccessor(matchMin);
-    if (successor.isPresent()) {
-      attempted = successor.get();
-      windowsUntilRetry = RETRY_WINDOWS;
-    }
-    return successor;
-  }
-
-  private void count(DelayWindows.Grade grade) {
-    if (term != core.term()) {
-      term = core.term();
-      goodWindowsOwed = core.campaignedOnRequest() ? HOLD_WINDOWS : 0;
-    } else if (grade == DelayWindows.Grade.GOOD && goodWindowsOwed > 0) {
-      goodWindowsOwed--;
-    }
-    // The wait outlasts the term, because a failed attempt may itself cause an election.
-    boolean hasSucceeded = core.leader().equals(attempted);
-    windowsUntilRetry = hasSucceeded ? 0 : Math.max(0, windowsUntilRetry - 1);
+    tenure = Tenure.confirmed();
   }
 
   /**
-   * Returns the fit voter with the longest log, if that reaches {@code matchMin}. There is none
-   * during a transfer, whose target an operator may have chosen.
+   * Counts a tick, and returns what this member must do now. It does nothing during a transfer,
+   * whose target an operator may have chosen.
+   *
+   * @param ended the grade of the window that this tick ends
+   * @param differs whether the member's data differs from the majority's
    */
-  private Optional<MemberId> fitSuccessor(long matchMin) {
-    return fitVoters()
-        .max(Comparator.comparingLong(PeerProgress::matchIndex))
-        .filter(best -> best.matchIndex() >= matchMin && !core.isTransferring())
-        .map(PeerProgress::peer);
+  Optional<HandOver> tick(Optional<DelayWindows.Grade> ended, boolean differs) {
+    contenders.tick();
+    ticksWithoutDisk = core.canStore() ? 0 : ticksWithoutDisk + 1;
+    windows += ended.isPresent() ? 1 : 0;
+    if (core.role() != Role.LEADER) {
+      return Optional.empty();
+    }
+    tenure.findPredecessor(fitness.table(), core);
+    ended.ifPresent(this::countWindow);
+    if (core.isTransferring()) {
+      return Optional.empty();
+    }
+    Optional<HandOver> urgent =
+        forQuorum().or(this::forDisk).or(() -> differs ? forData() : Optional.empty());
+    return ended.isEmpty() || !core.canStore()
+        ? urgent
+        : urgent.or(this::forReach).or(this::forSlowness).or(this::forDistance);
   }
 
-  /** Returns no voters unless this member leads. */
-  private Stream<PeerProgress> fitVoters() {
-    return core.peers().stream()
-        .filter(each -> each.active() && core.membership().isVoter(each.peer()))
-        .filter(each -> isFit.test(each.peer()));
+  /** Chooses the successor of a leader that stops. */
+  Optional<HandOver> forStop() {
+    return choose(Reason.STOPPING, one -> true, "it is stopping");
+  }
+
+  /** Whether this voter is to follow a leader that has removed itself. */
+  boolean isBest(MemberId voter) {
+    return contenders.best(one -> true).filter(best -> best.id().equals(voter)).isPresent();
+  }
+
+  private void countWindow(DelayWindows.Grade grade) {
+    boolean isNearest = contenders.others().noneMatch(this::isNearer);
+    record(Reason.DISTANCE, !isNearest);
+    record(Reason.REACH, contenders.others().anyMatch(this::reachesMore));
+    windowsWithoutQuorum = canCommit() ? 0 : windowsWithoutQuorum + 1;
+    tenure.windowEnded(grade == DelayWindows.Grade.GOOD, isNearest, canCommit());
+  }
+
+  private boolean canCommit() {
+    return core.membership().voters().stream()
+            .filter(
+                voter ->
+                    voter.equals(core.self())
+                        ? core.canStore()
+                        : !fitness.table().stuck().contains(voter))
+            .count()
+        >= core.membership().quorum();
+  }
+
+  /** This member refuses its vote to a shorter log, so the successor needs a quorum without it. */
+  private Optional<HandOver> forQuorum() {
+    if (windowsWithoutQuorum <= SETTLING_WINDOWS
+        || canCommit()
+        || !(tenure.allowsBlindStepDown() || !reachesQuorum(contenders.self(), true))) {
+      return Optional.empty();
+    }
+    return attempt(
+        Reason.NO_QUORUM,
+        one -> one.mayLead() && reachesQuorum(one, false),
+        "its entries reach no quorum: check its network and the MTU");
+  }
+
+  private boolean reachesQuorum(Contender one, boolean countsSelf) {
+    return one.reached().orElse(List.of()).stream()
+            .filter(
+                voter ->
+                    (countsSelf || !voter.equals(core.self()))
+                        && fitness.table().conditionOf(voter).canStore())
+            .count()
+        >= core.membership().quorum();
+  }
+
+  /**
+   * A leader whose journal hangs needs a quorum that syncs in half the time for which it has
+   * waited. With a full disk or log it can still vote, so in the end one voter does, which can then
+   * remove it.
+   */
+  private Optional<HandOver> forDisk() {
+    if (core.canStore()) {
+      return Optional.empty();
+    }
+    String cause = core.diskHasSpace() ? core.stall().orElseThrow().message() : "its disk is full";
+    if (!core.diskHasSpace() || core.stall().orElseThrow() == Stall.SNAPSHOT) {
+      return contenders.formQuorum(Contender::mayLead)
+              || ticksWithoutDisk > (long) SETTLING_WINDOWS * electionTicks
+          ? choose(
+              Reason.STORAGE,
+              one -> one.mayLead() && !fitness.table().stuck().contains(one.id()),
+              cause)
+          : Optional.empty();
+    }
+    Predicate<Contender> storesWell =
+        one -> one.condition().canStore() && 2 * one.ackTicks() < electionTicks + ticksWithoutDisk;
+    return contenders.formQuorum(storesWell)
+        ? choose(Reason.STORAGE, storesWell, cause)
+        : Optional.empty();
+  }
+
+  private Optional<HandOver> forData() {
+    return attempt(
+        Reason.STORAGE, one -> one.condition().canStore(), "its data differs from the majority's");
+  }
+
+  private Optional<HandOver> forReach() {
+    return isProven(Reason.REACH)
+        ? attempt(
+            Reason.REACH, this::reachesMore, "another member reaches more voters: check its links")
+        : Optional.empty();
+  }
+
+  /** Without a fit quorum, commits would still wait for a slow member. */
+  private Optional<HandOver> forSlowness() {
+    return delays.isSlow() && tenure.allowsSlowness() && contenders.formQuorum(Contender::isFit)
+        ? attempt(
+            Reason.SLOWNESS,
+            one -> one.isFit() && one.keepsUp() && !one.reachesFewerThan(contenders.self()),
+            delays.explain())
+        : Optional.empty();
+  }
+
+  /** The pauses of a slow member are part of its round trips, so they prove no distance. */
+  private Optional<HandOver> forDistance() {
+    return isProven(Reason.DISTANCE) && !delays.isSlow()
+        ? attempt(
+            Reason.DISTANCE,
+            one -> isNearer(one) && tenure.allowsDistance(one.id()),
+            "another member reaches its quorum in half the time")
+        : Optional.empty();
+  }
+
+  private boolean reachesMore(Contender one) {
+    return one.mayLead()
+        && one.keepsUp()
+        && (one.isQuick() || delays.isSlow())
+        && one.reach() > contenders.self().reach();
+  }
+
+  private boolean isNearer(Contender one) {
+    return one.isQuick() && one.keepsUp() && one.isClearlyNearerThan(contenders.self());
+  }
+
+  private void record(Reason reason, boolean holds) {
+    evidence.put(
+        reason, ((evidence.getOrDefault(reason, 0) << 1) | (holds ? 1 : 0)) & LAST_WINDOWS_MASK);
+  }
+
+  private boolean isProven(Reason reason) {
+    return Integer.bitCount(evidence.getOrDefault(reason, 0)) >= EVIDENCE_WINDOWS_MIN;
+  }
+
+  /** Each attempt interrupts the writes, so the pause doubles until another member leads. */
+  private Optional<HandOver> attempt(Reason reason, Predicate<Contender> isEligible, String cause) {
+    Retry retry =
+        retries.getOrDefault(
+            reason,
+            new Retry(0, reason == Reason.SLOWNESS ? RETRY_WINDOWS_MAX : RETRY_WINDOWS_MIN));
+    Optional<HandOver> chosen =
+        windows < retry.notBefore ? Optional.empty() : choose(reason, isEligible, cause);
+    if (chosen.isPresent()) {
+      retries.put(
+          reason, new Retry(windows + retry.pause, Math.min(2 * retry.pause, RETRY_WINDOWS_MAX)));
+    }
+    return chosen;
+  }
+
+  private Optional<HandOver> choose(Reason reason, Predicate<Contender> isEligible, String cause) {
+    Predicate<Contender> isNext = isEligible.and(one -> !asked.contains(one.id()));
+    if (reason == Reason.STOPPING || contenders.others().noneMatch(isNext)) {
+      asked.clear();
+    }
+    Optional<Contender> best = contenders.best(isNext);
+    best.ifPresent(one -> asked.add(one.id()));
+    return best.map(
+        one -> new HandOver(reason, one.id(), cause, contenders.self().describe(), one.describe()));
   }
 }

@@ -12,9 +12,34 @@ import java.util.stream.Stream;
  *
  * @param links its links to the peers that it has met or has waited for long enough
  * @param stuck if it leads, the members with which it makes no progress
+ * @param departure its last attempt to end its own leadership
  */
 public record Fitness(
-    Condition condition, Map<MemberId, Link> links, Set<MemberId> stuck, long commitIndex) {
+    Condition condition,
+    Map<MemberId, Link> links,
+    Set<MemberId> stuck,
+    long commitIndex,
+    Departure departure) {
+  /** Why a leader leaves. The ordinals are sent to peers. */
+  public enum Reason {
+    OPERATOR,
+    STOPPING,
+    STORAGE,
+    NO_QUORUM,
+    REACH,
+    SLOWNESS,
+    DISTANCE
+  }
+
+  /** Tells the next leader why the leader of {@code term} has left. */
+  public record Departure(long term, Reason reason) {
+    public static final Departure NONE = new Departure(0, Reason.OPERATOR);
+  }
+
+  public Fitness with(Departure next) {
+    return new Fitness(condition, links, stuck, commitIndex, next);
+  }
+
   /** The state of a member itself. The ordinals are sent to peers. */
   public enum Condition {
     /** It has had hardly any delay for ten election timeouts. */
@@ -80,6 +105,7 @@ public record Fitness(
   public boolean isNewsAfter(Fitness earlier) {
     return condition != earlier.condition
         || !stuck.equals(earlier.stuck)
+        || !departure.equals(earlier.departure)
         || links.entrySet().stream()
             .anyMatch(
                 link ->

@@ -34,6 +34,7 @@ final class FitnessCodec {
     out.writeVarint(fitness.stuck().size());
     fitness.stuck().stream().sorted().forEach(member -> out.writeLong(member.value()));
     out.writeVarint(fitness.commitIndex());
+    out.writeVarint(fitness.departure().term()).writeByte(fitness.departure().reason().ordinal());
     out.writeBytes(Bytes.EMPTY); // the fields of later releases
   }
 
@@ -47,7 +48,13 @@ final class FitnessCodec {
     }
     Set<MemberId> stuck =
         Set.copyOf(in.readList(Long.BYTES, list -> new MemberId(list.readLong())));
-    var fitness = new Fitness(condition, links, stuck, in.readNatural());
+    var fitness =
+        new Fitness(
+            condition,
+            links,
+            stuck,
+            in.readNatural(),
+            new Fitness.Departure(in.readNatural(), constant(Fitness.Reason.values(), in)));
     in.skipBytes();
     return fitness;
   }

@@ -43,7 +43,7 @@ final class Follower extends RoleRules {
     // itself needs the acknowledgement of that entry first.
     boolean isAlone = member.isOnlyVoter() && member.leader().isNone();
     boolean due = suspicion.isDue() || isAlone || ticksWithoutLeader >= electionTimeoutTicks;
-    if (due && member.isPromotable()) {
+    if (due && member.isPromotable() && member.abstainTicks == 0) {
       member.becomePreCandidate();
     } else if (ticksWithoutLeader >= electionTimeoutTicks && !member.leader().isNone()) {
       member.becomeFollower(member.term(), MemberId.NONE); // a learner forgets a silent leader, too

@@ -87,6 +87,9 @@ public sealed interface Input {
    */
   record TransferLeadership(MemberId target) implements Input {}
 
+  /** Stop leading at once, and ask this voter to campaign although it lacks entries. */
+  record StepDown(MemberId successor) implements Input {}
+
   /** The member has published its name and client URLs. A learner may then become a voter. */
   record MemberPublished(MemberId member) implements Input {}
 

@@ -14,7 +14,6 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.LongStream;
 
 /**
@@ -22,6 +21,9 @@ import java.util.stream.LongStream;
  * It steps down when no majority has responded for an election timeout (thesis §6.2).
  */
 final class Leader extends RoleRules {
+  /** A leader that steps down has the longest log, so it would win the next election. */
+  private static final int ABSTAIN_ELECTION_TIMEOUTS = 5;
+
   private final Replication replication;
   private final LeadershipTransfer transfer;
   private final Reconfiguration reconfiguration;
@@ -51,9 +53,6 @@ final class Leader extends RoleRules {
   void begin() {
     member.appendOwn(RequestId.NONE, new Payload.Empty());
     heartbeatDue = true;
-    if (!member.diskHasSpace) {
-      transfer.begin(MemberId.NONE);
-    }
   }
 
   @Override
@@ -77,9 +76,6 @@ final class Leader extends RoleRules {
       reconfiguration.tick(timing.heartbeatTicks());
       held.takeExpired(timing.heartbeatTicks())
           .ifPresent(request -> refuse(request, request.refusalAfterTimeout()));
-    }
-    if (!member.canStore()) {
-      transfer.begin(MemberId.NONE); // a full or stalled disk must not stall the cluster
     }
   }
 
@@ -292,6 +288,13 @@ final class Leader extends RoleRules {
   }
 
   @Override
+  void stepDown(MemberId successor) {
+    transfer.sendTimeoutNow(successor);
+    member.abstainTicks = ABSTAIN_ELECTION_TIMEOUTS * member.options.timing().electionTicks();
+    member.becomeFollower(member.term(), MemberId.NONE);
+  }
+
+  @Override
   boolean isTransferring() {
     return transfer.isUnderWay();
   }
@@ -320,24 +323,6 @@ final class Leader extends RoleRules {
   @Override
   void snapshotGone(MemberId peer) {
     replication.of(peer).ifPresent(Progress::snapshotGone);
-  }
-
-  @Override
-  void diskSpaceChanged() {
-    if (!member.diskHasSpace) {
-      transfer.begin(MemberId.NONE);
-    }
-  }
-
-  /**
-   * Transfers leadership if the log is full: this leader can accept no more commands, and another
-   * member's disk may work.
-   */
-  @Override
-  void snapshotFailed() {
-    if (member.snapshots.compactIfFull()) {
-      transfer.begin(MemberId.NONE);
-    }
   }
 
   @Override
@@ -401,7 +386,7 @@ final class Leader extends RoleRules {
             && member.configurations.inForceSince() <= member.log.commit();
     if (removed) {
       replication.heartbeat(reads.newest());
-      replication.bestSuccessor(Set.of()).ifPresent(transfer::sendTimeoutNow);
+      replication.bestSuccessor().ifPresent(transfer::sendTimeoutNow);
       member.becomeFollower(member.term(), MemberId.NONE);
     }
   }

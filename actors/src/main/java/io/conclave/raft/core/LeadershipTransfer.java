@@ -1,8 +1,6 @@
 package io.conclave.raft.core;
 
-import java.util.HashSet;
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * Transfers leadership (thesis §3.10). The leader refuses new proposals, brings the target up to
@@ -12,9 +10,6 @@ import java.util.Set;
 final class LeadershipTransfer {
   private final MemberState member;
   private final Replication replication;
-
-  /** Targets that did not take over in time. Other voters are preferred until all have failed. */
-  private final Set<MemberId> failed = new HashSet<>();
 
   private MemberId target = MemberId.NONE;
   private long ticks;
@@ -46,7 +41,7 @@ final class LeadershipTransfer {
     if (isUnderWay() && (wanted.isNone() || wanted.equals(target))) {
       return;
     }
-    Optional<MemberId> chosen = wanted.isNone() ? successor() : Optional.of(wanted);
+    Optional<MemberId> chosen = wanted.isNone() ? replication.bestSuccessor() : Optional.of(wanted);
     if (chosen.isPresent() && member.membership().isVoter(chosen.get())) {
       target = chosen.get();
       ticks = 0;
@@ -54,19 +49,9 @@ final class LeadershipTransfer {
     }
   }
 
-  private Optional<MemberId> successor() {
-    Optional<MemberId> untried = replication.bestSuccessor(failed);
-    if (untried.isPresent()) {
-      return untried;
-    }
-    failed.clear();
-    return replication.bestSuccessor(failed);
-  }
-
   void elapse(long elapsedTicks) {
     ticks += elapsedTicks;
     if (isUnderWay() && ticks >= member.options.timing().electionTicks()) {
-      failed.add(target);
       target = MemberId.NONE;
     }
   }

@@ -35,6 +35,9 @@ final class MemberState {
   /** The elections of this member that have timed out since it last knew a leader. */
   int timedOutElections;
 
+  /** The time for which this member leaves the elections to others. */
+  int abstainTicks;
+
   Predicate<MemberId> isFit = peer -> false;
   Predicate<Bytes> isUrgent = command -> false;
 

@@ -83,18 +83,18 @@ public final class RaftCore {
           member.stalls.snapshotFailed();
         }
         member.snapshots.failed();
-        member.rules().snapshotFailed();
       }
       case Input.SnapshotReceived(SnapshotMeta meta, long size, long term) ->
           member.snapshots.received(meta, size, term);
       case Input.SnapshotGone(MemberId peer) -> member.rules().snapshotGone(peer);
       case Input.PeerUnreachable(MemberId peer) -> member.rules().peerUnreachable(peer);
       case Input.TransferLeadership(MemberId target) -> member.rules().transferLeadership(target);
+      case Input.StepDown(MemberId successor) -> member.rules().stepDown(successor);
       case Input.MemberPublished(MemberId id) -> onPublished(id);
       case Input.LeaderSuspected() -> member.rules().suspectLeader();
       case Input.DiskSpace(boolean enough, boolean enoughForBacklog) -> {
         member.backlog.diskSpace(enough && enoughForBacklog);
-        onDiskSpace(enough);
+        member.diskHasSpace = enough;
       }
     }
     reportChanges();
@@ -135,6 +135,7 @@ public final class RaftCore {
     if (!member.leader().isNone()) {
       member.timedOutElections = 0;
     }
+    member.abstainTicks = Math.max(0, member.abstainTicks - 1);
     member.disk.tick();
     member.snapshots.tick();
     member.stalls.tick();
@@ -177,13 +178,6 @@ public final class RaftCore {
   private void onPublished(MemberId id) {
     if (member.membership().member(id).isPresent()) {
       member.published.add(id);
-    }
-  }
-
-  private void onDiskSpace(boolean enough) {
-    if (member.diskHasSpace != enough) {
-      member.diskHasSpace = enough;
-      member.rules().diskSpaceChanged();
     }
   }
 

@@ -53,18 +53,19 @@ final class ReadIndexQueue {
   }
 
   /**
-   * Begins a round, unless too many are in progress.
+   * Begins a round, unless too many are in progress, or one is and no request needs another.
    *
    * @param withReads whether the round covers the waiting requests; false while the leader has
    *     committed no entry of its own term
    * @param commit the current commit index, which becomes the read index of the round
    */
   void begin(boolean withReads, long commit, long nowMillis) {
-    if (underWay.size() == ROUNDS_MAX) {
+    boolean covers = withReads && !waiting.isEmpty();
+    if (underWay.size() >= (covers ? ROUNDS_MAX : 1)) {
       return;
     }
     Map<MemberId, Long> covered = Map.of();
-    if (withReads && !waiting.isEmpty()) {
+    if (covers) {
       covered = new TreeMap<>(waiting);
       waiting.clear();
       roundsWithReads++;

@@ -8,7 +8,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.LongStream;
 
@@ -311,10 +310,9 @@ final class Replication {
    * Returns the recently active voter with the highest match index, as the target of a transfer.
    * Fit voters that have all committed entries come first.
    */
-  Optional<MemberId> bestSuccessor(Set<MemberId> excluded) {
+  Optional<MemberId> bestSuccessor() {
     return peers.entrySet().stream()
         .filter(peer -> member.membership().isVoter(peer.getKey()))
-        .filter(peer -> !excluded.contains(peer.getKey()))
         .filter(peer -> peer.getValue().isReachable())
         .max(
             Comparator.comparing(this::isPreferred)

@@ -64,10 +64,7 @@ abstract sealed class RoleRules permits Follower, Candidate, Leader {
 
   void snapshotGone(MemberId peer) {}
 
-  void diskSpaceChanged() {}
-
-  /** Called when saving a snapshot failed, so that the log was not compacted. */
-  void snapshotFailed() {}
+  void stepDown(MemberId successor) {}
 
   /** Called when more of the log has become durable. */
   void persisted() {}

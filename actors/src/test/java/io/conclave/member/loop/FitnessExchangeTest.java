@@ -58,6 +58,10 @@ final class FitnessExchangeTest {
 
   private static Fitness details(boolean isFit) {
     return new Fitness(
-        isFit ? Fitness.Condition.FIT : Fitness.Condition.SLOW, Map.of(), Set.of(), 0);
+        isFit ? Fitness.Condition.FIT : Fitness.Condition.SLOW,
+        Map.of(),
+        Set.of(),
+        0,
+        Fitness.Departure.NONE);
   }
 }

@@ -234,32 +234,33 @@ final class LogLimitTest {
   }
 
   @Test
-  void aLeaderWithAFullLogHandsOverWhenItsSnapshotFails() {
+  void aLeaderWithAFullLogIsStalledWhenItsSnapshotFails() {
     leadAnother();
     for (int i = 0; i < 30; i++) {
       propose(1);
       acknowledge();
     }
     assertEquals(Refusal.LOG_FULL, refused.getLast().why());
-    assertEquals(List.of(), campaignOrders());
     core.step(new Input.SnapshotFailed());
-    settle();
-    assertEquals(List.of(OTHER), campaignOrders());
+    for (int i = 0; i < 3 * OPTIONS.timing().electionTicks(); i++) {
+      tick(1);
+      acknowledge();
+    }
+    assertEquals(Optional.of(Stall.SNAPSHOT), core.stall());
   }
 
   @Test
-  void aLeaderWithAFullLogHandsOverWhenItsSnapshotHangs() {
+  void aLeaderWithAFullLogIsStalledWhenItsSnapshotHangs() {
     leadAnother();
     for (int i = 0; i < 30; i++) {
       propose(1);
       acknowledge();
     }
     for (int i = 0; i < 3 * OPTIONS.timing().electionTicks(); i++) {
-      assertEquals(List.of(), campaignOrders());
+      assertEquals(Optional.empty(), core.stall());
       tick(1);
       acknowledge();
     }
-    assertEquals(List.of(OTHER), campaignOrders());
     assertEquals(Optional.of(Stall.SNAPSHOT), core.stall());
 
     hear(new RaftMessage.Heartbeat(core.term() + 1, 1, core.commitIndex()));
@@ -313,13 +314,6 @@ final class LogLimitTest {
         .forEach(
             append ->
                 hear(new AppendEntriesResponse(core.term(), append.number(), append.lastIndex())));
-  }
-
-  private List<MemberId> campaignOrders() {
-    return sent.stream()
-        .filter(send -> send.message() instanceof RaftMessage.TimeoutNow)
-        .map(Effect.Send::to)
-        .toList();
   }
 
   @Test

@@ -6,10 +6,10 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 
 /** A member that has just founded its cluster, for tests. */
-final class NewCore {
+public final class NewCore {
   private NewCore() {}
 
-  static RaftCore of(MemberId self, RaftOptions options, MemberId... voters) {
+  public static RaftCore of(MemberId self, RaftOptions options, MemberId... voters) {
     List<Membership.Member> members = new ArrayList<>();
     for (MemberId id : voters) {
       members.add(new Membership.Member(id, "", List.of("http://" + id + ":1"), false));

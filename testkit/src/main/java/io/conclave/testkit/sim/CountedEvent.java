@@ -52,7 +52,7 @@ public enum CountedEvent {
   SEGMENT_DELETED("journal segment deleted"),
   LEADER_ELECTED("leader elected"),
   LEADERSHIP_HANDED_OVER("leadership handed over"),
-  SLOW_LEADER_YIELDED("slow leader began a transfer"),
+  SLOW_LEADER_YIELDED("leader decided to leave"),
   LEADER_REMOVED_ITSELF("leader removed itself"),
   TAIL_OVERWRITTEN("conflicting tail overwritten"),
   SNAPSHOT_SAVED("snapshot saved"),

@@ -8,6 +8,7 @@ import io.conclave.keyspace.Proposer;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.loop.Clocks;
 import io.conclave.member.loop.FitnessTable;
+import io.conclave.member.loop.HandOver;
 import io.conclave.member.loop.MemberIdentity;
 import io.conclave.member.loop.MemberLoop;
 import io.conclave.member.loop.MemberPort;
@@ -451,8 +452,8 @@ final class SimMember implements MemberPort {
   }
 
   @Override
-  public void slowLeaderHandsOver(MemberId successor, String reason) {
-    host.trace("hands over to " + successor + ", because " + reason);
+  public void handsOver(HandOver decision) {
+    host.trace(decision);
     host.count(CountedEvent.SLOW_LEADER_YIELDED);
   }
 

@@ -90,6 +90,9 @@ public final class Simulation {
     if (SlowLeaderRun.takes(seed)) {
       return SlowLeaderRun.run(seed);
     }
+    if (LeadershipRun.takes(seed)) {
+      return LeadershipRun.run(seed);
+    }
     if (ProgressRun.takes(seed)) {
       return ProgressRun.run(seed);
     }

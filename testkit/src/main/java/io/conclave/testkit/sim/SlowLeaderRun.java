@@ -55,6 +55,11 @@ final class SlowLeaderRun {
 
   private SlowLeaderRun(long seed) {
     this.random = new SplittableRandom(seed);
+    this.cluster = withDefaultTiming(random);
+  }
+
+  /** Starts three or five members that have the timing of the default flags. */
+  static SimCluster withDefaultTiming(SplittableRandom random) {
     int voters = random.nextInt(4) == 0 ? 5 : 3;
     var options =
         new RaftOptions(
@@ -65,7 +70,7 @@ final class SlowLeaderRun {
     var pace = new RunPlan.Pace(TICK, 0, 0, 0, 0, SECOND, SECOND);
     var plan =
         new RunPlan(RunPlan.Kind.MIXED, voters, 0, voters, options, pace, 5, 0, Optional.empty());
-    this.cluster = new SimCluster(plan, SimCompaction.NONE, random.split(), random.split());
+    return new SimCluster(plan, SimCompaction.NONE, random.split(), random.split());
   }
 
   /** Whether this seed stands for such a run. */

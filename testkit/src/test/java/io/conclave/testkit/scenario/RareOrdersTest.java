@@ -98,25 +98,6 @@ final class RareOrdersTest {
   }
 
   @Test
-  void aLeaderWhoseJournalHangsGivesWay() {
-    leader.holdDisk(true);
-    leader.propose("set a");
-    pass(4 * ELECTION_TICKS);
-    assertTrue(
-        cluster.all().stream()
-            .anyMatch(member -> !member.id().equals(ONE) && member.core().role() == Role.LEADER));
-  }
-
-  @Test
-  void aLeaderWhoseJournalHangsPrefersAFitVoter() {
-    leader.core().preferAsSuccessors(follower.id()::equals);
-    leader.holdDisk(true);
-    leader.propose("set a");
-    pass(2 * ELECTION_TICKS);
-    assertEquals(Role.LEADER, follower.core().role());
-  }
-
-  @Test
   void aLateConfirmationDoesNotCountForTheEntryThatReplacedItsOwn() {
     LogPosition last = follower.core().lastPosition();
     append(ONE, 2, last, last.index());

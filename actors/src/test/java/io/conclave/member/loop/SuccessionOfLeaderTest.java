@@ -1,28 +1,49 @@
-package io.conclave.raft.core;
+package io.conclave.member.loop;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.conclave.base.Bytes;
+import io.conclave.member.peer.PeerMessage;
+import io.conclave.raft.core.Effect;
+import io.conclave.raft.core.Input;
+import io.conclave.raft.core.LogEntry;
+import io.conclave.raft.core.MemberId;
+import io.conclave.raft.core.NewCore;
+import io.conclave.raft.core.Proposal;
+import io.conclave.raft.core.RaftCore;
+import io.conclave.raft.core.RaftMessage;
 import io.conclave.raft.core.RaftMessage.AppendEntriesResponse;
 import io.conclave.raft.core.RaftMessage.HeartbeatResponse;
 import io.conclave.raft.core.RaftMessage.TimeoutNow;
+import io.conclave.raft.core.RaftOptions;
+import io.conclave.raft.core.RequestId;
+import io.conclave.raft.core.Role;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A leader with a full disk gives up leadership in favour of any member that can write. */
-final class LeaderWithoutSpaceTest {
+/**
+ * A leader whose disk is full or hangs hands over. Its peers report no details, like release 1.3.0.
+ */
+final class SuccessionOfLeaderTest {
   private static final MemberId SELF = new MemberId(1);
   private static final MemberId SECOND = new MemberId(2);
   private static final MemberId THIRD = new MemberId(3);
   private static final int ELECTION_TICKS = RaftOptions.DEFAULT.timing().electionTicks();
 
   private final List<MemberId> told = new ArrayList<>();
-  private RaftCore core;
+  private final RaftCore core = NewCore.of(SELF, RaftOptions.DEFAULT, SELF, SECOND, THIRD);
+  private final FitnessExchange exchange = new FitnessExchange((to, report) -> {}, 1);
+  private final DelayWindows delays = new DelayWindows(RaftOptions.DEFAULT.timing(), 1, 0);
+  private final FitnessMonitor monitor =
+      new FitnessMonitor(ELECTION_TICKS, core, new NoOpPort(), delays, exchange);
+  private final Succession succession = new Succession(core, monitor, delays, ELECTION_TICKS);
+  private boolean journalHangs;
 
   @BeforeEach
   void lead() {
-    core = NewCore.of(SELF, RaftOptions.DEFAULT, SELF, SECOND, THIRD);
     while (core.role() == Role.FOLLOWER) {
       tick();
     }
@@ -36,6 +57,7 @@ final class LeaderWithoutSpaceTest {
   @Test
   void triesTheOthersInTurnUntilOneTakesOver() {
     core.step(new Input.DiskSpace(false));
+    decide();
     settle();
     assertEquals(List.of(SECOND), told);
     electionTimeout();
@@ -47,6 +69,7 @@ final class LeaderWithoutSpaceTest {
   @Test
   void stopsTryingWhenThereIsRoomAgain() {
     core.step(new Input.DiskSpace(false));
+    decide();
     core.step(new Input.DiskSpace(true));
     electionTimeout();
     electionTimeout();
@@ -56,6 +79,7 @@ final class LeaderWithoutSpaceTest {
   @Test
   void anOperatorsTargetReplacesThatOfTheLeader() {
     core.step(new Input.DiskSpace(false));
+    decide();
     settle();
     for (int i = 0; i < 2; i++) {
       core.step(new Input.TransferLeadership(THIRD));
@@ -75,11 +99,74 @@ final class LeaderWithoutSpaceTest {
   @Test
   void missedTicksCountTowardsTheEndOfAnAttempt() {
     core.step(new Input.DiskSpace(false));
+    decide();
     core.step(new Input.TicksMissed(ELECTION_TICKS - 2));
     tick();
     assertEquals(List.of(SECOND), told);
     tick();
     assertEquals(List.of(SECOND, THIRD), told);
+  }
+
+  @Test
+  void aLeaderWhoseJournalHangsGivesWay() {
+    hangDuringAWrite();
+    acknowledge();
+    electionTimeout();
+    assertEquals(List.of(SECOND), told);
+  }
+
+  @Test
+  void aLeaderWhoseJournalHangsPrefersAFitVoter() {
+    exchange.received(THIRD, new PeerMessage.FitnessReport(true), 0);
+    hangDuringAWrite();
+    acknowledge();
+    electionTimeout();
+    assertEquals(List.of(THIRD), told);
+  }
+
+  @Test
+  void slowPeersTakeOverOnlyWhenTheyHaveProvedTwiceAsQuick() {
+    hangDuringAWrite();
+    electionTimeout();
+    electionTimeout();
+    acknowledge();
+    electionTimeout();
+    assertEquals(List.of(), told);
+    electionTimeout();
+    assertEquals(List.of(SECOND), told);
+  }
+
+  @Test
+  void aJournalThatFinishesSyncsDoesNotHang() {
+    hangDuringAWrite();
+    acknowledge();
+    tick();
+    tick();
+    core.step(new Input.JournalAdvanced());
+    for (int i = 1; i < ELECTION_TICKS; i++) {
+      tick();
+    }
+    assertEquals(Optional.empty(), core.stall());
+  }
+
+  private void hangDuringAWrite() {
+    journalHangs = true;
+    core.step(
+        new Input.Propose(
+            core.term(), new Proposal(RequestId.NONE, new Proposal.Command(Bytes.utf8("a")))));
+    settle();
+  }
+
+  private void acknowledge() {
+    for (MemberId peer : List.of(SECOND, THIRD)) {
+      hear(peer, new AppendEntriesResponse(core.term(), 2, core.lastPosition().index()));
+    }
+  }
+
+  private void decide() {
+    succession.stepped();
+    monitor.tick(true, 0);
+    succession.tick(Optional.empty(), false).map(HandOver::input).ifPresent(core::step);
   }
 
   /** Lets an election timeout pass, in which the peers respond to heartbeats and none campaigns. */
@@ -93,6 +180,7 @@ final class LeaderWithoutSpaceTest {
 
   private void tick() {
     core.step(new Input.Tick());
+    decide();
     settle();
   }
 
@@ -105,7 +193,11 @@ final class LeaderWithoutSpaceTest {
     for (List<Effect> effects = core.drain(); !effects.isEmpty(); effects = core.drain()) {
       for (Effect effect : effects) {
         switch (effect) {
-          case Effect.Persist unused -> core.step(new Input.Persisted());
+          case Effect.Persist unused -> {
+            if (!journalHangs) {
+              core.step(new Input.Persisted());
+            }
+          }
           case Effect.Apply(List<LogEntry> entries) ->
               core.step(new Input.Applied(entries.getLast().index()));
           case Effect.Send(MemberId to, TimeoutNow now) -> told.add(to);

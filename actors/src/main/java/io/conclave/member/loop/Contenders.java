@@ -1,0 +1,85 @@
+package io.conclave.member.loop;
+
+import io.conclave.member.peer.Fitness.Condition;
+import io.conclave.raft.core.MemberId;
+import io.conclave.raft.core.PeerProgress;
+import io.conclave.raft.core.RaftCore;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * Collects a leader's facts about the voters. It times their acknowledgements itself, so that also
+ * works for older releases.
+ */
+final class Contenders {
+  private final RaftCore core;
+  private final FitnessMonitor fitness;
+  private final int electionTicks;
+  private Map<MemberId, AckTimer> timers = Map.of();
+
+  /** Times one entry after the other. */
+  private record AckTimer(long awaitedIndex, long matchIndex, long ticks, long lastTicks) {
+    static final AckTimer NONE = new AckTimer(0, 0, 0, 0);
+
+    AckTimer tick(long match, long lastIndex) {
+      return match < awaitedIndex
+          ? new AckTimer(awaitedIndex, match, ticks + 1, lastTicks)
+          : new AckTimer(lastIndex, match, 0, match == matchIndex ? lastTicks : ticks);
+    }
+  }
+
+  Contenders(RaftCore core, FitnessMonitor fitness, int electionTicks) {
+    this.core = core;
+    this.fitness = fitness;
+    this.electionTicks = electionTicks;
+  }
+
+  void tick() {
+    Map<MemberId, AckTimer> next = new HashMap<>();
+    for (PeerProgress peer : core.peers()) {
+      next.put(
+          peer.peer(), timerOf(peer.peer()).tick(peer.matchIndex(), core.lastPosition().index()));
+    }
+    timers = next;
+  }
+
+  Contender self() {
+    return of(core.self(), core.lastPosition().index());
+  }
+
+  /** Returns the other voters that respond, or none unless this member leads. */
+  Stream<Contender> others() {
+    return core.peers().stream()
+        .filter(peer -> peer.active() && core.membership().isVoter(peer.peer()))
+        .map(peer -> of(peer.peer(), peer.matchIndex()));
+  }
+
+  Optional<Contender> best(Predicate<Contender> isEligible) {
+    return others().filter(isEligible).max(Contender.rankBeside(self()));
+  }
+
+  /** Whether such voters form a quorum without this member. */
+  boolean formQuorum(Predicate<Contender> counts) {
+    return others().filter(counts).count() >= core.membership().quorum();
+  }
+
+  private Contender of(MemberId id, long matchIndex) {
+    FitnessTable table = fitness.table();
+    AckTimer timer = timerOf(id);
+    return new Contender(
+        id,
+        fitness.isFit(id) ? Condition.FIT : table.conditionOf(id),
+        matchIndex,
+        Math.max(timer.ticks, timer.lastTicks),
+        timer.ticks < electionTicks,
+        table.of(id).map(report -> table.reachedBy(id, core.membership().voters())),
+        table.quorumMicros(id, core.membership()));
+  }
+
+  private AckTimer timerOf(MemberId peer) {
+    return timers.getOrDefault(peer, AckTimer.NONE);
+  }
+}
