@@ -40,10 +40,18 @@ enum Fault {
   WIPE,
   /** The leader is wiped as in {@link #WIPE}. */
   LEADER_WIPE,
+  /** The connections for entries from the leader stall, while its heartbeats pass. */
+  LEADER_ENTRIES_STALL,
+  /** The leader and one follower do not reach each other. */
+  LEADER_LINK_CUT,
+  /** All data from and to the leader takes 75 ms longer. */
+  LEADER_FAR,
   /** Each sync of one member takes a fraction of a second longer. */
   SLOW_SYNC,
   /** The leader's syncs are slow. */
   LEADER_SLOW_SYNC,
+  /** The syncs of all members take about an election timeout. */
+  ALL_SLOW_SYNC,
   /** No sync of one member returns until the fault ends. */
   HUNG_SYNC,
   /** The leader's syncs hang. */
@@ -54,9 +62,17 @@ enum Fault {
   /** Whether this fault belongs to the group {@code disk}, which not every machine can inject. */
   boolean delaysSyncs() {
     return switch (this) {
-      case SLOW_SYNC, LEADER_SLOW_SYNC, HUNG_SYNC, LEADER_HUNG_SYNC, SYNC_KILL_ALL -> true;
+      case SLOW_SYNC, ALL_SLOW_SYNC, LEADER_SLOW_SYNC, HUNG_SYNC, LEADER_HUNG_SYNC, SYNC_KILL_ALL ->
+          true;
       default -> false;
     };
+  }
+
+  /**
+   * Whether this fault belongs to the group {@code links}, to which a leader reacts only slowly.
+   */
+  boolean impairsLinks() {
+    return this == LEADER_ENTRIES_STALL || this == LEADER_LINK_CUT || this == LEADER_FAR;
   }
 
   /** Whether the members need {@code --auto-join} to recover from this fault. */
@@ -89,6 +105,10 @@ enum Fault {
           ONE_WAY,
           STALL,
           FORGET,
+          LEADER_ENTRIES_STALL,
+          LEADER_LINK_CUT,
+          LEADER_FAR,
+          ALL_SLOW_SYNC,
           SLOW_SYNC,
           LEADER_SLOW_SYNC,
           HUNG_SYNC,
@@ -103,8 +123,8 @@ enum Fault {
   }
 
   /**
-   * Parses command line names. {@code disk} means the faults that delay syncs, and {@code all} the
-   * others.
+   * Parses command line names. {@code disk} means the faults that delay syncs, {@code links} the
+   * lasting faults of the leader's links, and {@code all} the others.
    *
    * @throws IllegalArgumentException if a name is unknown
    */
@@ -113,7 +133,10 @@ enum Fault {
         .flatMap(
             word ->
                 switch (word) {
-                  case "all" -> Arrays.stream(values()).filter(fault -> !fault.delaysSyncs());
+                  case "all" ->
+                      Arrays.stream(values())
+                          .filter(fault -> !fault.delaysSyncs() && !fault.impairsLinks());
+                  case "links" -> Arrays.stream(values()).filter(Fault::impairsLinks);
                   case "disk" -> Arrays.stream(values()).filter(Fault::delaysSyncs);
                   default -> Stream.of(parse(word));
                 })
@@ -132,6 +155,6 @@ enum Fault {
         .orElseThrow(
             () ->
                 new IllegalArgumentException(
-                    "--fault takes all, disk, " + words() + "; not '" + word + "'"));
+                    "--fault takes all, links, disk, " + words() + "; not '" + word + "'"));
   }
 }

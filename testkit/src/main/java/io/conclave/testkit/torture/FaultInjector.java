@@ -54,6 +54,10 @@ final class FaultInjector {
       case LEADER_SLOW_SYNC -> delaySyncs(fault, leader(), slowSync());
       case HUNG_SYNC -> delaySyncs(fault, randomMember(), SyncDelay.FOREVER);
       case LEADER_HUNG_SYNC -> delaySyncs(fault, leader(), SyncDelay.FOREVER);
+      case LEADER_ENTRIES_STALL -> divide(fault, List.of(leader()), Link.NARROW);
+      case LEADER_FAR -> divide(fault, List.of(leader()), Link.FAR);
+      case LEADER_LINK_CUT -> cutOneLink(leader());
+      case ALL_SLOW_SYNC -> delayAllSyncs(Duration.ofMillis(random.nextInt(600, 1300)));
       case SYNC_KILL_ALL -> killAllDuringSyncs();
     };
   }
@@ -76,6 +80,20 @@ final class FaultInjector {
       }
     }
     return describe(fault, victims);
+  }
+
+  private String cutOneLink(int member) throws IOException {
+    int other = (member + random.nextInt(1, cluster.size())) % cluster.size();
+    cluster.link(member, other, Link.CUT);
+    cluster.link(other, member, Link.CUT);
+    return describe(Fault.LEADER_LINK_CUT, List.of(member, other));
+  }
+
+  private String delayAllSyncs(Duration delay) throws InterruptedException, TimeoutException {
+    for (int member : shuffled()) {
+      cluster.delaySyncs(member, delay);
+    }
+    return Fault.ALL_SLOW_SYNC.word() + " by " + delay.toMillis() + " ms";
   }
 
   private Duration slowSync() {

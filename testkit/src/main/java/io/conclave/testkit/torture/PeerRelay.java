@@ -25,6 +25,7 @@ final class PeerRelay implements AutoCloseable {
   private static final int BACKLOG = 64;
   private static final int BUFFER_BYTES = 64 * 1024;
   private static final int FIRST_ADDRESS = 11;
+  private static final int FAR_MILLIS = 75;
 
   /** The last magic byte of Artery's connections, which distinguishes them from message streams. */
   private static final byte ARTERY = '1';
@@ -45,6 +46,10 @@ final class PeerRelay implements AutoCloseable {
     OPEN,
     /** Bytes wait and arrive late; connections stay. */
     STALLED,
+    /** Like {@link #STALLED}, but only for the connections that carry entries. Needs plain TCP. */
+    NARROW,
+    /** Bytes wait a moment. */
+    FAR,
     /** Connections are closed and new ones refused. */
     CUT,
     /**
@@ -206,7 +211,9 @@ final class PeerRelay implements AutoCloseable {
         if (source == connection.sender()) {
           connection.note(buffer, read);
         }
-        awaitNotStalled(connection.from());
+        if (awaitNotStalled(connection) == Link.FAR) {
+          Thread.sleep(FAR_MILLIS);
+        }
         if (!connection.forgotten().get()) {
           out.write(buffer, 0, read);
         }
@@ -230,10 +237,18 @@ final class PeerRelay implements AutoCloseable {
     connections.remove(connection);
   }
 
-  private synchronized void awaitNotStalled(int from) throws InterruptedException {
-    while (isMember(from) && links[from] == Link.STALLED) {
+  private synchronized Link awaitNotStalled(RelayedConnection connection)
+      throws InterruptedException {
+    int from = connection.from();
+    Stream stream = connection.stream().get();
+    if (!isMember(from)) {
+      return Link.OPEN;
+    }
+    while (links[from] == Link.STALLED
+        || (links[from] == Link.NARROW && (stream == Stream.ENTRIES || stream == Stream.LARGE))) {
       wait();
     }
+    return links[from];
   }
 
   /** Whether the sender is a member. HTTP requests to the peer port come from other addresses. */

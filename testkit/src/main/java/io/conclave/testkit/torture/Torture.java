@@ -63,7 +63,9 @@ public final class Torture implements Callable<Integer> {
               + " leader-partition, one-way, stall, forget, replace, leader-replace,"
               + " partition-replace, wipe, leader-wipe; with wipes, the members get --auto-join."
               + " 'all' leaves out the faults that need a C compiler: disk, or some of slow-sync,"
-              + " leader-slow-sync, hung-sync, leader-hung-sync, sync-kill-all")
+              + " leader-slow-sync, all-slow-sync, hung-sync, leader-hung-sync, sync-kill-all."
+              + " It also leaves out the long ones: links, or some of leader-entries-stall,"
+              + " leader-link-cut, leader-far")
   private List<String> faults;
 
   @Option(

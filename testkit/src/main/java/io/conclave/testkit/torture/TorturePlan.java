@@ -45,6 +45,9 @@ record TorturePlan(
     within(problems, "--members", members, 3, 9);
     within(problems, "--seconds", length.toSeconds(), 1, 86_400);
     within(problems, "--rate", rate, 1, 10_000);
+    if (tls && faults.contains(Fault.LEADER_ENTRIES_STALL)) {
+      problems.add("leader-entries-stall cannot tell the connections apart with --tls");
+    }
     if (!problems.isEmpty()) {
       throw new IllegalArgumentException(String.join("; ", problems));
     }

@@ -85,7 +85,9 @@ final class TortureRun {
     this.gentle =
         new FaultDeck(
             plan.faults().stream()
-                .filter(fault -> !fault.endsProcesses() && !fault.delaysSyncs())
+                .filter(
+                    fault ->
+                        !fault.endsProcesses() && !fault.delaysSyncs() && !fault.impairsLinks())
                 .toList(),
             random);
   }
@@ -218,7 +220,9 @@ final class TortureRun {
       return false;
     }
     report(before + injector.inject(fault.get()));
-    if (fault.get().delaysSyncs() && !fault.get().endsProcesses()) {
+    if (fault.get().impairsLinks()) {
+      rest(10_000, 20_000);
+    } else if (fault.get().delaysSyncs() && !fault.get().endsProcesses()) {
       rest(1_000, 15_000); // A leader needs about ten seconds to give up on a slow disk.
     } else {
       rest(200, 2_000);

@@ -22,8 +22,8 @@ final class FaultDeckTest {
   }
 
   @Test
-  void allLeavesOutOnlyTheKindsThatNeedACompiler() {
-    assertEquals(ALL, Fault.parse(List.of("all", "disk")));
+  void allLeavesOutOnlyTheKindsOfTheOtherGroups() {
+    assertEquals(ALL, Fault.parse(List.of("all", "links", "disk")));
     assertEquals(
         List.of(), Fault.parse(List.of("all")).stream().filter(Fault::delaysSyncs).toList());
   }
