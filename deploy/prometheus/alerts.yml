@@ -117,12 +117,12 @@ groups:
           summary: "{{ $labels.instance }} knows no voter to spare: one more failure ends the quorum, if it is not lost already"
           runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#a-member-is-unreachable"
       - alert: ConclaveFaultyLink
-        expr: conclave_peer_link_faulty > 0 or conclave_peer_stuck > 0 and etcd_peer_active > 0
+        expr: conclave_peer_link_faulty > 0
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} reports that member {{ $labels.peer }} runs, but misses packets or entries; conclavectl doctor names the cause"
+          summary: "the link from {{ $labels.instance }} to member {{ $labels.peer }} loses packets or is closed; conclavectl doctor names the cause"
           runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#a-member-is-unreachable"
       - alert: ConclaveMemberStarved
         expr: conclave_starved > 0

@@ -55,11 +55,16 @@ public final class LinkState {
     awaitsProbe = true;
   }
 
-  /** Records the peer's response to them. */
-  public synchronized void probeEnded(boolean wasRepeated) {
+  /**
+   * Records the peer's response to them. TCP also repeats packets if a path has become longer, but
+   * only a loss costs another round trip.
+   */
+  public synchronized void probeEnded(boolean wasRepeated, long nanos) {
+    boolean wasLost =
+        wasRepeated && !roundTrips.isEmpty() && nanos / 1000 > roundTrips.getLast() * 3 / 2;
     awaitsProbe = false;
     overtakingPings = 0;
-    repeatedProbes = ((repeatedProbes << 1) | (wasRepeated ? 1 : 0)) & LAST_PROBES_MASK;
+    repeatedProbes = ((repeatedProbes << 1) | (wasLost ? 1 : 0)) & LAST_PROBES_MASK;
   }
 
   public synchronized boolean dropsLargePackets() {

@@ -355,14 +355,14 @@ final class OutgoingStream {
       } else if (purpose == Purpose.PROBE) {
         long before = retransmissions;
         retransmissions = SocketFacts.retransmissions(channel);
-        target.traffic().link().probeEnded(retransmissions > before);
+        target.traffic().link().probeEnded(retransmissions > before, nanos);
       }
     }
 
     @Override
     public void channelInactive(ChannelHandlerContext context) {
       if (purpose == Purpose.PROBE && !accepted && !timedOut && !ended) {
-        target.traffic().link().probeEnded(false); // A refusal says nothing about packets.
+        target.traffic().link().probeEnded(false, 0); // A refusal says nothing about packets.
       }
       tryAgainIn(accepted || timedOut ? RETRY_NANOS : RETRY_AFTER_REFUSAL_NANOS);
       connection = Optional.empty();

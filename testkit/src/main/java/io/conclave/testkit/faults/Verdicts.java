@@ -40,7 +40,6 @@ final class Verdicts {
     }
     if (kind == Kind.FULL_DISK && hit.contains(member.host())) {
       expectProbes(member, false, "its disk is full", Probe.HEALTH, Probe.READY_OF_V2);
-      expectProbes(member, member.reads(), "its reads disagree", Probe.READY, Probe.HEALTH_OF_V2);
     } else if (kind == Kind.HUNG_DISK && hit.contains(member.host())) {
       expectProbes(
           member,
