@@ -13,7 +13,9 @@ import java.util.OptionalLong;
  *
  * @param ackTicks how long the voter has lately needed to acknowledge an entry
  * @param keepsUp whether no entry has waited an election timeout for its acknowledgement
- * @param reached the voters that it reaches, including itself; empty for releases up to 1.3.0
+ * @param isPrompt whether it has all committed entries, or is about to
+ * @param reached the voters with a working disk that it reaches, including itself; empty for
+ *     releases up to 1.3.0
  * @param quorumMicros the round trip to its nearest quorum
  */
 record Contender(
@@ -22,6 +24,7 @@ record Contender(
     long matchIndex,
     long ackTicks,
     boolean keepsUp,
+    boolean isPrompt,
     Optional<List<MemberId>> reached,
     OptionalLong quorumMicros) {
   private static final long GAIN_MICROS_MIN = 20_000;
@@ -35,6 +38,7 @@ record Contender(
         .thenComparing(Contender::keepsUp)
         .thenComparing(Contender::isQuick)
         .thenComparingInt(one -> one.reached.map(List::size).orElseGet(leader::reach))
+        .thenComparing(Contender::isPrompt)
         .thenComparingLong(
             one ->
                 -(one.quorumMicros.orElse(leader.quorumMicros.orElse(0)) + one.penaltyMicros())

@@ -75,6 +75,7 @@ final class Contenders {
         matchIndex,
         Math.max(timer.ticks, timer.lastTicks),
         timer.ticks < electionTicks,
+        timer.ticks <= 1 || matchIndex >= core.commitIndex(),
         table.of(id).map(report -> table.reachedBy(id, core.membership().voters())),
         table.quorumMicros(id, core.membership()));
   }

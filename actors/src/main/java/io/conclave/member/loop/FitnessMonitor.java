@@ -6,6 +6,7 @@ import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.RaftCore;
 import io.conclave.raft.core.Role;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 
@@ -59,7 +60,10 @@ final class FitnessMonitor {
             core.peers(),
             core.lastPosition().index(),
             peer -> table.conditionOf(peer).canStore() ? port.deliveriesTo(peer) : 0);
-    var own = new Fitness(condition(isReady), links, stuck, core.commitIndex(), departure);
+    Set<MemberId> withoutDisk = new HashSet<>(reports.keySet());
+    withoutDisk.removeIf(peer -> table.conditionOf(peer).canStore());
+    var own =
+        new Fitness(condition(isReady), links, stuck, withoutDisk, core.commitIndex(), departure);
     reports.put(core.self(), own);
     exchange.tick(own, members, core.leader(), now);
     Fitness leader = reports.getOrDefault(core.leader(), own);

@@ -57,9 +57,11 @@ public record FitnessTable(
             < membership.quorum();
   }
 
-  /** Returns these of the voters that a member is known to reach, including itself. */
+  /** Returns the voters with a working disk that a member is known to reach, including itself. */
   List<MemberId> reachedBy(MemberId member, List<MemberId> voters) {
+    Set<MemberId> withoutDisk = of(member).map(Fitness::withoutDisk).orElse(Set.of());
     return voters.stream()
+        .filter(voter -> conditionOf(voter).canStore() && !withoutDisk.contains(voter))
         .filter(
             voter ->
                 voter.equals(member)
@@ -72,7 +74,6 @@ public record FitnessTable(
   OptionalLong quorumMicros(MemberId member, Membership membership) {
     LongStream toPeers =
         reachedBy(member, membership.voters()).stream()
-            .filter(voter -> conditionOf(voter).canStore())
             .flatMap(voter -> link(member, voter).stream())
             .mapToLong(Fitness.Link::roundTripMicros)
             .filter(micros -> micros > 0);

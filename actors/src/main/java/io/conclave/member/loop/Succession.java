@@ -43,8 +43,10 @@ final class Succession {
   /** For a reason, one bit for each of the last windows, which is set if a voter was better. */
   private final Map<Reason, Integer> evidence = new EnumMap<>(Reason.class);
 
-  private Tenure tenure = new Tenure(0, false);
+  private Tenure tenure = new Tenure(0, MemberId.NONE, false);
   private long ledTerm;
+  private MemberId lastLeader = MemberId.NONE;
+  private long nextWindowForData;
   private long windows;
   private long ticksWithoutDisk;
   private long windowsWithoutQuorum;
@@ -64,7 +66,10 @@ final class Succession {
     if (core.leader().isNone() || ledTerm == core.term()) {
       return;
     }
-    tenure = new Tenure(ledTerm, core.campaignedOnRequest());
+    // A leader that has removed itself cannot announce that no operator chose its successor.
+    boolean mayBeChosen = core.campaignedOnRequest() && !core.membership().isRemoved(lastLeader);
+    tenure = new Tenure(ledTerm, lastLeader, mayBeChosen);
+    lastLeader = core.leader();
     ledTerm = core.term();
     evidence.clear();
     windowsWithoutQuorum = 0;
@@ -93,7 +98,7 @@ final class Succession {
     if (core.role() != Role.LEADER) {
       return Optional.empty();
     }
-    tenure.findPredecessor(fitness.table(), core);
+    tenure.observe(fitness.table(), core);
     ended.ifPresent(this::countWindow);
     if (core.isTransferring()) {
       return Optional.empty();
@@ -136,23 +141,23 @@ final class Succession {
 
   /** This member refuses its vote to a shorter log, so the successor needs a quorum without it. */
   private Optional<HandOver> forQuorum() {
-    if (windowsWithoutQuorum <= SETTLING_WINDOWS
-        || canCommit()
-        || !(tenure.allowsBlindStepDown() || !reachesQuorum(contenders.self(), true))) {
+    if (windowsWithoutQuorum <= SETTLING_WINDOWS || canCommit()) {
       return Optional.empty();
     }
+    // If no probe shows the fault, the voters that still get entries may share it.
+    boolean isBlind = contenders.self().reach() >= core.membership().quorum();
     return attempt(
         Reason.NO_QUORUM,
-        one -> one.mayLead() && reachesQuorum(one, false),
+        one ->
+            one.mayLead()
+                && hasQuorumWithoutLeader(one)
+                && (!isBlind || (tenure.allowsBlindStepDown() && !one.keepsUp())),
         "its entries reach no quorum: check its network and the MTU");
   }
 
-  private boolean reachesQuorum(Contender one, boolean countsSelf) {
+  private boolean hasQuorumWithoutLeader(Contender one) {
     return one.reached().orElse(List.of()).stream()
-            .filter(
-                voter ->
-                    (countsSelf || !voter.equals(core.self()))
-                        && fitness.table().conditionOf(voter).canStore())
+            .filter(voter -> !voter.equals(core.self()))
             .count()
         >= core.membership().quorum();
   }
@@ -184,14 +189,20 @@ final class Succession {
   }
 
   private Optional<HandOver> forData() {
-    return attempt(
+    if (windows < nextWindowForData) {
+      return Optional.empty();
+    }
+    nextWindowForData = windows + SETTLING_WINDOWS;
+    return choose(
         Reason.STORAGE, one -> one.condition().canStore(), "its data differs from the majority's");
   }
 
   private Optional<HandOver> forReach() {
     return isProven(Reason.REACH)
         ? attempt(
-            Reason.REACH, this::reachesMore, "another member reaches more voters: check its links")
+            Reason.REACH,
+            one -> reachesMore(one) && tenure.allowsReturnTo(one.id()),
+            "another member reaches more voters: check its links")
         : Optional.empty();
   }
 

@@ -17,27 +17,34 @@ final class Tenure {
 
   private final long previousTerm;
   private Optional<Reason> origin;
-  private MemberId predecessor = MemberId.NONE;
+  private MemberId predecessor;
   private long goodWindows;
   private long nearWindows;
   private long committingWindows;
+  private long windowsOfSoundPredecessor;
 
   /**
    * Begins a term. A transfer counts as an operator's until the predecessor gives another reason.
    *
    * @param previousTerm the last term in which this member knew a leader
    */
-  Tenure(long previousTerm, boolean isByTransfer) {
+  Tenure(long previousTerm, MemberId previousLeader, boolean isByTransfer) {
+    this.predecessor = previousLeader;
     this.previousTerm = Math.max(1, previousTerm);
     this.origin = isByTransfer ? Optional.of(Reason.OPERATOR) : Optional.empty();
   }
 
   /** Returns the tenure of a leader that an operator has named to keep it. */
   static Tenure confirmed() {
-    return new Tenure(Long.MAX_VALUE, true);
+    return new Tenure(Long.MAX_VALUE, MemberId.NONE, true);
   }
 
-  void findPredecessor(FitnessTable table, RaftCore core) {
+  /** Reads why the predecessor has left, and how it fares. */
+  void observe(FitnessTable table, RaftCore core) {
+    if (!table.conditionOf(predecessor).canStore()) {
+      windowsOfSoundPredecessor = 0;
+    }
+
     table.reports().entrySet().stream()
         .filter(
             report ->
@@ -56,17 +63,31 @@ final class Tenure {
   }
 
   void windowEnded(boolean wasGood, boolean wasNearest, boolean couldCommit) {
+    windowsOfSoundPredecessor++;
     goodWindows += wasGood ? 1 : 0;
     nearWindows += wasNearest ? 1 : 0;
     committingWindows += couldCommit ? 1 : 0;
   }
 
   boolean allowsSlowness() {
-    return origin.isEmpty() || began(Reason.STOPPING) || goodWindows >= GOOD_WINDOWS_OWED;
+    return origin.isEmpty()
+        || began(Reason.STOPPING)
+        || began(Reason.REACH)
+        || began(Reason.DISTANCE)
+        || goodWindows >= GOOD_WINDOWS_OWED;
+  }
+
+  /** A disk that stalls now and then must not get the leadership back in between. */
+  boolean allowsReturnTo(MemberId successor) {
+    return !began(Reason.STORAGE)
+        || !successor.equals(predecessor)
+        || windowsOfSoundPredecessor >= GOOD_WINDOWS_OWED;
   }
 
   boolean allowsDistance(MemberId successor) {
-    if (began(Reason.OPERATOR) || (began(Reason.SLOWNESS) && successor.equals(predecessor))) {
+    if (began(Reason.OPERATOR)
+        || !allowsReturnTo(successor)
+        || (began(Reason.SLOWNESS) && successor.equals(predecessor))) {
       return false;
     }
     return !(began(Reason.DISTANCE) || began(Reason.SLOWNESS)) || nearWindows >= NEAR_WINDOWS_OWED;

@@ -12,12 +12,14 @@ import java.util.stream.Stream;
  *
  * @param links its links to the peers that it has met or has waited for long enough
  * @param stuck if it leads, the members with which it makes no progress
+ * @param withoutDisk the peers that report a full or hung disk, for a leader that is cut from them
  * @param departure its last attempt to end its own leadership
  */
 public record Fitness(
     Condition condition,
     Map<MemberId, Link> links,
     Set<MemberId> stuck,
+    Set<MemberId> withoutDisk,
     long commitIndex,
     Departure departure) {
   /** Why a leader leaves. The ordinals are sent to peers. */
@@ -37,7 +39,7 @@ public record Fitness(
   }
 
   public Fitness with(Departure next) {
-    return new Fitness(condition, links, stuck, commitIndex, next);
+    return new Fitness(condition, links, stuck, withoutDisk, commitIndex, next);
   }
 
   /** The state of a member itself. The ordinals are sent to peers. */
@@ -94,6 +96,10 @@ public record Fitness(
   public record Link(Quality quality, String error, long roundTripMicros) {
     public boolean isBroken() {
       return quality.isBroken();
+    }
+
+    public boolean isFaulty() {
+      return quality != Quality.SOUND || !error.isEmpty();
     }
   }
 

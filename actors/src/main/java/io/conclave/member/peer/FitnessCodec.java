@@ -8,6 +8,7 @@ import io.conclave.member.peer.Fitness.Condition;
 import io.conclave.member.peer.Fitness.Link;
 import io.conclave.member.peer.Fitness.Quality;
 import io.conclave.raft.core.MemberId;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -31,8 +32,10 @@ final class FitnessCodec {
                     .writeByte(link.quality().ordinal())
                     .writeText(printable(link.error()))
                     .writeVarint(link.roundTripMicros()));
-    out.writeVarint(fitness.stuck().size());
-    fitness.stuck().stream().sorted().forEach(member -> out.writeLong(member.value()));
+    for (Set<MemberId> members : List.of(fitness.stuck(), fitness.withoutDisk())) {
+      out.writeVarint(members.size());
+      members.stream().sorted().forEach(member -> out.writeLong(member.value()));
+    }
     out.writeVarint(fitness.commitIndex());
     out.writeVarint(fitness.departure().term()).writeByte(fitness.departure().reason().ordinal());
     out.writeBytes(Bytes.EMPTY); // the fields of later releases
@@ -46,17 +49,20 @@ final class FitnessCodec {
           new MemberId(in.readLong()),
           new Link(constant(Quality.values(), in), printable(in.readText()), in.readNatural()));
     }
-    Set<MemberId> stuck =
-        Set.copyOf(in.readList(Long.BYTES, list -> new MemberId(list.readLong())));
     var fitness =
         new Fitness(
             condition,
             links,
-            stuck,
+            readMembers(in),
+            readMembers(in),
             in.readNatural(),
             new Fitness.Departure(in.readNatural(), constant(Fitness.Reason.values(), in)));
     in.skipBytes();
     return fitness;
+  }
+
+  private static Set<MemberId> readMembers(BinaryReader in) {
+    return Set.copyOf(in.readList(Long.BYTES, list -> new MemberId(list.readLong())));
   }
 
   private static String printable(String error) {

@@ -22,7 +22,7 @@ import java.util.stream.LongStream;
  */
 final class Leader extends RoleRules {
   /** A leader that steps down has the longest log, so it would win the next election. */
-  private static final int ABSTAIN_ELECTION_TIMEOUTS = 5;
+  private static final int ABSTAIN_ELECTION_TIMEOUTS = 15;
 
   private final Replication replication;
   private final LeadershipTransfer transfer;

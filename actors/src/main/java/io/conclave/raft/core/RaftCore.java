@@ -134,6 +134,7 @@ public final class RaftCore {
   private void onTick() {
     if (!member.leader().isNone()) {
       member.timedOutElections = 0;
+      member.abstainTicks = 0;
     }
     member.abstainTicks = Math.max(0, member.abstainTicks - 1);
     member.disk.tick();

@@ -61,6 +61,7 @@ final class FitnessExchangeTest {
         isFit ? Fitness.Condition.FIT : Fitness.Condition.SLOW,
         Map.of(),
         Set.of(),
+        Set.of(),
         0,
         Fitness.Departure.NONE);
   }

@@ -73,6 +73,7 @@ final class PeerEnvelopeCodecTest {
                 Fitness.Condition.FULL,
                 Map.of(new MemberId(2), new Fitness.Link(Fitness.Quality.SILENT, "e", 5)),
                 Set.of(new MemberId(2)),
+                Set.of(),
                 7,
                 new Fitness.Departure(9, Fitness.Reason.DISTANCE))));
     messages.put("compaction-need", new PeerMessage.CompactionNeed(true, 300));

@@ -45,7 +45,8 @@ final class LeadershipRun {
     FAR_LEADER,
     LEADING_IS_FAR,
     DISTANT_READS,
-    FULL_LEADER
+    FULL_LEADER,
+    STALLING_CENTRE
   }
 
   private final SplittableRandom random;
@@ -106,6 +107,7 @@ final class LeadershipRun {
         expectElections(0, 0, 90);
       }
       case DISTANT_READS -> readAcrossDistance();
+      case STALLING_CENTRE -> stallBestConnected();
       case FULL_LEADER -> fillLeaderAndSuccessor();
     }
     return new Simulation.Result(
@@ -172,9 +174,12 @@ final class LeadershipRun {
   }
 
   private void narrowLeader(boolean isShown) {
-    List<SimHost> others = followers();
+    List<SimHost> others = followers().subList(0, all.size() / 2 + 1);
     cluster.network.showsNarrowLinks = isShown;
-    links(List.of(leader()), others, cluster.network::narrow);
+    links(
+        all.stream().filter(host -> !others.contains(host)).toList(),
+        others,
+        cluster.network::narrow);
     expectElections(1, 1, 14);
     expectWrites(others);
     expectElections(0, 0, 30);
@@ -220,6 +225,22 @@ final class LeadershipRun {
     writeFor(10);
     SafetyChecker.check(leader().diskHasSpace(), "%s leads with a full disk", leader());
     expectElections(0, 0, 20);
+  }
+
+  private void stallBestConnected() {
+    SimHost centre = leader();
+    List<SimHost> others = followers();
+    if (all.size() > 3) {
+      links(others, others, this::lengthen);
+    } else {
+      links(others, others, cluster.network::cut);
+    }
+    for (int round = 0; round < 3; round++) {
+      centre.fillDisk();
+      writeFor(5);
+      centre.freeDisk();
+      expectElections(0, 0, 25);
+    }
   }
 
   private void readAcrossDistance() {

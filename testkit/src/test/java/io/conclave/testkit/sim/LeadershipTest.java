@@ -61,6 +61,11 @@ final class LeadershipTest {
   }
 
   @Test
+  void aDiskThatKeepsFailingDoesNotGetTheLeadershipBack() {
+    run(Trial.STALLING_CENTRE, 3);
+  }
+
+  @Test
   @Tag("nightly")
   void allTrialsHoldInManyRuns() {
     for (Trial trial : Trial.values()) {
