@@ -106,10 +106,12 @@ groups:
       - alert: ConclaveAtRisk
         # Members up to 1.3.0 lack conclave_spare_voters, and those before it do not report which peers are learners.
         expr: >-
-          sum by (instance) (etcd_peer_active unless conclave_peer_is_learner == 1)
-          < 1 + floor((1 + count by (instance) (etcd_peer_active unless conclave_peer_is_learner == 1)) / 2)
-          or min by (instance) (conclave_spare_voters) <= 0
-          and on (instance) (etcd_peer_active unless conclave_peer_is_learner == 1)
+          (
+            sum by (instance) (etcd_peer_active unless conclave_peer_is_learner == 1)
+            < 1 + floor((1 + count by (instance) (etcd_peer_active unless conclave_peer_is_learner == 1)) / 2)
+            or min by (instance) (conclave_spare_voters) <= 0
+            and on (instance) (etcd_peer_active unless conclave_peer_is_learner == 1)
+          ) unless on (instance) etcd_server_is_learner == 1
         for: 5m
         labels:
           severity: critical
@@ -117,7 +119,7 @@ groups:
           summary: "{{ $labels.instance }} knows no voter to spare: one more failure ends the quorum, if it is not lost already"
           runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#a-member-is-unreachable"
       - alert: ConclaveFaultyLink
-        expr: conclave_peer_link_faulty > 0
+        expr: avg_over_time(conclave_peer_link_faulty[5m]) > 0.3
         for: 5m
         labels:
           severity: warning
@@ -133,7 +135,7 @@ groups:
           summary: "{{ $labels.instance }} is paused or busy for most of the time"
           runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#a-member-or-its-network-is-slow"
       - alert: ConclaveMemberLags
-        expr: etcd_peer_lag_entries > 10000
+        expr: etcd_peer_lag_entries > 10000 or etcd_peer_lag_entries and conclave_peer_stuck > 0 and etcd_peer_active > 0
         for: 5m
         labels:
           severity: warning

@@ -91,6 +91,7 @@ final class RaftMember implements MemberPort {
   private long tickedNanos = System.nanoTime();
   private boolean flushQueued;
   private long journalSyncs;
+  private Fitness.Departure loggedDeparture = Fitness.Departure.NONE;
 
   /** The commit index at which the member was asked to stop. */
   private OptionalLong stopIndex = OptionalLong.empty();
@@ -383,7 +384,7 @@ final class RaftMember implements MemberPort {
   }
 
   private static Fitness.Quality qualityOf(LinkState link) {
-    if (!link.error().isEmpty()) {
+    if (link.isClosed()) {
       return Fitness.Quality.ONE_WAY;
     }
     if (link.dropsLargePackets()) {
@@ -399,6 +400,11 @@ final class RaftMember implements MemberPort {
 
   @Override
   public void handsOver(HandOver decision) {
+    var departure = new Fitness.Departure(loop.core().term(), decision.reason());
+    if (departure.equals(loggedDeparture) && decision.reason() == Fitness.Reason.STORAGE) {
+      return; // Such an attempt is repeated at once if it fails.
+    }
+    loggedDeparture = departure;
     (decision.reason() == Fitness.Reason.STOPPING ? LOG.atInfo() : LOG.atWarn())
         .addKeyValue("successor", decision.successor())
         .addKeyValue("own", decision.own())

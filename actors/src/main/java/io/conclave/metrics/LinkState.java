@@ -7,17 +7,20 @@ import java.util.concurrent.atomic.AtomicLong;
 /** The latest observations about the connections to one peer. Thread-safe. */
 public final class LinkState {
   private static final int ROUND_TRIPS = 8;
+  private static final long PONG_VALID_NANOS = 3_000_000_000L;
 
   /** A large probe is lost if this many small pings, which are a second apart, overtake it. */
   private static final int OVERTAKING_PINGS = 5;
 
-  private static final int LAST_PROBES_MASK = (1 << 15) - 1;
+  private static final int LAST_PROBES_MASK = (1 << 20) - 1;
   private static final int REPEATED_PROBES_MIN = 3;
 
   private final AtomicLong deliveries = new AtomicLong();
   private final Deque<Long> roundTrips = new ArrayDeque<>();
   private volatile long roundTripMicros;
   private volatile String error = "";
+  private long pongNanos;
+  private boolean isLossy;
   private boolean awaitsProbe;
   private long overtakingPings;
 
@@ -42,6 +45,7 @@ public final class LinkState {
     int count = Math.max(1, roundTrips.size() - 1);
     roundTripMicros =
         roundTrips.stream().mapToLong(Long::longValue).sorted().limit(count).sum() / count;
+    pongNanos = System.nanoTime();
     overtakingPings += awaitsProbe ? 1 : 0;
   }
 
@@ -65,6 +69,7 @@ public final class LinkState {
     awaitsProbe = false;
     overtakingPings = 0;
     repeatedProbes = ((repeatedProbes << 1) | (wasLost ? 1 : 0)) & LAST_PROBES_MASK;
+    isLossy = Integer.bitCount(repeatedProbes) >= (isLossy ? 1 : REPEATED_PROBES_MIN);
   }
 
   public synchronized boolean dropsLargePackets() {
@@ -72,7 +77,7 @@ public final class LinkState {
   }
 
   public synchronized boolean isLossy() {
-    return Integer.bitCount(repeatedProbes) >= REPEATED_PROBES_MIN;
+    return isLossy;
   }
 
   /** Records why no connection can be opened, or "" if one can. */
@@ -82,5 +87,11 @@ public final class LinkState {
 
   public String error() {
     return error;
+  }
+
+  /** Whether no connection can be opened, and no older one works. */
+  public synchronized boolean isClosed() {
+    return !error.isEmpty()
+        && (roundTrips.isEmpty() || System.nanoTime() - pongNanos > PONG_VALID_NANOS);
   }
 }

@@ -146,7 +146,7 @@ public final class MemberChanges {
   /**
    * Refuses a strict removal without asking the leader if too many voters are known to be down or
    * impaired. The leader checks only which voters respond. A cluster that has too few reliable
-   * voters already may need the removal for its repair.
+   * voters already may need to remove one of the others.
    */
   private Optional<Result> unhealthy(Proposal.Change proposal) {
     if (!(proposal.change() instanceof Change.Remove removal)
@@ -156,13 +156,17 @@ public final class MemberChanges {
     Membership membership = gateways.published().tree().get().membership();
     Set<MemberId> absent = new HashSet<>();
     List<MemberReport> members = LocalReports.of(gateways);
-    if (gateways.published().view().get().hasLeader() && Margin.mayFail(members) >= 0) {
-      Margin.impaired(
-              members.stream().filter(one -> !one.id().equals(removal.id().toString())).toList())
+    String id = removal.id().toString();
+    boolean mayRepair =
+        Margin.mayFail(members) < 0
+            && Margin.reliable(members).stream().noneMatch(one -> one.id().equals(id));
+    if (gateways.published().view().get().hasLeader() && !mayRepair) {
+      Margin.impaired(members.stream().filter(one -> !one.id().equals(id)).toList())
           .forEach(one -> absent.add(MemberId.parse(one.id())));
     }
     if (proposal.strict() || !absent.isEmpty()) {
       absent.addAll(gateways.published().silent().get());
+      absent.addAll(gateways.published().fitness().get().stuck());
     }
     return StrictReconfiguration.problemOfSilence(membership, removal.id(), absent)
         .map(Result.Unhealthy::new);

@@ -1,7 +1,6 @@
 package io.conclave.diagnosis;
 
 import io.conclave.cluster.MemberStatus.Role;
-import io.conclave.member.peer.Fitness;
 import io.conclave.member.peer.Fitness.Link;
 import java.util.ArrayList;
 import java.util.List;
@@ -49,14 +48,15 @@ public final class NetworkFindings {
           && running.stream().noneMatch(other -> isLeader(other) && isBroken(to, other))) {
         findings.add(
             ("%s runs, but receives no entries from the leader%s: check the link between them. If"
-                    + " small packets pass, check its MTU.")
+                    + " small packets pass, check its MTU.%s")
                 .formatted(
                     to.title(),
                     running.stream()
                         .filter(NetworkFindings::isLeader)
                         .map(one -> " " + one.title())
                         .findFirst()
-                        .orElse("")));
+                        .orElse(""),
+                    to.current().isPresent() ? "" : " Its disk may also hang or be full."));
       }
     }
     return findings;
@@ -68,7 +68,7 @@ public final class NetworkFindings {
 
   private static Optional<String> fault(MemberReport from, MemberReport to) {
     return link(from, to)
-        .filter(link -> link.quality() != Fitness.Quality.SOUND)
+        .filter(Link::isFaulty)
         .map(link -> describe(from.title(), to.title(), link));
   }
 

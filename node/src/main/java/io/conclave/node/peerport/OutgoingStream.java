@@ -164,12 +164,19 @@ final class OutgoingStream {
       connecting.addListener(
           done -> {
             if (!done.isSuccess()) {
-              tryAgainIn(RETRY_NANOS);
+              failedToConnect(RETRY_NANOS);
             }
           });
     } catch (UnknownHostException | RejectedExecutionException notNow) {
-      tryAgainIn(RETRY_NANOS);
+      failedToConnect(RETRY_NANOS);
     }
+  }
+
+  private void failedToConnect(long retryNanos) {
+    if (purpose == Purpose.PROBE && !ended) {
+      target.traffic().link().probeEnded(false, 0); // That says nothing about large packets.
+    }
+    tryAgainIn(retryNanos);
   }
 
   private void tryAgainIn(long nanos) {
@@ -361,10 +368,11 @@ final class OutgoingStream {
 
     @Override
     public void channelInactive(ChannelHandlerContext context) {
-      if (purpose == Purpose.PROBE && !accepted && !timedOut && !ended) {
-        target.traffic().link().probeEnded(false, 0); // A refusal says nothing about packets.
+      if (accepted || timedOut) {
+        tryAgainIn(RETRY_NANOS);
+      } else {
+        failedToConnect(RETRY_AFTER_REFUSAL_NANOS);
       }
-      tryAgainIn(accepted || timedOut ? RETRY_NANOS : RETRY_AFTER_REFUSAL_NANOS);
       connection = Optional.empty();
       write(); // the writes fail, which releases the buffers
     }

@@ -27,7 +27,7 @@ final class Alerts {
       String metrics =
           HostedCluster.send(host.url(Host.METRICS_PORT), WireRequest.get("/metrics"))
               .map(WireResponse::text)
-              .orElse("");
+              .orElseThrow(() -> new IOException(host.name() + " serves no metrics"));
       SAMPLE
           .matcher(metrics)
           .results()

@@ -94,6 +94,10 @@ final class Client implements AutoCloseable {
     return !hasWatchEnded && System.nanoTime() - eventNanos > HostedCluster.TIMEOUT.toNanos();
   }
 
+  boolean hasWatchEnded() {
+    return hasWatchEnded;
+  }
+
   @Override
   public void close() {
     connection.close();

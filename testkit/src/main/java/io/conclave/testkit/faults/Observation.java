@@ -43,6 +43,7 @@ record Observation(List<Member> members, Statement doctor, Set<String> alerts) {
       boolean writes,
       boolean reads,
       boolean isWatchSilent,
+      boolean hasWatchEnded,
       Set<Probe> passed,
       Statement page) {
     boolean serves() {
@@ -74,7 +75,8 @@ record Observation(List<Member> members, Statement doctor, Set<String> alerts) {
     Statement page = Statement.ofPage(host);
     Set<Probe> passed =
         Stream.of(Probe.values()).filter(probe -> probe.passesAt(host)).collect(Collectors.toSet());
-    return new Member(host, writes.get(), reads.get(), isWatchSilent, passed, page);
+    return new Member(
+        host, writes.get(), reads.get(), isWatchSilent, client.hasWatchEnded(), passed, page);
   }
 
   boolean commits() {

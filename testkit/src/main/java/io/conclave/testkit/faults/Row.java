@@ -59,6 +59,21 @@ record Row(String name, Place place, Kind kind, Injection injection) {
     void inject(HostedCluster cluster, List<Host> hit) throws IOException, InterruptedException;
   }
 
+  /** Returns the words by which a finding names the cause, or "" if several causes fit. */
+  String cause() {
+    return switch (name.substring(0, name.indexOf('-'))) {
+      case "mtu" -> "MTU";
+      case "loss" -> "loses packets";
+      case "cut", "isolated", "deaf", "closed" -> "cannot connect";
+      case "slow" -> "faster disk";
+      case "hung" -> "does not finish";
+      case "full" -> "is full";
+      case "starved" -> "processor";
+      case "backlog" -> "behind";
+      default -> "";
+    };
+  }
+
   static Row named(String name) {
     return ALL.stream()
         .filter(row -> row.name.equals(name))

@@ -112,6 +112,7 @@ public final class RowRun {
     long newTerms = Math.max(0, cluster.term() - firstTerm);
     if (checks) {
       cluster.hosts().forEach(host -> cluster.member(host).requireAlive());
+      violations.addAll(check.ofTolerance());
       violations.addAll(check.ofMargin());
     }
     cluster.heal();

@@ -21,12 +21,20 @@ record VerdictCheck(HostedCluster cluster, Row row, List<Host> hit) {
     for (int left = OBSERVATIONS_MAX; ; left--) {
       Observation seen = Observation.of(cluster, clients);
       System.out.println(row.name() + ": " + seen.doctor() + " " + seen.alerts());
-      List<String> violations = Verdicts.violations(seen, row.kind(), hit);
+      List<String> violations = Verdicts.violations(seen, row, hit);
       if (violations.isEmpty() || left == 1 || (!varies && cluster.term() == recentTerm)) {
         return violations;
       }
       Thread.sleep(1000);
     }
+  }
+
+  /** By the end of a fault that the members overcome, they must all serve. */
+  List<String> ofTolerance() {
+    return cluster.hosts().stream()
+        .filter(host -> row.kind() == Row.Kind.TOLERATED && !Client.writesAt(host))
+        .map(host -> host.name() + " does not overcome the fault")
+        .toList();
   }
 
   /** Stops as many members as may fail, sound ones and the leader first, and then writes. */
@@ -66,7 +74,7 @@ record VerdictCheck(HostedCluster cluster, Row row, List<Host> hit) {
         try (var load = new Load(cluster.hosts())) {
           List<String> violations =
               Verdicts.violations(
-                  Observation.of(cluster, load.clients), Row.Kind.TOLERATED, List.of());
+                  Observation.of(cluster, load.clients), Row.named("no-fault"), List.of());
           if (isLate || violations.isEmpty()) {
             return violations.stream().map("a minute after the fault, "::concat).toList();
           }

@@ -11,20 +11,23 @@ import java.util.stream.Stream;
 /** Finds the statements in an {@link Observation} that are not true. */
 final class Verdicts {
   private final Observation seen;
+  private final Row row;
   private final Kind kind;
   private final List<Host> hit;
   private final List<String> violations = new ArrayList<>();
 
-  private Verdicts(Observation seen, Kind kind, List<Host> hit) {
+  private Verdicts(Observation seen, Row row, List<Host> hit) {
     this.seen = seen;
-    this.kind = kind;
+    this.row = row;
+    this.kind = row.kind();
     this.hit = hit;
   }
 
   /** Returns the violations. If no member is hit, there must be no finding. */
-  static List<String> violations(Observation seen, Kind kind, List<Host> hit) {
-    var verdicts = new Verdicts(seen, kind, hit);
+  static List<String> violations(Observation seen, Row row, List<Host> hit) {
+    var verdicts = new Verdicts(seen, row, hit);
     seen.members().forEach(verdicts::checkProbes);
+    seen.members().forEach(verdicts::checkWatch);
     verdicts.checkDoctor();
     verdicts.checkAgreement();
     return verdicts.violations;
@@ -34,9 +37,6 @@ final class Verdicts {
     expectProbes(member, true, "a restart would not help", Probe.LIVE);
     if (!member.writes() && !member.reads()) {
       expectProbes(member, false, "it serves nothing", Probe.READY, Probe.READY_OF_V2);
-      expect(
-          !member.isWatchSilent() || kind == Kind.BACKLOG,
-          "a watch at " + member.host().name() + " gets neither events nor an error");
     }
     if (kind == Kind.FULL_DISK && hit.contains(member.host())) {
       expectProbes(member, false, "its disk is full", Probe.HEALTH, Probe.READY_OF_V2);
@@ -53,6 +53,16 @@ final class Verdicts {
       expectProbes(member, true, "it serves", Probe.values());
     } else if (!seen.commits()) {
       expectProbes(member, false, "no write commits", Probe.HEALTH, Probe.HEALTH_OF_V2);
+    }
+  }
+
+  private void checkWatch(Member member) {
+    String watch = "a watch at " + member.host().name();
+    if (kind == Kind.BACKLOG || hit.isEmpty()) {
+      expect(!member.hasWatchEnded(), watch + " has ended without need");
+    }
+    if (kind != Kind.BACKLOG && (seen.commits() || !member.reads())) {
+      expect(!member.isWatchSilent(), watch + " gets neither events nor an error");
     }
   }
 
@@ -76,8 +86,11 @@ final class Verdicts {
             "doctor does not show the distance of " + host.name());
       } else if (kind != Kind.TOLERATED) {
         expect(
-            doctor.findings().contains(host.name()),
-            "doctor does not name " + host.name() + ": " + doctor);
+            doctor
+                .findings()
+                .lines()
+                .anyMatch(line -> line.contains(host.name()) && line.contains(row.cause())),
+            "doctor does not name " + host.name() + " and the cause: " + doctor);
       }
     }
   }

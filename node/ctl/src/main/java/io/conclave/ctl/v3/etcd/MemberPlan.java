@@ -15,9 +15,29 @@ import java.util.TreeMap;
 final class MemberPlan {
   private MemberPlan() {}
 
-  /** A current member. Its name is empty if it has never started. */
+  /**
+   * A current member. Its name is empty if it has never started.
+   *
+   * @param isReliable whether the diagnosis counts it for the members that may fail
+   */
   record Entry(
-      long id, String name, Set<String> peerUrls, boolean votes, boolean responds, boolean leads) {
+      long id,
+      String name,
+      Set<String> peerUrls,
+      boolean votes,
+      boolean responds,
+      boolean leads,
+      boolean isReliable) {
+    Entry(
+        long id,
+        String name,
+        Set<String> peerUrls,
+        boolean votes,
+        boolean responds,
+        boolean leads) {
+      this(id, name, peerUrls, votes, responds, leads, responds);
+    }
+
     String title() {
       return name.isEmpty() ? Long.toHexString(id) : name;
     }

@@ -126,8 +126,9 @@ record MemberSurvey(List<View> views, List<Problem> problems) {
               member.at("name").text(),
               new TreeSet<>(member.at("peerURLs").texts()),
               state.isObject() && !state.at("isLearner").isTrue(),
-              RESPONDING.contains(role) && !state.at("isImpaired").isTrue(),
-              role.equals("leader")));
+              RESPONDING.contains(role) && !state.at("isStuck").isTrue(),
+              role.equals("leader"),
+              RESPONDING.contains(role) && !state.at("isImpaired").isTrue()));
       if (RESPONDING.contains(role)) {
         clientUrls.addAll(member.at("clientURLs").texts());
       }

@@ -59,19 +59,23 @@ record Rollout(
    */
   void checkRestarts(List<Entry> current) throws Failure {
     Set<String> voters = new TreeSet<>();
+    Set<String> responding = new TreeSet<>();
     Set<String> serving = new TreeSet<>();
     for (var pod : wanted.entrySet()) {
       for (Entry member : current) {
         if (member.votes() && member.peerUrls().equals(pod.getValue())) {
           voters.add(pod.getKey());
           if (member.responds()) {
+            responding.add(pod.getKey());
+          }
+          if (member.isReliable()) {
             serving.add(pod.getKey());
           }
         }
       }
     }
     // A single member has no way to restart without an outage.
-    if (allowsOutage || wanted.size() == 1 || !hasQuorum(serving, voters)) {
+    if (allowsOutage || wanted.size() == 1 || !hasQuorum(responding, voters)) {
       return;
     }
     var pods = new TreeSet<>(wanted.keySet());
