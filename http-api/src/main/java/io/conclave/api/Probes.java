@@ -42,6 +42,9 @@ public final class Probes implements RequestHandler {
   /** A member that takes longer to confirm its leader is of no use to a client. */
   private static final Duration CONFIRMATION_TIMEOUT = Duration.ofSeconds(1);
 
+  /** While all reads are slow for a known reason, a member that serves them is still ready. */
+  private static final Duration SLOW_CONFIRMATION_TIMEOUT = Duration.ofSeconds(4);
+
   /** The reason why a member with an initial root password serves no client. */
   public static final String AWAITS_AUTH = "starting: authentication has yet to be enabled";
 
@@ -231,13 +234,17 @@ public final class Probes implements RequestHandler {
       return CompletableFuture.completedFuture(
           "starting: a quorum of the new cluster has yet to start");
     }
-    String unconfirmed = "no majority has confirmed the leader within a second";
+    boolean isSlow = published.fitness().get().delaysReads();
+    Duration timeout = isSlow ? SLOW_CONFIRMATION_TIMEOUT : CONFIRMATION_TIMEOUT;
+    String unconfirmed =
+        "no majority has confirmed the leader within "
+            + (isSlow ? timeout.toSeconds() + " seconds" : "a second");
     return gateways
         .member()
-        .read(System.nanoTime() + CONFIRMATION_TIMEOUT.toNanos())
+        .read(System.nanoTime() + timeout.toNanos())
         .thenApply(reply -> reply instanceof MemberReply.Done ? PASSED : unconfirmed)
         .toCompletableFuture()
-        .completeOnTimeout(unconfirmed, 2 * CONFIRMATION_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+        .completeOnTimeout(unconfirmed, timeout.plusSeconds(1).toMillis(), TimeUnit.MILLISECONDS);
   }
 
   /** With {@code serializable=true} it is the liveness probe of kubeadm before 1.31. */

@@ -22,6 +22,8 @@ public record FitnessTable(
     Map<MemberId, Fitness> reports, Set<MemberId> stuck, boolean isLeftBehind) {
   public static final FitnessTable EMPTY = new FitnessTable(Map.of(), Set.of(), false);
 
+  private static final long LONG_MICROS = 250_000;
+
   public Optional<Fitness> of(MemberId member) {
     return Optional.ofNullable(reports.get(member));
   }
@@ -34,6 +36,19 @@ public record FitnessTable(
   /** Returns a member's view of its links, which is empty if it has not reported them. */
   public Map<MemberId, Fitness.Link> linksOf(MemberId member) {
     return of(member).map(Fitness::links).orElse(Map.of());
+  }
+
+  /** Whether a member is starved, or a link that works loses packets or is very long. */
+  public boolean delaysReads() {
+    return reports.values().stream()
+        .anyMatch(
+            report ->
+                report.condition() == Condition.STARVED
+                    || report.links().values().stream()
+                        .anyMatch(
+                            link ->
+                                link.quality() == Fitness.Quality.LOSSY
+                                    || (!link.isBroken() && link.roundTripMicros() > LONG_MICROS)));
   }
 
   /** Returns why this member cannot advance although it has a leader. */

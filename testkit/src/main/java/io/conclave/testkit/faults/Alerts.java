@@ -1,10 +1,11 @@
 package io.conclave.testkit.faults;
 
 import io.conclave.testkit.process.LaunchCommand;
+import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
-import io.conclave.testkit.wire.WireResponse;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.time.Duration;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
@@ -16,6 +17,9 @@ final class Alerts {
   private static final Pattern SAMPLE = Pattern.compile("(?m)^(\\w+)(?:\\{(.*)})? (\\S+)$");
   private static final Pattern FIRING = Pattern.compile("alertname=\\\\?\"(\\w+)");
 
+  /** The first scrape loads classes. */
+  private static final Duration SCRAPE_TIMEOUT = Duration.ofSeconds(30);
+
   private Alerts() {}
 
   /** Returns the alerts that would fire if the members' metrics stayed as they are. */
@@ -25,9 +29,9 @@ final class Alerts {
     var series = new StringBuilder();
     for (Host host : cluster.hosts()) {
       String metrics =
-          HostedCluster.send(host.url(Host.METRICS_PORT), WireRequest.get("/metrics"))
-              .map(WireResponse::text)
-              .orElseThrow(() -> new IOException(host.name() + " serves no metrics"));
+          WireConnection.exchange(
+                  host.url(Host.METRICS_PORT), WireRequest.get("/metrics"), SCRAPE_TIMEOUT)
+              .text();
       SAMPLE
           .matcher(metrics)
           .results()

@@ -44,7 +44,9 @@ record Row(String name, Place place, Kind kind, Injection injection) {
     LASTING,
     /** The same, but the effect comes and goes, so two observations may differ. */
     INTERMITTENT,
-    /** The same, and a watch continues because its events are on their way. */
+    /** The same, and whether the member counts changes even during one call. */
+    FLAPPING,
+    /** A finding names the members, and a watch continues because its events are on their way. */
     BACKLOG,
     /** A finding names the members, whose probes fail even if they still serve. */
     HUNG_DISK,
@@ -120,7 +122,7 @@ record Row(String name, Place place, Kind kind, Injection injection) {
     rows.addAll(at("isolated", Kind.LASTING, Row::isolate, Place.MINORITY, Place.LEADER));
     rows.addAll(
         at("deaf", Kind.LASTING, (on, hit) -> on.network.cutOneWay(on.hosts(), hit), Place.LEADER));
-    rows.addAll(at("flapping", Kind.INTERMITTENT, Row::flap, Place.LEADER));
+    rows.addAll(at("flapping", Kind.FLAPPING, Row::flap, Place.LEADER));
     rows.addAll(at("backlog", Kind.BACKLOG, Row::overloadLink, Place.FOLLOWER));
     return rows;
   }

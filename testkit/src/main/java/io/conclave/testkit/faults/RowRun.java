@@ -50,6 +50,9 @@ public final class RowRun {
       try (var warmUp = new Load(cluster.hosts())) {
         warmUp.steadyUntil(plan.checks ? 5 : FAULT_SECONDS);
       }
+      if (plan.checks) {
+        Alerts.firing(cluster); // The first scrape would overload the first row.
+      }
       long electedTerm = cluster.term();
       for (String row : plan.rows) {
         if (cluster.term() != electedTerm) {

@@ -17,7 +17,9 @@ record VerdictCheck(HostedCluster cluster, Row row, List<Host> hit) {
   List<String> duringFault(Map<Host, Client> clients, long recentTerm)
       throws InterruptedException, ExecutionException {
     boolean varies =
-        row.kind() == Row.Kind.INTERMITTENT || (row.kind() == Row.Kind.TOLERATED && !hit.isEmpty());
+        row.kind() == Row.Kind.INTERMITTENT
+            || row.kind() == Row.Kind.FLAPPING
+            || (row.kind() == Row.Kind.TOLERATED && !hit.isEmpty());
     for (int left = OBSERVATIONS_MAX; ; left--) {
       Observation seen = Observation.of(cluster, clients);
       System.out.println(row.name() + ": " + seen.doctor() + " " + seen.alerts());

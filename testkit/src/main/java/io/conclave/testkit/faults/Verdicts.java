@@ -49,7 +49,7 @@ final class Verdicts {
           Probe.HEALTH,
           Probe.READY_OF_V2,
           Probe.HEALTH_OF_V2);
-    } else if (member.serves()) {
+    } else if (member.serves() && !(kind == Kind.FLAPPING && hit.contains(member.host()))) {
       expectProbes(member, true, "it serves", Probe.values());
     } else if (!seen.commits()) {
       expectProbes(member, false, "no write commits", Probe.HEALTH, Probe.HEALTH_OF_V2);
@@ -106,12 +106,14 @@ final class Verdicts {
               && hit.stream().map(Host::name).anyMatch(page.findings()::contains)
                   == hit.stream().map(Host::name).anyMatch(doctor.findings()::contains);
       expect(
-          member.serves() ? agrees : !page.isHealthy(),
+          member.serves() && kind != Kind.FLAPPING ? agrees : !page.isHealthy(),
           "the page of " + member.host().name() + " says: " + page + " But doctor says: " + doctor);
     }
     expect(
         seen.alerts().isEmpty() == doctor.isHealthy()
-            && (doctor.callsQuorumSafe() || seen.alerts().contains("ConclaveAtRisk")),
+            && (doctor.callsQuorumSafe()
+                || kind == Kind.FLAPPING
+                || seen.alerts().contains("ConclaveAtRisk")),
         "the alerts are " + seen.alerts() + ", but doctor says: " + doctor);
   }
 
