@@ -94,7 +94,17 @@ public record Publications(
 
   /** Returns why this member cannot advance although it has a leader. */
   public Optional<String> standstill() {
-    return fitness.get().standstill(tree.get().membership());
+    FitnessTable table = fitness.get();
+    MemberView now = view.get();
+    // A client that has just written must not meet a verdict that its write has disproved.
+    return table
+        .standstill(tree.get().membership())
+        .filter(
+            why ->
+                table
+                    .of(now.leader())
+                    .filter(report -> report.commitIndex() >= now.commitIndex())
+                    .isPresent());
   }
 
   /** Whether this member has a leader that brings it new writes. */
