@@ -115,9 +115,11 @@ public record RaftSettings(
     Duration tick = tick(heartbeat);
     RaftOptions.Timing timing = timing(reader, heartbeat, tick);
     RaftOptions.Batching batching =
-        RaftOptions.Batching.DEFAULT.withUncommittedLimits(
-            reader.integer("pending.uncommitted-entries-max", 1, ENTRIES_MAX),
-            (int) reader.bytesOrShare("pending.uncommitted-bytes-max", 1, BYTES_MAX));
+        RaftOptions.Batching.DEFAULT
+            .withUncommittedLimits(
+                reader.integer("pending.uncommitted-entries-max", 1, ENTRIES_MAX),
+                (int) reader.bytesOrShare("pending.uncommitted-bytes-max", 1, BYTES_MAX))
+            .withScaledPeerLimit();
     RaftOptions.Compaction compaction =
         new RaftOptions.Compaction(
             reader.integer("snapshot.count", 1, Integer.MAX_VALUE),

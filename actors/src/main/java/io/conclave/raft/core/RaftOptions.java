@@ -75,6 +75,23 @@ public record RaftOptions(
     public static final Batching DEFAULT =
         new Batching(4096, Sizes.EVENT_MAX, 1024, 128 << 10, 1024, 2 << 20, 65536, 64 << 20, 4096);
 
+    /**
+     * Returns a copy that may have a tenth of the uncommitted bytes in flight to a peer, from 2 to
+     * 8 MiB. A leader sends at most that much in each round trip.
+     */
+    public Batching withScaledPeerLimit() {
+      return new Batching(
+          persistEntriesMax,
+          persistBytesMax,
+          messageEntriesMax,
+          messageBytesMax,
+          peerMessagesMax,
+          Math.clamp(uncommittedBytesMax / 10, 2 << 20, 8 << 20),
+          uncommittedEntriesMax,
+          uncommittedBytesMax,
+          applyEntriesMax);
+    }
+
     /** Returns a copy with different limits on uncommitted entries and bytes. */
     public Batching withUncommittedLimits(int uncommittedEntries, int uncommittedBytes) {
       return new Batching(
