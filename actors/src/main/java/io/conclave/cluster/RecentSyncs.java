@@ -21,6 +21,9 @@ public final class RecentSyncs {
   /** Any disk is slow now and then, for example after a start. */
   private static final int SLOW_SECONDS_MIN = 10;
 
+  /** With the time for the gossip, all members know of a busy slow disk within 15 seconds. */
+  private static final long SLOW_MICROS_MIN = 7_000_000;
+
   private record Syncs(long endMillis, long count, long micros) {}
 
   private final Deque<Syncs> intervals = new ArrayDeque<>();
@@ -46,7 +49,7 @@ public final class RecentSyncs {
         intervals.stream().filter(one -> one.micros > MICROS_MAX * one.count).toList();
     long micros = slow.stream().mapToLong(Syncs::micros).sum();
     boolean isOften = slow.size() >= SLOW_SECONDS_MIN && 3 * slow.size() >= intervals.size();
-    boolean isLong = micros >= SLOW_SECONDS_MIN * 1_000_000L;
+    boolean isLong = micros >= SLOW_MICROS_MIN;
     return isOften || isLong ? micros / slow.stream().mapToLong(Syncs::count).sum() : 0;
   }
 }
