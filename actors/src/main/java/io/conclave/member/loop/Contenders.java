@@ -15,6 +15,12 @@ import java.util.stream.Stream;
  * works for older releases.
  */
 final class Contenders {
+  /**
+   * A few lucky pings on a lossy link must not make a successor look near. TCP repeats a packet
+   * after this time.
+   */
+  private static final long LOSS_MICROS = 200_000;
+
   private final RaftCore core;
   private final FitnessMonitor fitness;
   private final int electionTicks;
@@ -77,7 +83,7 @@ final class Contenders {
         timer.ticks < electionTicks,
         timer.ticks <= 1 || matchIndex >= core.commitIndex(),
         table.of(id).map(report -> table.reachedBy(id, core.membership().voters())),
-        table.quorumMicros(id, core.membership()));
+        table.quorumMicros(id, core.membership(), id.equals(core.self()) ? 0 : LOSS_MICROS));
   }
 
   private AckTimer timerOf(MemberId peer) {

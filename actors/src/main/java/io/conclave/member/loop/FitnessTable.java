@@ -85,12 +85,19 @@ public record FitnessTable(
         .toList();
   }
 
-  /** Returns the round trip from a member to its nearest quorum; empty if that is not known. */
-  OptionalLong quorumMicros(MemberId member, Membership membership) {
+  /**
+   * Returns the round trip from a member to its nearest quorum; empty if that is not known.
+   *
+   * @param lossMicros is added for a lossy link
+   */
+  OptionalLong quorumMicros(MemberId member, Membership membership, long lossMicros) {
     LongStream toPeers =
         reachedBy(member, membership.voters()).stream()
             .flatMap(voter -> link(member, voter).stream())
-            .mapToLong(Fitness.Link::roundTripMicros)
+            .mapToLong(
+                link ->
+                    link.roundTripMicros()
+                        + (link.quality() == Fitness.Quality.LOSSY ? lossMicros : 0))
             .filter(micros -> micros > 0);
     return LongStream.concat(LongStream.of(0), toPeers)
         .sorted()

@@ -25,7 +25,7 @@ final class Succession {
 
   private static final int LAST_WINDOWS_MASK = (1 << 10) - 1;
   private static final int EVIDENCE_WINDOWS_MIN = 8;
-  private static final int RETRY_WINDOWS_MIN = 10;
+  private static final int RETRY_WINDOWS_MIN = 5;
   private static final int RETRY_WINDOWS_MAX = 600;
 
   private final RaftCore core;
@@ -221,7 +221,7 @@ final class Succession {
     return isProven(Reason.DISTANCE) && !delays.isSlow()
         ? attempt(
             Reason.DISTANCE,
-            one -> isNearer(one) && tenure.allowsDistance(one.id()),
+            one -> isNearer(one) && one.keepsUp() && tenure.allowsDistance(one.id()),
             "another member reaches its quorum in half the time")
         : Optional.empty();
   }
@@ -234,7 +234,7 @@ final class Succession {
   }
 
   private boolean isNearer(Contender one) {
-    return one.isQuick() && one.keepsUp() && one.isClearlyNearerThan(contenders.self());
+    return one.isQuick() && one.isClearlyNearerThan(contenders.self());
   }
 
   private void record(Reason reason, boolean holds) {
