@@ -140,6 +140,12 @@ final class DivergingCluster {
     private void tick() {
       core.step(new Input.Tick());
       check.tick(tree(), true, now);
+      if (check.differs() && leads() && !core.isTransferring()) { // as the member loop decides
+        core.peers().stream()
+            .skip(random.nextInt(members.size()))
+            .findFirst()
+            .ifPresent(peer -> core.step(new Input.TransferLeadership(peer.peer())));
+      }
       if (random.nextInt(4) == 0) {
         submit(set("/k" + random.nextInt(8), "v" + now));
       }

@@ -149,6 +149,13 @@ final class SuccessionOfLeaderTest {
     assertEquals(Optional.empty(), core.stall());
   }
 
+  @Test
+  void aLeaderWhoseDataDiffersHandsOver() {
+    tick();
+    assertEquals(
+        Optional.of(SECOND), succession.tick(Optional.empty(), true).map(HandOver::successor));
+  }
+
   private void hangDuringAWrite() {
     journalHangs = true;
     core.step(
