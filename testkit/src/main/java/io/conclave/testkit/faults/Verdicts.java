@@ -106,7 +106,7 @@ final class Verdicts {
               && hit.stream().map(Host::name).anyMatch(page.findings()::contains)
                   == hit.stream().map(Host::name).anyMatch(doctor.findings()::contains);
       expect(
-          member.serves() && kind != Kind.FLAPPING ? agrees : !page.isHealthy(),
+          (member.serves() && kind != Kind.FLAPPING) ? agrees : !page.isHealthy(),
           "the page of " + member.host().name() + " says: " + page + " But doctor says: " + doctor);
     }
     expect(
