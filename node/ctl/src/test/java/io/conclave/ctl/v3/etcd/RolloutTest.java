@@ -19,7 +19,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A pod is a voter that responds (V), a silent voter (s), or a learner (l). */
+/**
+ * A pod is a voter that responds (V), a silent voter (s), an impaired one (i), or a learner (l).
+ */
 final class RolloutTest {
   @ParameterizedTest
   @CsvSource({
@@ -39,7 +41,15 @@ final class RolloutTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"sVV, 3, p0", "VsV, 3, p1", "lVV, 3, p0", "sVVsV, 5, 'p0, p3'", "sVVVV, 3, p0"})
+  @CsvSource({
+    "sVV, 3, p0",
+    "iVV, 3, p0",
+    "sVi, 3, p0",
+    "VsV, 3, p1",
+    "lVV, 3, p0",
+    "sVVsV, 5, 'p0, p3'",
+    "sVVVV, 3, p0"
+  })
   void restartsThatCostTheQuorumNeedConsent(String pods, int size, String absent) throws Failure {
     Rollout guarded = rollout("keep-quorum", "", size);
     var refusal = assertThrows(Failure.class, () -> guarded.checkRestarts(members(pods)));
@@ -74,7 +84,7 @@ final class RolloutTest {
     for (int pod = 0; pod < pods.length(); pod++) {
       char state = pods.charAt(pod);
       Set<String> urls = Set.of("http://p" + pod + ":1");
-      members.add(new Entry(pod, "p" + pod, urls, state != 'l', state != 's', false));
+      members.add(new Entry(pod, "p" + pod, urls, state != 'l', state != 's', false, state == 'V'));
     }
     return members;
   }
