@@ -137,10 +137,13 @@ public final class ApiChoice {
   /** Parses a command line that is not one of v3. */
   public static Arguments parseV2(List<String> words, Console console) throws Failure {
     List<String> names = names(words);
-    boolean isShared = names.isEmpty() || Root.COMMANDS.contains(names.getFirst());
-    boolean isStrict = isShared || console.variable("ETCDCTL_API").equals("2");
+    if (names.isEmpty() || console.variable("ETCDCTL_API").equals("2")) {
+      return Arguments.parse(words);
+    }
     return Arguments.parse(
-        isStrict ? words : V3Spellings.translate(words, names.getFirst(), console));
+        Root.COMMANDS.contains(names.getFirst())
+            ? V3Spellings.withTimeouts(words, console)
+            : V3Spellings.translate(words, names.getFirst(), console));
   }
 
   private static boolean isOnlyValidInV3(List<String> words, List<String> names) {

@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * Translates the connection flags and variables of etcdctl 3 for the commands that it does not
@@ -31,14 +32,8 @@ final class V3Spellings {
     boolean readsVariables =
         console.variable("ETCDCTL_API").equals("3")
             || List.of("doctor", "top", "clients", "overruled").contains(command);
-    List<String> result = new ArrayList<>();
+    List<String> result = fromVariables(readsVariables ? FLAGS.keySet() : Set.of(), console);
     String password = readsVariables ? console.variable("ETCDCTL_PASSWORD") : "";
-    for (String flag : readsVariables ? FLAGS.keySet() : List.<String>of()) {
-      String value = console.variable("ETCDCTL_" + flag.toUpperCase(Locale.ROOT).replace('-', '_'));
-      if (!value.isEmpty()) {
-        result.addAll(List.of(FLAGS.get(flag).dashed(), value)); // a later flag overrides it
-      }
-    }
     int at = 0;
     for (; at < words.size() && !words.get(at).equals("--"); at++) {
       String word = words.get(at);
@@ -69,6 +64,24 @@ final class V3Spellings {
       result.set(user, result.get(user) + ":" + password);
     }
     result.addAll(words.subList(at, words.size()));
+    return result;
+  }
+
+  /** Adds v3's timeouts to a command of both APIs, which tries v2 first even if that is off. */
+  static List<String> withTimeouts(List<String> words, Console console) {
+    List<String> result = fromVariables(Set.of("dial-timeout", "command-timeout"), console);
+    result.addAll(words);
+    return result;
+  }
+
+  private static List<String> fromVariables(Set<String> flags, Console console) {
+    List<String> result = new ArrayList<>();
+    for (String flag : flags) {
+      String value = console.variable("ETCDCTL_" + flag.toUpperCase(Locale.ROOT).replace('-', '_'));
+      if (!value.isEmpty()) {
+        result.addAll(List.of(FLAGS.get(flag).dashed(), value)); // a later flag overrides it
+      }
+    }
     return result;
   }
 }
