@@ -38,6 +38,8 @@ final class DiskQueue {
   private long handedVersion;
   private long durableVersion;
   private int ticksWaited;
+  private int ticksInFlight;
+  private int ticksOfLastEvent;
 
   /** A received snapshot that has replaced the log but has not been passed to the journal yet. */
   private Optional<SnapshotMeta> restored = Optional.empty();
@@ -127,6 +129,8 @@ final class DiskQueue {
     log.persistedTo(writingTo.orElseThrow());
     writingTo = OptionalLong.empty();
     durableVersion = handedVersion;
+    ticksOfLastEvent = ticksInFlight;
+    ticksInFlight = 0;
     ticksWaited = 0;
   }
 
@@ -161,6 +165,11 @@ final class DiskQueue {
 
   void tick() {
     ticksWaited = writingTo.isEmpty() ? 0 : ticksWaited + 1;
+    ticksInFlight = writingTo.isEmpty() ? 0 : ticksInFlight + 1;
+  }
+
+  int ticksOfLastEvent() {
+    return ticksOfLastEvent;
   }
 
   /** Number of ticks for which an event has been in flight without any sync finishing. */

@@ -10,6 +10,9 @@ final class StallDetector {
   /** A burst of writes can fill the log on a healthy disk too, but only briefly. */
   private static final int FULL_ELECTION_TIMEOUTS = 3;
 
+  /** LevelDB makes further syncs within a write when its file grows, and reports none of them. */
+  private static final int SYNCS_OF_A_WRITE_MAX = 3;
+
   private final MemberState member;
   private long ticksFull;
   private boolean lastSaveFailed;
@@ -41,7 +44,8 @@ final class StallDetector {
 
   Optional<Stall> current() {
     long electionTicks = member.options.timing().electionTicks();
-    if (member.disk.ticksWaited() >= electionTicks) {
+    long slowTicks = SYNCS_OF_A_WRITE_MAX * Math.min(member.disk.ticksOfLastEvent(), electionTicks);
+    if (member.disk.ticksWaited() >= Math.max(electionTicks, slowTicks)) {
       return Optional.of(Stall.JOURNAL);
     }
     return ticksFull >= FULL_ELECTION_TIMEOUTS * electionTicks

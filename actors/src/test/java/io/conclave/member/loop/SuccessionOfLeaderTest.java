@@ -18,6 +18,7 @@ import io.conclave.raft.core.RaftMessage.TimeoutNow;
 import io.conclave.raft.core.RaftOptions;
 import io.conclave.raft.core.RequestId;
 import io.conclave.raft.core.Role;
+import io.conclave.raft.core.Stall;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -154,6 +155,21 @@ final class SuccessionOfLeaderTest {
     tick();
     assertEquals(
         Optional.of(SECOND), succession.tick(Optional.empty(), true).map(HandOver::successor));
+  }
+
+  @Test
+  void aWriteToASlowJournalMayTakeSeveralSyncs() {
+    hangDuringAWrite();
+    for (int i = 0; i < ELECTION_TICKS * 9 / 10; i++) {
+      tick();
+    }
+    core.step(new Input.Persisted());
+    hangDuringAWrite();
+    electionTimeout();
+    electionTimeout();
+    assertEquals(Optional.empty(), core.stall());
+    electionTimeout();
+    assertEquals(Optional.of(Stall.JOURNAL), core.stall());
   }
 
   private void hangDuringAWrite() {
