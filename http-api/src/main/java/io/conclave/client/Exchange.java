@@ -37,6 +37,9 @@ import javax.net.ssl.SSLSocket;
  * (RFC 9112). Not thread-safe, except for {@link #close}.
  */
 public final class Exchange implements AutoCloseable {
+  /** A name with further addresses gets this long for each, which covers one lost packet. */
+  private static final int NEXT_ADDRESS_MILLIS = 2000;
+
   private static final int HEAD_BYTES_MAX = 64 << 10;
   private static final int CHUNK_LINE_BYTES_MAX = 4 << 10;
 
@@ -196,7 +199,10 @@ public final class Exchange implements AutoCloseable {
     InetAddress[] addresses = InetAddress.getAllByName(first.host());
     for (int i = 0; ; i++) {
       try {
-        socket.connect(new InetSocketAddress(addresses[i], port), timeoutMillis);
+        boolean isLast = i == addresses.length - 1;
+        socket.connect(
+            new InetSocketAddress(addresses[i], port),
+            isLast ? timeoutMillis : Math.min(timeoutMillis, NEXT_ADDRESS_MILLIS));
         break;
       } catch (IOException failed) {
         close(socket);
