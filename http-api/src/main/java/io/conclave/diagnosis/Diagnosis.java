@@ -381,7 +381,11 @@ public record Diagnosis(
     }
     for (MemberReport member : members) {
       long lag = lag(member, members).orElse(0);
-      if (lag > LAG_MAX || (member.current(Figure.LAGS).isPresent() && !member.isStuck())) {
+      boolean isExplained =
+          member.isStuck()
+              || members.stream()
+                  .anyMatch(other -> other.runs() && NetworkFindings.isBroken(member, other));
+      if (lag > LAG_MAX || (member.current(Figure.LAGS).isPresent() && !isExplained)) {
         findings.add(
             "%s is %d changes behind: check whether its processor, disk or network is too slow."
                 .formatted(member.title(), lag));
