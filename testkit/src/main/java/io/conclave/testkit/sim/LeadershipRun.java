@@ -117,7 +117,7 @@ final class LeadershipRun {
   private void hitAllEqually(long variant) {
     List<Runnable> faults =
         List.of(
-            () -> all.forEach(host -> host.quality.slowSyncMicros = 3 * SECOND / 2),
+            () -> all.forEach(host -> host.quality.slowSyncMicros = 7 * SECOND / 2),
             () -> all.forEach(host -> host.quality.journalHangs = true),
             () -> all.forEach(SimHost::fillDisk),
             () -> all.forEach(this::starve),
@@ -129,6 +129,9 @@ final class LeadershipRun {
             });
     faults.get(Math.floorMod(variant, faults.size())).run();
     expectElections(0, 1, 60);
+    long attempts = cluster.tally.of(CountedEvent.SLOW_LEADER_YIELDED);
+    SafetyChecker.check(
+        attempts <= 1, "%d attempts to leave have interrupted the writes", attempts);
     SafetyChecker.check(all.stream().anyMatch(SimHost::leads), "no leader is left for the reads");
   }
 
