@@ -60,6 +60,7 @@ final class ManualProcedures {
     return ManualCommands.of(tree).keySet().stream()
         .filter(name -> pages.contains(name.substring(0, name.indexOf('/'))))
         .filter(name -> !name.contains("/top-"))
+        .filter(name -> !name.startsWith("migrate/debian-s-etcd-")) // these need systemd
         .toList();
   }
 
