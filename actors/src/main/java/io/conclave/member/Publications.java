@@ -94,17 +94,10 @@ public record Publications(
 
   /** Returns why this member cannot advance although it has a leader. */
   public Optional<String> standstill() {
-    FitnessTable table = fitness.get();
     MemberView now = view.get();
-    // A client that has just written must not meet a verdict that its write has disproved.
-    return table
-        .standstill(tree.get().membership())
-        .filter(
-            why ->
-                table
-                    .of(now.leader())
-                    .filter(report -> report.commitIndex() >= now.commitIndex())
-                    .isPresent());
+    return fitness
+        .get()
+        .standstill(tree.get().membership(), now.self(), now.leader(), now.commitIndex());
   }
 
   /** Whether this member has a leader that brings it new writes. */

@@ -24,6 +24,7 @@ final class FitnessMonitor {
   private FitnessTable table = FitnessTable.EMPTY;
   private Fitness.Departure departure = Fitness.Departure.NONE;
   private long appliedIndex;
+  private long commitIndex;
   private long ticksBehind;
   private long awaitedCommit;
   private long ticksAwaited;
@@ -78,8 +79,10 @@ final class FitnessMonitor {
     boolean isBehind =
         leader.stuck().contains(core.self())
             && appliedIndex == core.appliedIndex()
+            && commitIndex == core.commitIndex()
             && (core.canStore() || appliedIndex < leader.commitIndex());
     appliedIndex = core.appliedIndex();
+    commitIndex = core.commitIndex();
     ticksBehind = isBehind ? ticksBehind + 1 : 0;
     if (appliedIndex >= awaitedCommit || core.leader().isNone()) {
       awaitedCommit = leader.commitIndex();

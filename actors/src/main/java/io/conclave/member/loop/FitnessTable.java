@@ -51,16 +51,26 @@ public record FitnessTable(
                                     || (!link.isBroken() && link.roundTripMicros() > LONG_MICROS)));
   }
 
-  /** Returns why this member cannot advance although it has a leader. */
-  public Optional<String> standstill(Membership membership) {
-    if (isLeftBehind) {
+  /**
+   * Returns why this member cannot advance although it has a leader.
+   *
+   * @param commitIndex its present commit index. A commit that the judging member had not seen
+   *     disproves a verdict, so a client that has just written does not meet it.
+   */
+  public Optional<String> standstill(
+      Membership membership, MemberId self, MemberId leader, long commitIndex) {
+    if (isLeftBehind && hasSeen(self, commitIndex)) {
       return Optional.of(
           "the leader makes no progress with this member: check its disk, the network and its MTU");
     }
-    return lacksQuorum(membership)
+    return lacksQuorum(membership) && hasSeen(leader, commitIndex)
         ? Optional.of(
             "no quorum stores the leader's entries: check the disks, the network and its MTU")
         : Optional.empty();
+  }
+
+  private boolean hasSeen(MemberId member, long commitIndex) {
+    return of(member).filter(report -> report.commitIndex() >= commitIndex).isPresent();
   }
 
   /** Full disks have their own alarm, and must not keep clients from reading. */
