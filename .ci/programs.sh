@@ -29,6 +29,12 @@ if [ -z "${KUBE_BIN:-}" ]; then
   export KUBE_BIN="${prefix:?}/bin"
 fi
 
+if [ -z "${ETCD35_BIN:-}" ]; then
+  from_debian_13 etcd-3.5 "ETCD35_BIN to a directory with etcd, etcdctl and etcdutl 3.5" "$(dpkg --print-architecture)" \
+    etcd-server etcd-client
+  export ETCD35_BIN="$prefix/usr/bin"
+fi
+
 if [ -z "${HELM:-}" ]; then
   from_conda_forge helm-4.2.0 "HELM to the path of helm" kubernetes-helm=4.2.0
   export HELM="$prefix/bin/helm"
