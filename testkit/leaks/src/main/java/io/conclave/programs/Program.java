@@ -36,6 +36,13 @@ public enum Program {
       "version",
       Program.ETCD_VERSION,
       "etcdctl 3.4.23 (etcd-client of Debian 12)"),
+  /** Its etcdctl and etcdutl must be in the same directory. */
+  ETCD_3_5(
+      "etcd /usr/bin/etcd",
+      "ETCD35_BIN/etcd",
+      "--version",
+      "^etcd Version: 3\\.5\\.",
+      "etcd 3.5 with its etcdctl and etcdutl (etcd-server and etcd-client of Debian 13)"),
   /** Suffices for {@code deploy/tls/make-certificates}. */
   ANY_OPENSSL(
       "openssl",
@@ -193,7 +200,7 @@ public enum Program {
   }
 
   private boolean isOfEtcd() {
-    return this == ETCD || this == ETCDCTL;
+    return this == ETCD || this == ETCDCTL || this == ETCD_3_5;
   }
 
   private String remedy() {

@@ -8,9 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.ctl.Conclavectl;
 import io.conclave.ctl.process.Console;
-import io.conclave.programs.Program;
 import io.conclave.programs.TestProcess;
 import io.conclave.testkit.process.ProcessCluster;
+import io.conclave.testkit.process.RealEtcd;
 import io.conclave.waiting.Deadline;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -121,7 +121,13 @@ public final class Etcdctl {
   /** Runs etcdctl. Input and output have one character per byte. */
   public static Outcome real(Map<String, String> variables, String input, List<String> words)
       throws Exception {
-    List<String> command = new ArrayList<>(List.of(Program.ETCDCTL.command()));
+    return real(RealEtcd.V3_4, variables, input, words);
+  }
+
+  public static Outcome real(
+      RealEtcd release, Map<String, String> variables, String input, List<String> words)
+      throws Exception {
+    List<String> command = new ArrayList<>(List.of(release.etcdctl()));
     command.addAll(words);
     var builder = TestProcess.builder(command);
     builder.environment().putAll(variables);

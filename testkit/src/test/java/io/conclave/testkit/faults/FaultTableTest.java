@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.conclave.programs.Needs;
 import io.conclave.programs.Program;
 import io.conclave.testkit.process.LaunchCommand;
+import io.conclave.testkit.process.RealEtcd;
 import io.conclave.testkit.process.ReleasedBuild;
 import java.nio.file.Path;
 import java.util.List;
@@ -52,6 +53,29 @@ final class FaultTableTest {
         untrue(table, LaunchCommand.member(ReleasedBuild.launcher(), List.of())).toString();
     assertTrue(found.contains("although no write commits"), found);
     assertTrue(found.contains("no write commits without"), found);
+  }
+
+  /** Prints both servers' figures. A row ends only when every member serves a put again. */
+  @Test
+  @Tag("nightly")
+  @Needs(Program.ETCD_3_5)
+  void allRowsRunBesideEtcd35() throws Exception {
+    var table = new FaultTable(List.of(), 3, 2, false);
+    List<List<RowResult>> results =
+        table.run(List.of(LaunchCommand.member(), RealEtcd.V3_5.command()), home);
+    System.out.println(RowResult.markdown(results));
+    for (List<RowResult> server : results) {
+      assertEquals(0, failedCalls(server, "no-fault"));
+      assertTrue(failedCalls(server, "isolated-minority") > 0, "the fault had no effect");
+    }
+  }
+
+  private static long failedCalls(List<RowResult> results, String row) {
+    return results.stream()
+        .filter(result -> result.row().equals(row))
+        .findFirst()
+        .orElseThrow()
+        .failedCalls();
   }
 
   private List<RowResult> untrue(FaultTable table, LaunchCommand server) throws Exception {

@@ -149,7 +149,7 @@ final class DataFlagEffectsTest {
   @Tag("portable")
   void theImportFlagsChooseBetweenEtcdsStores() throws Exception {
     String source;
-    try (var etcd = RealEtcd.member("etcd", home)) {
+    try (var etcd = RealEtcd.V3_4.member("etcd", home)) {
       etcd.start(List.of("--enable-v2", "--heartbeat-interval=10", "--election-timeout=100"));
       etcd.awaitReady();
       // Both stores have the key /k, with the values "two" and "three".

@@ -51,10 +51,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Archives random writes while the archiver and the leader are killed and the history is compacted.
@@ -91,12 +92,23 @@ class ArchiveRestoreCampaignTest {
     archivers.forEach(archiver -> archiver.destroyForcibly().onExit().join());
   }
 
-  @ParameterizedTest
-  @ValueSource(booleans = {true, false})
+  @Test
   @Needs({Program.ETCD, Program.ETCDCTL})
-  void restoresEqualTheSource(boolean fromEtcd) throws Exception {
+  void restoresEqualConclave() throws Exception {
+    checkRestores(RealEtcd.V3_4, false);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  @Needs({Program.ETCD, Program.ETCDCTL})
+  void restoresEqualEtcd(RealEtcd release) throws Exception {
+    checkRestores(release, true);
+  }
+
+  private void checkRestores(RealEtcd etcd, boolean fromEtcd) throws Exception {
+    LaunchCommand source = fromEtcd ? etcd.command() : LaunchCommand.member();
     long lost;
-    try (var cluster = ProcessCluster.prepare(command(fromEtcd), fromEtcd ? 3 : MEMBERS, home)) {
+    try (var cluster = ProcessCluster.prepare(source, fromEtcd ? 3 : MEMBERS, home)) {
       cluster.form("--enable-v2");
       write(cluster);
       startArchiver(cluster, "24h");
@@ -141,9 +153,9 @@ class ArchiveRestoreCampaignTest {
           file.toString());
       assertEquals(keysByRevision.get(revision), imported(file), "revision " + revision);
       if (i < 2) {
-        assertServed(file, revision, keepsRevision, true);
+        assertServed(file, revision, keepsRevision, Optional.of(etcd));
         if (keepsRevision == fromEtcd) {
-          assertServed(file, revision, keepsRevision, false);
+          assertServed(file, revision, keepsRevision, Optional.empty());
         }
       }
     }
@@ -304,10 +316,11 @@ class ArchiveRestoreCampaignTest {
   }
 
   /** Restores a file with the server's own tool, and checks the keys and the next revision. */
-  private void assertServed(Path file, long revision, boolean keepsRevision, boolean byEtcd)
-      throws Exception {
+  private void assertServed(
+      Path file, long revision, boolean keepsRevision, Optional<RealEtcd> etcd) throws Exception {
+    LaunchCommand command = etcd.isPresent() ? etcd.get().command() : LaunchCommand.member();
     try (var server =
-        MemberProcess.prepare(command(byEtcd), "m", Files.createTempDirectory(home, "restored"))) {
+        MemberProcess.prepare(command, "m", Files.createTempDirectory(home, "restored"))) {
       List<String> words =
           List.of(
               "snapshot",
@@ -318,8 +331,8 @@ class ArchiveRestoreCampaignTest {
               "--initial-cluster=m=" + server.peerUrl(),
               "--initial-advertise-peer-urls=" + server.peerUrl());
       Etcdctl.Outcome restored =
-          byEtcd
-              ? Etcdctl.real(Map.of("ETCDCTL_API", "3"), "", words)
+          etcd.isPresent()
+              ? Etcdctl.real(etcd.get(), Map.of("ETCDCTL_API", "3"), "", words)
               : Etcdctl.ours(Map.of(), "", words);
       assertEquals(0, restored.status(), restored::err);
       server.start(List.of("--enable-v2"));
@@ -368,10 +381,6 @@ class ArchiveRestoreCampaignTest {
 
   private static String describe(Bytes key, Bytes value, Revisions revisions, long lease) {
     return "%s=%08x %s lease %d".formatted(key.utf8(), value.hashCode(), revisions, lease);
-  }
-
-  private static LaunchCommand command(boolean isEtcd) throws IOException {
-    return isEtcd ? RealEtcd.command() : LaunchCommand.member();
   }
 
   private static GrpcClient connect(MemberProcess member) throws IOException {

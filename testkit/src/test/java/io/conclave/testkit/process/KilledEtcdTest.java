@@ -30,9 +30,11 @@ import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
@@ -54,8 +56,10 @@ class KilledEtcdTest {
 
   @TempDir private Path home;
 
-  static LongStream seeds() {
-    return LongStream.range(0, Long.getLong("etcd.seeds", 2));
+  static Stream<Arguments> runs() {
+    return LongStream.range(0, Long.getLong("etcd.seeds", 2))
+        .boxed()
+        .flatMap(seed -> Stream.of(RealEtcd.values()).map(release -> Arguments.of(release, seed)));
   }
 
   /**
@@ -63,10 +67,10 @@ class KilledEtcdTest {
    * failed. The runs with such reads therefore end without a restart.
    */
   @ParameterizedTest
-  @MethodSource("seeds")
-  void theImportHasWhatEtcdServed(long seed) throws Exception {
+  @MethodSource("runs")
+  void theImportHasWhatEtcdServed(RealEtcd release, long seed) throws Exception {
     String chosen = System.getProperty("etcd", "");
-    var command = chosen.isEmpty() ? RealEtcd.command() : LaunchCommand.installed(Path.of(chosen));
+    var command = chosen.isEmpty() ? release.command() : LaunchCommand.installed(Path.of(chosen));
     boolean restarts = seed % 2 == 0;
     try (var etcd = MemberProcess.prepare(command, SETTINGS, "etcd", home)) {
       start(etcd);

@@ -6,8 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.conclave.programs.Needs;
-import io.conclave.programs.Program;
 import io.conclave.programs.TestProcess;
 import io.conclave.testkit.ctl.Etcdctl;
 import java.io.BufferedReader;
@@ -19,33 +17,55 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
-/** Starts a real etcd on the output of {@code backup --for-etcd 3}, and compares the responses. */
+/**
+ * Starts a real etcd on the output of {@code backup --for-etcd 3}, and on a restored snapshot, and
+ * compares the responses.
+ */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("campaign")
 @Tag("portable")
-@Needs({Program.ETCD, Program.ETCDCTL})
 class MoveBackToEtcd3Test {
   private static final ObjectMapper JSON = new ObjectMapper();
 
   @TempDir private Path home;
 
+  private String etcdctl;
   private MemberProcess server;
   private String lease;
   private long compacted;
 
-  @Test
-  void etcdServesTheSameAndGoesOn() throws Exception {
+  @ParameterizedTest
+  @EnumSource
+  void etcdServesTheSameAndGoesOn(RealEtcd release) throws Exception {
+    etcdctl = release.etcdctl();
     try (MemberProcess ours = MemberProcess.prepare(LaunchCommand.member(), "m", home("ours"));
-        MemberProcess etcd = RealEtcd.member("m", home("etcd"))) {
+        MemberProcess etcd = release.member("m", home("etcd"));
+        MemberProcess restored = release.member("m", home("restored"))) {
       start(ours, "--v3=on");
       fill();
       long revision = revision();
       List<String> expected = responses();
+      String snapshot = home.resolve("back.db").toString();
+      etcdctl("snapshot", "save", snapshot);
       ours.terminate();
+
+      etcdctl(
+          "snapshot",
+          "restore",
+          snapshot,
+          "--name=m",
+          "--data-dir=" + restored.dataDirectory(),
+          "--initial-advertise-peer-urls=" + restored.peerUrl(),
+          "--initial-cluster=m=" + restored.peerUrl());
+      start(restored, "--enable-v2");
+      assertEquals(revision, revision());
+      assertEquals(expected, responses());
+      restored.terminate();
 
       String output =
           Etcdctl.expect(
@@ -148,7 +168,7 @@ class MoveBackToEtcd3Test {
   }
 
   private Process launch(String... arguments) throws IOException {
-    List<String> command = new ArrayList<>(List.of(Program.ETCDCTL.command()));
+    List<String> command = new ArrayList<>(List.of(etcdctl));
     command.addAll(List.of("--endpoints=" + server.clientUrl(), "--command-timeout=60s"));
     command.addAll(List.of(arguments));
     var builder = TestProcess.builder(command).redirectError(ProcessBuilder.Redirect.INHERIT);

@@ -182,7 +182,7 @@ final class RandomEtcdClient {
 
   private boolean succeeds(String user, String path, String request)
       throws IOException, InterruptedException {
-    return !call(user, path, request).has("error");
+    return !call(user, path, request).has("code");
   }
 
   private String put() {

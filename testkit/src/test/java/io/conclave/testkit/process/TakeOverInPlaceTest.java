@@ -22,6 +22,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Replaces the members of a real etcd, whose logs end at different entries. */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
@@ -32,9 +34,10 @@ class TakeOverInPlaceTest {
 
   @TempDir private Path home;
 
-  @Test
-  void aMemberWithAnOlderLogReceivesTheAcknowledgedWrites() throws Exception {
-    try (var etcd = RealEtcd.cluster(3, home)) {
+  @ParameterizedTest
+  @EnumSource
+  void aMemberWithAnOlderLogReceivesTheAcknowledgedWrites(RealEtcd release) throws Exception {
+    try (var etcd = release.cluster(3, home)) {
       etcd.form("--enable-v2");
       etcdctl(etcd.member(1), "put", "early", "1");
       etcd.member(1).terminate();
@@ -69,7 +72,7 @@ class TakeOverInPlaceTest {
   @Test
   void aMemberWhoseSourceIsLostSaysSoAndFollowsAnother() throws Exception {
     // Two of five members elect no leader, so the first one cannot receive the data of the second.
-    try (var etcd = RealEtcd.cluster(5, home)) {
+    try (var etcd = RealEtcd.V3_4.cluster(5, home)) {
       etcd.form("--enable-v2");
       for (int i = 1; i <= 2; i++) {
         etcd.member(i).terminate();
@@ -108,7 +111,7 @@ class TakeOverInPlaceTest {
   @Test
   @ExpectsRepair("replaced_state")
   void aDamagedMemberWithALongerLogReceivesTheMajoritysData() throws Exception {
-    try (var etcd = RealEtcd.cluster(3, home)) {
+    try (var etcd = RealEtcd.V3_4.cluster(3, home)) {
       etcd.form("--enable-v2");
       etcdctl(etcd.member(1), "put", "balance", "amount=100");
       etcd.member(1).terminate();
@@ -138,7 +141,7 @@ class TakeOverInPlaceTest {
 
   @Test
   void theStartWaitsForAnEtcdThatKeepsWriting() throws Exception {
-    try (var cluster = RealEtcd.cluster(1, home)) {
+    try (var cluster = RealEtcd.V3_4.cluster(1, home)) {
       cluster.form("--enable-v2", "--backend-batch-limit=1");
       MemberProcess etcd = cluster.member(1);
       var client = new RandomEtcdClient(etcd.clientUrl(), 0, false);

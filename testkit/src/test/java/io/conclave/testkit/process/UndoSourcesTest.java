@@ -20,6 +20,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Runs {@code history} and {@code undo} with an archive or a snapshot, on Conclave and on etcd. */
 @Tag("campaign")
@@ -40,9 +42,10 @@ class UndoSourcesTest {
     assertHas(ctl("history --archive @archive /a/1"), "no endpoint responds", "delete");
   }
 
-  @Test
-  void etcd() throws Exception {
-    try (MemberProcess etcd = etcd("first")) {
+  @ParameterizedTest
+  @EnumSource
+  void etcd(RealEtcd release) throws Exception {
+    try (MemberProcess etcd = etcd(release, "first")) {
       use(etcd.clientUrl());
       undoesFromArchive();
       undoesFromSnapshot();
@@ -50,7 +53,7 @@ class UndoSourcesTest {
       fitsTransactionsToLimits();
       passesDamage();
     }
-    try (MemberProcess other = etcd("other")) {
+    try (MemberProcess other = etcd(release, "other")) {
       use(other.clientUrl());
       assertHas(run(1, "undo -y --archive @archive /a/1 --to 1"), "does not match these endpoints");
       assertHas(ctl("history --archive @archive /a/1"), "Only the archive", "delete");
@@ -59,9 +62,10 @@ class UndoSourcesTest {
     }
   }
 
-  @Test
-  void anUndoReachesAcrossAMoveFromEtcd() throws Exception {
-    try (MemberProcess member = etcd("moved")) {
+  @ParameterizedTest
+  @EnumSource
+  void anUndoReachesAcrossAMoveFromEtcd(RealEtcd release) throws Exception {
+    try (MemberProcess member = etcd(release, "moved")) {
       use(member.clientUrl());
       put("/m/1 old", "/m/2 old");
       long before = revision();
@@ -82,6 +86,41 @@ class UndoSourcesTest {
         ctl("undo -y --archive @archive --revision " + (before + 1));
         assertEquals("/m/1 old /m/2 new", keys("/m/"));
       }
+    }
+  }
+
+  /** Earlier releases of etcd do not report whether authentication is on. */
+  @Test
+  void anArchiveOfEtcd35NoticesThatAuthenticationWasTurnedOn() throws Exception {
+    try (MemberProcess etcd = etcd(RealEtcd.V3_5, "guarded")) {
+      use(etcd.clientUrl());
+      put("/k old");
+      archiveAll();
+      ctl("user add root:pw");
+      ctl("user grant-role root root");
+      ctl("auth enable");
+      ctl("put /k new --user root:pw");
+      try (var archiver = archiver("--user root:pw")) {
+        Polling.await(() -> "a second snapshot", () -> snapshots() == 2);
+        assertHas(archiver.signal().err(), "because authentication was turned on");
+      }
+    }
+    ctl("archive restore @archive @restored.db");
+    try (var cluster =
+        ConclaveCluster.builder()
+            .withAdditionalArgs("--restore-from=" + home.resolve("restored.db"))
+            .start()) {
+      use(cluster.member(0).clientEndpoint());
+      assertHas(run(1, "get /k"), "user name is empty");
+      assertHas(ctl("get /k --user root:pw"), "new");
+    }
+  }
+
+  private long snapshots() {
+    try {
+      return Archive.open(home.resolve("archive")).newest().bases().size();
+    } catch (IOException changing) {
+      return 0;
     }
   }
 
@@ -214,9 +253,8 @@ class UndoSourcesTest {
     assertEquals(all, keys("/large/") + keys("/small/"));
   }
 
-  private MemberProcess etcd(String name) throws Exception {
-    var etcd =
-        MemberProcess.prepare(RealEtcd.command(), name, Files.createDirectory(home.resolve(name)));
+  private MemberProcess etcd(RealEtcd release, String name) throws Exception {
+    var etcd = release.member(name, Files.createDirectory(home.resolve(name)));
     etcd.start(
         List.of(
             "--enable-v2",
@@ -234,12 +272,15 @@ class UndoSourcesTest {
   /** Runs the archiver until it has the current revision. */
   private void archiveAll() throws Exception {
     long revision = revision();
-    try (var archiver =
-        new Etcdctl.Running(
-            variables("3"), InputStream.nullInputStream(), words("archive run @archive"))) {
+    try (var archiver = archiver("")) {
       Polling.await(() -> "revision " + revision + " in the archive", () -> archived() >= revision);
       archiver.signal();
     }
+  }
+
+  private Etcdctl.Running archiver(String flags) {
+    return new Etcdctl.Running(
+        variables("3"), InputStream.nullInputStream(), words("archive run @archive " + flags));
   }
 
   private long archived() {

@@ -160,7 +160,7 @@ class WatchesBesideEtcdTest {
   @Timeout(value = 5, unit = TimeUnit.MINUTES)
   void bothTellTheSame() throws Exception {
     try (var ours = ConclaveCluster.builder().withAdditionalArgs("--v3=on").start();
-        MemberProcess etcd = RealEtcd.member("etcd", home)) {
+        MemberProcess etcd = RealEtcd.V3_4.member("etcd", home)) {
       etcd.start(List.of("--enable-v2")); // by which it tells that it is ready
       etcd.awaitReady();
       Told byOurs = new Told(ours.member(0).clientEndpoint());
