@@ -164,8 +164,8 @@ final class Succession {
 
   /**
    * A leader whose journal hangs needs a quorum that syncs in half the time for which it has
-   * waited. With a full disk or log it can still vote, so in the end one voter does, which can then
-   * remove it.
+   * waited. It cannot store a vote, so the successor must reach a quorum without it. With a full
+   * disk or log it can still vote, so in the end one voter does, which can then remove it.
    */
   private Optional<HandOver> forDisk() {
     if (core.canStore()) {
@@ -184,7 +184,10 @@ final class Succession {
     Predicate<Contender> storesWell =
         one -> one.condition().canStore() && 2 * one.ackTicks() < electionTicks + ticksWithoutDisk;
     return contenders.formQuorum(storesWell)
-        ? choose(Reason.STORAGE, storesWell, cause)
+        ? choose(
+            Reason.STORAGE,
+            storesWell.and(one -> one.reached().isEmpty() || hasQuorumWithoutLeader(one)),
+            cause)
         : Optional.empty();
   }
 

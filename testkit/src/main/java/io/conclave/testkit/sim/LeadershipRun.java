@@ -46,7 +46,8 @@ final class LeadershipRun {
     LEADING_IS_FAR,
     DISTANT_READS,
     FULL_LEADER,
-    STALLING_CENTRE
+    STALLING_CENTRE,
+    HUNG_CENTRE
   }
 
   private final SplittableRandom random;
@@ -108,6 +109,7 @@ final class LeadershipRun {
       }
       case DISTANT_READS -> readAcrossDistance();
       case STALLING_CENTRE -> stallBestConnected();
+      case HUNG_CENTRE -> hangOnlyConnected();
       case FULL_LEADER -> fillLeaderAndSuccessor();
     }
     return new Simulation.Result(
@@ -244,6 +246,18 @@ final class LeadershipRun {
       centre.freeDisk();
       expectElections(0, 0, 25);
     }
+  }
+
+  /** The followers cannot elect one of themselves, and the leader cannot store a vote. */
+  private void hangOnlyConnected() {
+    SimHost centre = leader();
+    links(followers(), followers(), cluster.network::cut);
+    writeFor(10);
+    centre.quality.journalHangs = true;
+    writeFor(20);
+    SafetyChecker.check(centre.leads(), "%s leaves, although no other can be elected", centre);
+    cluster.network.healAll();
+    expectElections(1, 1, 10);
   }
 
   private void readAcrossDistance() {

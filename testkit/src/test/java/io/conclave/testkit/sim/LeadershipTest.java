@@ -66,6 +66,11 @@ final class LeadershipTest {
   }
 
   @Test
+  void aLeaderWithAHungJournalStaysUntilAnotherCanBeElected() {
+    run(Trial.HUNG_CENTRE, 3);
+  }
+
+  @Test
   @Tag("nightly")
   void allTrialsHoldInManyRuns() {
     for (Trial trial : Trial.values()) {
