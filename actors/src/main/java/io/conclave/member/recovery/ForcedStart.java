@@ -16,7 +16,7 @@ import java.util.Optional;
 /** Decides what {@code --force-new-cluster} does to a member's log. */
 public final class ForcedStart {
   /** The member may have missed elections, and some clients refuse a term that has fallen. */
-  private static final long TERM_JUMP = 1000;
+  public static final long TERM_JUMP = 1000;
 
   private ForcedStart() {}
 

@@ -8,6 +8,7 @@ import io.conclave.etcd.EtcdShutdownCheck;
 import io.conclave.etcd.LogStart;
 import io.conclave.etcd.v3.ImportOptions;
 import io.conclave.etcd.v3.ImportRefused;
+import io.conclave.member.recovery.ForcedStart;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.node.flags.ImportFlags;
 import io.conclave.node.flags.NodeSettings;
@@ -90,6 +91,13 @@ final class EtcdTakeover {
     return LogStart.ofEarlierReleases(backup)
         .filter(earlier -> peers.get().stream().anyMatch(peer -> peer.knows(ownId.apply(earlier))))
         .orElse(backup);
+  }
+
+  /** A member that is forced to keep its cluster's id may have missed that cluster's elections. */
+  static Backup asForced(Backup backup, NodeSettings settings) {
+    return settings.forceNewCluster() && backup.endedCluster().orElse(0L) != 0
+        ? backup.withTerm(backup.term() + ForcedStart.TERM_JUMP)
+        : backup;
   }
 
   static ImportOptions options(NodeSettings settings, StartupLog log) {

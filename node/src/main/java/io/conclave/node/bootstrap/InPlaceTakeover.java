@@ -75,7 +75,7 @@ final class InPlaceTakeover {
     Backup backup =
         EtcdTakeover.asBegunBy(
             () -> peers,
-            imported.continuing(data.clusterId()),
+            EtcdTakeover.asForced(imported.continuing(data.clusterId()), settings),
             one -> MemberIds.ofFounder(self.texts(), tokenOf.apply(one)));
     String token = tokenOf.apply(backup);
     var note = new TakeoverNote(files, token, rank, options, data.digest().stream().toList());

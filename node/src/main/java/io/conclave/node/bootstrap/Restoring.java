@@ -144,7 +144,7 @@ public record Restoring(
     Backup backup =
         EtcdTakeover.asBegunBy(
             () -> Succession.ask(others, settings),
-            continues ? given : given.asCopy(),
+            continues ? EtcdTakeover.asForced(given, settings) : given.asCopy(),
             founding.andThen(Bootstrap::self));
     Bootstrap bootstrap = founding.apply(backup);
     if (given.keepsRevisions()) {

@@ -292,6 +292,10 @@ public record Backup(
     return new Backup(tree, position, mark, Optional.empty(), false, origin, term);
   }
 
+  public Backup withTerm(long other) {
+    return new Backup(tree, position, mark, endedCluster, keepsRevisions, origin, other);
+  }
+
   public Backup withOrigin(ClusterOrigin other) {
     return new Backup(tree, position, mark, endedCluster, keepsRevisions, other, term);
   }

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.conclave.programs.Needs;
 import io.conclave.programs.Program;
@@ -67,6 +68,41 @@ class TakeOverInPlaceTest {
         assertEquals(keys(ahead), keys(behind));
       }
     }
+  }
+
+  @Test
+  void aForcedMemberThatMissedElectionsContinuesAboveTheirTerms() throws Exception {
+    try (var etcd = RealEtcd.V3_5.cluster(3, home)) {
+      etcd.form("--enable-v2");
+      MemberProcess absent = etcd.member(1);
+      etcdctl(absent, "put", "early", "1");
+      absent.terminate();
+      for (int i = 0; i < 3; i++) {
+        MemberProcess leader = etcd.awaitLeader();
+        leader.kill();
+        etcd.start(leader, "--enable-v2");
+        leader.awaitReady();
+        etcdctl(leader, "put", "late", "1");
+      }
+      JsonNode last = header(etcd.member(2));
+      etcd.others(absent).forEach(MemberProcess::close);
+
+      try (MemberProcess forced = successor(absent)) {
+        forced.start(List.of("--force-new-cluster"));
+        forced.awaitReady();
+        JsonNode first = header(forced);
+        assertEquals(last.get("cluster_id"), first.get("cluster_id"));
+        assertTrue(
+            first.get("raft_term").asLong() > last.get("raft_term").asLong(),
+            first + " follows " + last);
+      }
+    }
+  }
+
+  private static JsonNode header(MemberProcess member) throws Exception {
+    return new ObjectMapper()
+        .readTree(etcdctl(member, "get", "none", "--write-out=json"))
+        .get("header");
   }
 
   @Test
