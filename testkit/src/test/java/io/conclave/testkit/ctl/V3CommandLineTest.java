@@ -259,6 +259,13 @@ class V3CommandLineTest {
   }
 
   @Test
+  void aPipedValueKeepsItsFirstLineWhileAuthenticationIsOff() throws Exception {
+    var variables = variables("ETCDCTL_USER=app", "ETCDCTL_PASSWORD=pw");
+    Outcome set = Etcdctl.ours(variables, "one\ntwo", words(PATIENT + "-u root set /piped"));
+    assertEquals(printed("one\ntwo\n"), set);
+  }
+
+  @Test
   void twoCommandsCloseAStoreThatOnlyV3HasWritten() throws Exception {
     try (var store = ConclaveCluster.builder().withAdditionalArgs("--bcrypt-cost=4").start()) {
       String at = "ETCDCTL_ENDPOINTS=" + store.member(0).clientEndpoint();

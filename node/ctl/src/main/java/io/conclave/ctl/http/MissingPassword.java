@@ -10,6 +10,7 @@ import io.conclave.ctl.syntax.Command;
 import io.conclave.ctl.syntax.Option;
 import io.conclave.net.grpc.AuthService;
 import io.conclave.net.grpc.AuthenticateRequest;
+import io.conclave.net.grpc.Status.Code;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Optional;
@@ -45,6 +46,13 @@ record MissingPassword(String user, Arguments arguments, Console console) {
     return first.isEmpty() || (!first.get().equals(variable) && logsIn(variable));
   }
 
+  private boolean readsNewPassword() {
+    return arguments
+        .command()
+        .filter(command -> command == Command.USER_ADD || command == Command.USER_PASSWD)
+        .isPresent();
+  }
+
   private boolean readsInput(Command command) {
     List<String> words = arguments.positional();
     return switch (command) {
@@ -55,7 +63,10 @@ record MissingPassword(String user, Arguments arguments, Console console) {
     };
   }
 
-  /** Returns whether the cluster confirms the password. It cannot while authentication is off. */
+  /**
+   * Returns whether the cluster confirms the password. While authentication is off, any password
+   * will do, so a value keeps all its lines. A new password is then still read after the caller's.
+   */
   private boolean logsIn(String password) throws Failure {
     var options = new HashMap<>(arguments.options());
     options.put(Option.USERNAME, List.of(user + ":" + password));
@@ -66,7 +77,7 @@ record MissingPassword(String user, Arguments arguments, Console console) {
     try (Client client = Cluster.given(trial, console, Cluster.ErrorFormat.IN_SHORT).v3Client()) {
       return !client.call(AuthService.AUTHENTICATE, login).token().isEmpty();
     } catch (CallFailure unconfirmed) {
-      return false;
+      return unconfirmed.code() == Code.FAILED_PRECONDITION && !readsNewPassword();
     }
   }
 }
