@@ -24,11 +24,14 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Proposes adding, updating and removing members, for both v2 and v3. */
 public final class MemberChanges {
-  private final MemberGateways gateways;
+  private static final Logger LOG = LoggerFactory.getLogger(MemberChanges.class);
 
+  private final MemberGateways gateways;
   private final boolean isOfOperator;
 
   /** Makes an operator's changes. The removal of a member also gives up its overruled writes. */
@@ -133,8 +136,21 @@ public final class MemberChanges {
                         ? gateways
                             .member()
                             .giveUp(conflict -> isOf(entry.get(), conflict))
-                            .thenApply(settled -> result)
+                            .thenApply(
+                                settled -> {
+                                  settled.orElse(List.of()).forEach(MemberChanges::logGivenUp);
+                                  return result;
+                                })
                         : CompletableFuture.completedFuture(result));
+  }
+
+  private static void logGivenUp(Conflict conflict) {
+    LOG.atWarn()
+        .addKeyValue("peer", conflict.member())
+        .addKeyValue("address", conflict.address())
+        .log(
+            "the removal of an overruled member gives up its writes: only its data directory"
+                + " still has them");
   }
 
   /** After a restore, the entry of an overruled member has another id, and has never started. */

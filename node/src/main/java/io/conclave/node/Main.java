@@ -289,7 +289,8 @@ public final class Main {
             settings.autoJoin().isPresent()
                 ? "the cluster does not expect this member: to bring it back, run 'conclavectl"
                     + " member add' and start it again"
-                : "the data-dir used by this member must be removed.");
+                : "the data-dir used by this member must be removed. If 'conclavectl overruled"
+                    + " list' names this member, export its keys first: see docs/recovery.md");
       } else {
         StartupLog.copyToStderr(reason);
       }
