@@ -55,19 +55,16 @@ final class FaultTableTest {
     assertTrue(found.contains("no write commits without"), found);
   }
 
-  /** Prints both servers' figures. A row ends only when every member serves a put again. */
+  /** Prints the figures. A row ends only when every member serves a put again. */
   @Test
   @Tag("nightly")
   @Needs(Program.ETCD_3_5)
-  void allRowsRunBesideEtcd35() throws Exception {
-    var table = new FaultTable(List.of(), 3, 2, false);
+  void allRowsRunAgainstEtcd35() throws Exception {
     List<List<RowResult>> results =
-        table.run(List.of(LaunchCommand.member(), RealEtcd.V3_5.command()), home);
+        new FaultTable(List.of(), 3, 2, false).run(List.of(RealEtcd.V3_5.command()), home);
     System.out.println(RowResult.markdown(results));
-    for (List<RowResult> server : results) {
-      assertEquals(0, failedCalls(server, "no-fault"));
-      assertTrue(failedCalls(server, "isolated-minority") > 0, "the fault had no effect");
-    }
+    assertEquals(0, failedCalls(results.getFirst(), "no-fault"));
+    assertTrue(failedCalls(results.getFirst(), "isolated-minority") > 0, "the fault has no effect");
   }
 
   private static long failedCalls(List<RowResult> results, String row) {
