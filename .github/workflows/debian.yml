@@ -30,10 +30,20 @@ jobs:
     container:
       image: debian:12
       # Tests kill processes, which an init process has to reap. They also trace system calls and mount small disks.
-      options: --init --privileged --shm-size 1g
+      # The hosts with systemd keep their files in an overlay below /tmp, which therefore must not be on Docker's overlay.
+      options: --init --privileged --shm-size 1g --volume /tmp
     env:
       LANG: C.UTF-8
+      CONCLAVE_HOST_CGROUP: /sys/fs/cgroup
     steps:
+      # With cgroup v2, a group passes its controllers on only while it has no process of its own.
+      - name: Let the tests' hosts limit memory
+        run: |
+          cd "$CONCLAVE_HOST_CGROUP"
+          mkdir job
+          processes=$(cat cgroup.procs)
+          for process in $processes; do echo "$process" >job/cgroup.procs || :; done
+          echo +cpu +memory +pids >cgroup.subtree_control
       # Without git, the checkout would have no repository, from which the build reads its commit.
       - name: Install git
         run: apt-get -qq update && apt-get -qq install -y --no-install-recommends ca-certificates git

@@ -71,6 +71,21 @@ public enum Program {
       "--net --mount nft list ruleset",
       "",
       "nftables, iproute2 and the right to create namespaces"),
+  CGROUPS(
+      "unshare",
+      "",
+      "--cgroup --pid --fork --mount-proc find /sys/fs/cgroup -maxdepth 2 -name cgroup.procs"
+          + " -writable",
+      "cgroup\\.procs",
+      "root, with the right to create cgroups"),
+  HOST_TREE(
+      "",
+      "CONCLAVE_HOST_TREE/usr/bin/systemctl",
+      "",
+      "",
+      "a Debian 12 with systemd, as .ci/host-tree installs it"),
+  COMPOSE(
+      "docker-compose", "COMPOSE", "version --short", "^v?[2-9]\\.", "Docker Compose 2 or newer"),
   PATRONI("patroni", "", "--version", "", "Patroni with PostgreSQL"),
   NODE("node", "", "--version", "", "Node.js"),
   PYTHON_WITH_ETCD("/usr/bin/python3", "", "-c __import__('etcd')", "", "Debian's python3-etcd"),

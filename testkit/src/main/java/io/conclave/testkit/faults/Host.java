@@ -29,6 +29,15 @@ record Host(int number, Path namespace) {
     return "10.77." + number + ".3";
   }
 
+  /** Returns the address that the manual's examples give to the machine with this number. */
+  String manualAddress() {
+    return "10.0.0." + number;
+  }
+
+  String routerAddress() {
+    return "10.77." + number + ".1";
+  }
+
   URI url(int port) {
     return URI.create("http://" + address() + ":" + port);
   }

@@ -8,8 +8,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Makes this process the router and the name server of some {@link Host}s, and injects faults
- * between them. No fault affects the packets of clients, which run on the router.
+ * Makes the namespaces of a shell the router and the name server of some {@link Host}s, and injects
+ * faults between them. No fault affects the packets of clients, which run on the router.
  */
 final class Network {
   static final int FAR_MILLIS = 150;
@@ -21,7 +21,7 @@ final class Network {
   private final Shell shell;
   private final List<Host> hosts = new ArrayList<>();
 
-  /** Creates the hosts. This process must run under {@link #ISOLATION}. */
+  /** Creates the hosts. The shell must have its own namespaces, as under {@link #ISOLATION}. */
   Network(Shell shell, int size) throws IOException, InterruptedException {
     this.shell = shell;
     requireIsolation();
@@ -54,11 +54,11 @@ final class Network {
         Integer.toString(FAR_MILLIS * 1000 / 2));
   }
 
-  private static void requireIsolation() throws IOException {
+  private void requireIsolation() throws IOException, InterruptedException {
     Path parent = Path.of("/proc/" + ProcessHandle.current().parent().orElseThrow().pid());
     for (String kind : List.of("ns/net", "ns/mnt")) {
-      if (Files.readSymbolicLink(parent.resolve(kind))
-          .equals(Files.readSymbolicLink(Path.of("/proc/self", kind)))) {
+      String own = shell.run("readlink /proc/self/$1", kind).strip();
+      if (Files.readSymbolicLink(parent.resolve(kind)).toString().equals(own)) {
         throw new IOException(
             "this process would change the machine's network: start it under " + ISOLATION);
       }
@@ -80,10 +80,24 @@ final class Network {
         """,
         host.namespace().toString(),
         host.name(),
-        "10.77." + host.number() + ".1",
+        host.routerAddress(),
         host.address(),
         host.spareAddress(),
         host.domainName());
+  }
+
+  /** Gives a host its {@link Host#manualAddress}, at which the other hosts then reach it. */
+  void addManualAddress(Host host) throws IOException, InterruptedException {
+    shell.run(
+        """
+        ip route add $2 dev $3
+        nsenter --net="$1" sh -ec "ip address add $2/32 dev eth0
+          ip route add 10.0.0.0/24 via $4 src $2"
+        """,
+        host.namespace().toString(),
+        host.manualAddress(),
+        host.name(),
+        host.routerAddress());
   }
 
   List<Host> hosts() {

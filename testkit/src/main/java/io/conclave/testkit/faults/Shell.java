@@ -6,8 +6,16 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Runs shell scripts in one directory. */
-record Shell(Path directory) {
+/**
+ * Runs shell scripts in one directory.
+ *
+ * @param runner the words that run a command in other namespaces
+ */
+record Shell(Path directory, List<String> runner) {
+  Shell(Path directory) {
+    this(directory, List.of());
+  }
+
   /** Returns the output of a script, whose commands must all succeed. */
   String run(String script, String... arguments) throws IOException, InterruptedException {
     Process process = start(script, arguments);
@@ -21,7 +29,8 @@ record Shell(Path directory) {
 
   /** Starts a script. Its input ends when this process does. */
   Process start(String script, String... arguments) throws IOException {
-    List<String> command = new ArrayList<>(List.of("sh", "-ec", script, "sh"));
+    List<String> command = new ArrayList<>(runner);
+    command.addAll(List.of("sh", "-ec", script, "sh"));
     command.addAll(List.of(arguments));
     var builder = new ProcessBuilder(command).directory(directory.toFile());
     builder

@@ -1,5 +1,7 @@
 package io.conclave.testkit.deploy;
 
+import static io.conclave.testkit.deploy.Packages.IMAGE;
+import static io.conclave.testkit.deploy.Packages.only;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -8,7 +10,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.conclave.node.flags.BuildVersion;
-import io.conclave.programs.Needs;
 import io.conclave.programs.Program;
 import io.conclave.testkit.deploy.ShellScript.Outcome;
 import io.conclave.testkit.process.LaunchCommand;
@@ -32,37 +33,25 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Checks the contents of a release's packages, and that they run elsewhere on their own Java. */
+/**
+ * Checks the files of a release, and that the tarball runs elsewhere on its own Java. {@link
+ * InstalledPackageTest} checks the Debian package and the images.
+ */
 @Order(1)
 @Tag("campaign")
 @Tag("release")
 @Tag("ecosystem")
 final class PackageTest {
   private static final String VERSION = BuildVersion.conclave();
-  private static final String IMAGE = "registry.example.com/team/conclave";
   private static final Pattern LIBRARY = Pattern.compile("(?m)^[\\w.-]+:([\\w.-]+):([\\w.-]+)$");
   private static final Pattern NATIVE_CODE = Pattern.compile(".*\\.(so|dll|jnilib|dylib)");
 
-  @TempDir private static Path made;
+  private static Path made;
   @TempDir private Path home;
 
   @BeforeAll
   static void make() throws Exception {
-    String script = ShellScript.root().resolve("deploy/package/make").toString();
-    Outcome outcome =
-        ShellScript.run(
-            List.of(script, VERSION, made.toString()),
-            made,
-            Map.of(
-                "CONCLAVE_IMAGE",
-                IMAGE,
-                "SOURCE_DATE_EPOCH",
-                "1000000000",
-                "GZIP",
-                "-1",
-                "DPKG_DEB_COMPRESSOR_LEVEL",
-                "1"));
-    assertEquals(0, outcome.exitCode(), outcome.output());
+    made = Packages.directory();
   }
 
   @Test
@@ -147,24 +136,6 @@ final class PackageTest {
       assertTrue(
           sums.contains(digest("SHA-256", file) + "  " + made.relativize(file)), sums::toString);
     }
-  }
-
-  @Test
-  @Needs(Program.DPKG_DEB)
-  void theDebianPackageRuns() throws Exception {
-    Path root = home.resolve("root");
-    run(home, "-c", "dpkg-deb -x \"$0\" root", only("*.deb", made).toString());
-    // An installation keeps the times of files only.
-    run(home, "-c", "find root -type d -exec touch {} +");
-    assertServes(root.resolve("usr"));
-    String unit = Files.readString(root.resolve("usr/lib/systemd/system/conclave.service"));
-    assertTrue(unit.contains("ExecStart=/usr/bin/conclave\n"), unit);
-    assertExist(
-        root.resolve("usr/share"),
-        "bash-completion/completions/conclavectl",
-        "doc/conclave/copyright",
-        "doc/conclave/docs/install.md",
-        "doc/conclave/licenses/THIRD-PARTY.txt");
   }
 
   /**
@@ -263,11 +234,5 @@ final class PackageTest {
     Outcome outcome = ShellScript.run(List.of(words), directory, Map.of());
     assertEquals(0, outcome.exitCode(), outcome.output());
     return outcome.output();
-  }
-
-  private static Path only(String pattern, Path directory) throws Exception {
-    try (var files = Files.newDirectoryStream(directory, pattern)) {
-      return files.iterator().next();
-    }
   }
 }
