@@ -15,6 +15,7 @@ import io.conclave.ctl.operator.RevertMove;
 import io.conclave.ctl.operator.Top;
 import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
+import io.conclave.ctl.process.HeapGrowth;
 import io.conclave.ctl.process.Words;
 import io.conclave.ctl.process.WorkerFailures;
 import io.conclave.ctl.syntax.Arguments;
@@ -70,6 +71,7 @@ public final class Conclavectl {
     var out = new PrintStream(new BufferedOutputStream(new Output()), false, UTF_8);
     var err = new PrintStream(new FileOutputStream(FileDescriptor.err), true, UTF_8);
     WorkerFailures.endProcess(err);
+    HeapGrowth.watch();
     var console = new Console(System.in, out, err, System.getenv());
     int status =
         run(Words.ofProcess(words), Boolean.getBoolean(ETCD_3) ? console.asEtcd37() : console);
@@ -95,6 +97,7 @@ public final class Conclavectl {
 
     @Override
     public void write(byte[] bytes, int offset, int length) throws IOException {
+      HeapGrowth.check();
       try {
         super.write(bytes, offset, length);
       } catch (IOException failed) {

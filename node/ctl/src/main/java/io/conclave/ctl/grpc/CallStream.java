@@ -4,6 +4,7 @@ import static io.conclave.ctl.grpc.Channel.PREFIX_BYTES;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.conclave.base.Bytes;
+import io.conclave.ctl.process.HeapGrowth;
 import io.conclave.net.grpc.MalformedMessage;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Rpc;
@@ -182,6 +183,7 @@ public final class CallStream<Q extends Message, R extends Message> implements A
         bytes.write(data.array(), data.position(), count);
         data.position(data.position() + count);
       } else {
+        HeapGrowth.check();
         Channel.Part part = connection.receive();
         headers.putAll(part.headers());
         data = ByteBuffer.wrap(part.data().unsafeArray());
