@@ -1,5 +1,5 @@
-# Derives a member's heap from its quota. Sourced by deploy/bin/conclave; POSIX sh, no other effects.
-# The JVM itself limits the heap to a share of the memory of the machine or container, see jvm.options.
+# Derives a member's heap from its memory and its quota. Sourced by deploy/bin/conclave; POSIX sh, no other effects.
+# The member derives its budgets from the heap. docs/sizing.md has the results.
 
 # quota_in_file FILE: the value of quota-backend-bytes in a configuration file, in YAML or JSON; of several, the last.
 # A pipe is left alone, because the member could not read it again.
@@ -10,6 +10,12 @@ quota_in_file() {
     LC_ALL=C sed -n 's/.*quota-backend-bytes *: *\([-+.0-9a-z_]*\).*/\1/p' | tr -d _
 }
 
+# rounded NUMBER: the nearest integer. It fails if NUMBER is malformed.
+rounded() (
+  export LC_ALL=C
+  printf '%.0f' "$1" 2>/dev/null
+)
+
 # heap_for_quota QUOTA: the heap in MiB whose budget for keys, 30 %, holds a full quota of small values. It prints
 # nothing unless that is more than the 7 GiB for the default quota: a lower quota must not lock out existing data.
 # Above 29 GiB the JVM would need longer pointers. The member, not this function, refuses a malformed quota.
@@ -17,7 +23,7 @@ heap_for_quota() {
   case $1 in
     '' | *[!-+.0-9a-fA-FxX]*) return 0 ;;
     -*[1-9]*) conclave_bytes=999999999999 ;; # no quota
-    *) conclave_bytes=$(export LC_ALL=C && printf '%.0f' "$1" 2>/dev/null) || return 0 ;;
+    *) conclave_bytes=$(rounded "$1") || return 0 ;;
   esac
   case $conclave_bytes in
     '' | *[!0-9]*) return 0 ;;
@@ -27,10 +33,114 @@ heap_for_quota() {
   [ "$conclave_mib" -le 7168 ] || echo $((conclave_mib < 29696 ? conclave_mib : 29696))
 }
 
-# heap_options QUOTA: the options that follow those of jvm.options and precede $JAVA_OPTS.
+# memory_limit PROC: the MiB that this process may use, which is the least of the machine's memory and the limits of its
+# cgroup and that cgroup's parents. It prints nothing if PROC, the directory /proc, shows none of them.
+# The JVM finds the limit too, but cannot subtract from it, and overlooks it under systemd's ProcSubset=pid.
+memory_limit() {
+  {
+    grep '^MemTotal:' "$1/meminfo" || :
+    grep ' - cgroup' "$1/self/mountinfo" | cgroup_limits "$1/self/cgroup" || :
+  } 2>/dev/null | {
+    conclave_least=
+    while read -r _ conclave_size conclave_unit; do
+      case $conclave_size in
+        '' | *[!0-9]* | ????????????????*) continue ;; # no limit
+      esac
+      [ "$conclave_unit" = kB ] || conclave_size=$((conclave_size >> 10))
+      [ "${conclave_least:-$conclave_size}" -lt "$conclave_size" ] || conclave_least=$conclave_size
+    done
+    [ -z "$conclave_least" ] || echo $((conclave_least >> 10))
+  }
+}
+
+# cgroup_limits FILE: a line "NAME BYTES" for each memory limit on the cgroups in FILE, whose mounts are read from the
+# standard input. See cgroups(7) and proc_pid_mountinfo(5).
+cgroup_limits() {
+  while read -r _ _ _ conclave_root conclave_mount conclave_rest; do
+    case $conclave_rest in
+      *' - cgroup2 '*) conclave_path=$(sed -n 's/^0:://p' "$1") ;;
+      *[\ ,]memory | *[\ ,]memory,*) conclave_path=$(sed -n 's/^[0-9]*:[^:]*memory[^:]*://p' "$1") ;;
+      *) continue ;;
+    esac
+    # A container may have only its own cgroup mounted. The list of mounts writes a backslash as \134.
+    conclave_root=$(printf %b "$conclave_root")
+    case $conclave_path/ in
+      "${conclave_root%/}"/*) conclave_path=${conclave_path#"${conclave_root%/}"} ;;
+      *) continue ;;
+    esac
+    while :; do
+      conclave_group=$conclave_mount$conclave_path
+      if [ -r "$conclave_group/memory.max" ]; then
+        read -r conclave_size <"$conclave_group/memory.max" && echo "max $conclave_size"
+      elif grep '^hierarchical_memory_limit ' "$conclave_group/memory.stat"; then
+        break # This line of version 1 covers all parents, even those that are not mounted.
+      fi
+      [ -n "$conclave_path" ] || break
+      conclave_path=${conclave_path%/*}
+    done
+  done
+}
+
+# fixed_need_options MEMORY: the options that keep a member within that many MiB, and those from which it learns whether
+# they suffice (MemoryShortage). The fixed need is that of a busy member of a cluster with TLS: classes, compiled code,
+# threads, buffers, and the pages of the program's files that are in use.
+fixed_need_options() {
+  echo "-Dconclave.memory.limit-mib=$1 -Dconclave.memory.min-mib=256"
+  if [ "$1" -ge 384 ]; then
+    echo -Dconclave.memory.fixed-mib=176
+  else
+    echo -Dconclave.memory.fixed-mib=144
+    # The optimizing compiler would take the room of the keys.
+    echo -XX:TieredStopAtLevel=1
+    # The heap stays close to the live data, so that its maximum is a reserve for bursts and for larger existing stores.
+    echo -Xms32m -XX:MaxNewSize=8m -XX:MinHeapFreeRatio=0 -XX:MaxHeapFreeRatio=10
+    # Each marking would otherwise read all classes, which could then never leave the page cache.
+    echo -XX:-ClassUnloadingWithConcurrentMark
+  fi
+}
+
+# fitting_heap MEMORY: the MiB of heap that leave room for the rest. That is the fixed need of 144 MiB at 256 MiB, and
+# grows to 264 MiB at 512 MiB, which also hold a backup and a probe. A smaller heap would not open existing stores.
+fitting_heap() {
+  echo $(($1 < 256 ? 112 : $1 - $(least $((144 + ($1 - 256) * 120 / 256)) 264)))
+}
+
+# heap_for_keys MEMORY HEAP: the MiB of which the keys get their share if the heap is less than HEAP, the full percentage
+# (KeySpaceSettings). From 512 MiB on, the keys have as much as with that heap.
+heap_for_keys() {
+  least $(($1 < 224 ? 32 : 80 + ($1 - 256) * 352 / 256)) $((($2 + 1) * 3 / 2))
+}
+
+least() {
+  echo $(($1 < $2 ? $1 : $2))
+}
+
+# heap_options QUOTA [MEMORY]: the options that follow those of jvm.options and precede $JAVA_OPTS. They only limit the
+# heap that the JVM chooses, so -Xmx wins wherever it is given.
 heap_options() {
+  conclave_percent=55
+  echo "-XX:MaxRAMPercentage=$conclave_percent"
   conclave_mib=$(heap_for_quota "$1")
-  [ -z "$conclave_mib" ] || echo "-XX:ErgoHeapSizeLimit=${conclave_mib}m"
+  conclave_mib=${conclave_mib:-7168}
+  if [ -n "${2-}" ]; then
+    fixed_need_options "$2"
+    conclave_fitting=$(fitting_heap "$2")
+    case ${JAVA_OPTS-} in
+      *-XX:MaxRAMPercentage=[0-9]*)
+        conclave_percent=${JAVA_OPTS##*-XX:MaxRAMPercentage=}
+        conclave_percent=${conclave_percent%%[!0-9.]*}
+        conclave_fitting=
+        ;;
+    esac
+    conclave_heap=$(rounded "${conclave_percent}e2")
+    conclave_heap=$((($2 * conclave_heap + 9999) / 10000))
+    if [ -n "$conclave_fitting" ] && { [ "$2" -lt 512 ] || [ "$conclave_fitting" -lt "$conclave_heap" ]; }; then
+      echo "-Dconclave.memory.heap-for-keys-mib=$(heap_for_keys "$2" "$conclave_heap")"
+      conclave_heap=$(least "$conclave_heap" "$conclave_fitting")
+    fi
+    conclave_mib=$(least "$conclave_mib" "$conclave_heap")
+  fi
+  echo "-XX:ErgoHeapSizeLimit=${conclave_mib}m"
   # The JVM would refuse a maximum below the -Xms of jvm.options.
   case ${JAVA_OPTS-} in
     *-Xmx[1-6][0-9][mM]*) echo -Xms8m ;;

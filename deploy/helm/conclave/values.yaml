@@ -46,7 +46,7 @@ extraEnvVars: []
 extraVolumes: []
 extraVolumeMounts: []
 podAnnotations: {}
-# The heap is 55 % of the memory limit. There is no CPU limit, because throttling delays heartbeats.
+# The heap follows the memory limit. There is no CPU limit, because throttling delays heartbeats.
 resources:
   requests: {cpu: 500m, memory: 1Gi}
   limits: {memory: 1Gi}

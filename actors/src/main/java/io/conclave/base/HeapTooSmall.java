@@ -3,7 +3,8 @@ package io.conclave.base;
 /** Thrown instead of loading data that would exhaust the heap. It names a heap that suffices. */
 public final class HeapTooSmall extends MemberUnfit {
   /** How an operator enlarges the heap, which by default follows the memory and the quota. */
-  public static final String REMEDY = "give the members a larger heap (-Xmx in JAVA_OPTS)";
+  public static final String REMEDY =
+      "give the members a larger heap (more memory, or -Xmx in JAVA_OPTS)";
 
   private static final long serialVersionUID = 1;
   private static final long MIB = 1 << 20;

@@ -72,6 +72,10 @@ public record MemberStatus(
     DISK_FREE("diskFree"),
     DISK_RESERVE("diskReserve"),
     MEMORY("memory"),
+    /** The member's memory limit if it is too low; otherwise absent. */
+    MEMORY_LIMIT("memoryLimit"),
+    /** The memory that the member needs if its limit is lower; otherwise absent. */
+    MEMORY_NEEDED("memoryNeeded"),
     /** The heap that the keys use. */
     KEY_BYTES("keyBytes"),
     KEY_BYTES_MAX("keyBytesMax"),

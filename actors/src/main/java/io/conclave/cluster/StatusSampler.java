@@ -9,6 +9,7 @@ import io.conclave.member.recovery.Wait;
 import io.conclave.metrics.Metrics;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.PeerProgress;
+import io.conclave.settings.MemoryShortage;
 import io.prometheus.metrics.core.metrics.Histogram;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot.CounterDataPointSnapshot;
 import io.prometheus.metrics.model.snapshots.HistogramSnapshot.HistogramDataPointSnapshot;
@@ -67,6 +68,12 @@ public final class StatusSampler implements Supplier<MemberStatus> {
     ifKnown.accept(Figure.DISK_FREE, metrics.diskFreeBytes.current().min());
     ifKnown.accept(Figure.DISK_RESERVE, metrics.diskReserveBytes.current().min());
     ifKnown.accept(Figure.MEMORY, metrics.residentBytes());
+    MemoryShortage.ofProcess()
+        .ifPresent(
+            shortage -> {
+              figures.put(Figure.MEMORY_LIMIT, shortage.limitBytes());
+              figures.put(Figure.MEMORY_NEEDED, shortage.neededBytes());
+            });
     ifKnown.accept(Figure.KEY_BYTES, metrics.treeBytes.current().min());
     ifKnown.accept(Figure.KEY_BYTES_MAX, metrics.treeLimitBytes.current().min());
     ifKnown.accept(Figure.DATA_BYTES, metrics.dataBytes.current().min());

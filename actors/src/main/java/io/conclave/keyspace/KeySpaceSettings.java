@@ -7,6 +7,7 @@ import io.conclave.settings.SettingsReader;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.List;
+import java.util.OptionalLong;
 
 /**
  * Settings of the key space; each is explained at its key in {@code reference.conf}.
@@ -21,6 +22,8 @@ public record KeySpaceSettings(HistoryLimits history, CompactionPolicy compactio
   /** The default heap of the releases without value files. */
   private static final long EARLIER_HEAP_BYTES = 512 << 20;
 
+  private static final String PLANNED_OPTION = "-Dconclave.memory.heap-for-keys-mib=";
+
   /**
    * @param root the whole configuration
    * @throws InvalidSettings naming every bad key
@@ -32,10 +35,11 @@ public record KeySpaceSettings(HistoryLimits history, CompactionPolicy compactio
             reader.integer("history-events", 1, 10_000_000),
             reader.bytes("history-bytes-max", 0, 1L << 40));
     long heap = Runtime.getRuntime().maxMemory();
-    long earlierHeap =
-        earlierHeapBytes(heap, ManagementFactory.getRuntimeMXBean().getInputArguments());
-    long heapForKeys =
-        Math.max(heap, earlierHeap); // what an earlier release accepted stays writable
+    List<String> jvmOptions = ManagementFactory.getRuntimeMXBean().getInputArguments();
+    OptionalLong planned = plannedHeapBytes(heap, jvmOptions);
+    long earlierHeap = planned.orElse(earlierHeapBytes(heap, jvmOptions));
+    // What an earlier release accepted stays writable, if the memory has room for it.
+    long heapForKeys = planned.orElse(Math.max(heap, earlierHeap));
     TreeLimit limit =
         new TreeLimit(
             reader.number("quota-bytes", Long.MIN_VALUE, Long.MAX_VALUE),
@@ -54,12 +58,26 @@ public record KeySpaceSettings(HistoryLimits history, CompactionPolicy compactio
    * times {@code heap}.
    */
   static long earlierHeapBytes(long heap, List<String> jvmOptions) {
-    boolean isDerived =
-        jvmOptions.stream().anyMatch(option -> option.startsWith("-XX:ErgoHeapSizeLimit="))
-            && jvmOptions.stream()
-                .noneMatch(
-                    option -> option.startsWith("-Xmx") || option.startsWith("-XX:MaxHeapSize="));
-    return isDerived ? Math.min(heap + heap / 2, EARLIER_HEAP_BYTES) : heap;
+    return isDerived(jvmOptions) ? Math.min(heap + heap / 2, EARLIER_HEAP_BYTES) : heap;
+  }
+
+  /**
+   * Returns the size of which the keys get their share if the launcher ({@code deploy/heap.sh}) has
+   * fitted the heap into little memory. It is empty with enough memory, and with {@code -Xmx}.
+   */
+  static OptionalLong plannedHeapBytes(long heap, List<String> jvmOptions) {
+    return jvmOptions.stream()
+        .filter(option -> option.startsWith(PLANNED_OPTION) && isDerived(jvmOptions))
+        .mapToLong(option -> Long.parseLong(option.substring(PLANNED_OPTION.length())) << 20)
+        .filter(planned -> planned <= 2 * heap) // otherwise another option has lowered the heap
+        .findFirst();
+  }
+
+  private static boolean isDerived(List<String> jvmOptions) {
+    return jvmOptions.stream().anyMatch(option -> option.startsWith("-XX:ErgoHeapSizeLimit="))
+        && jvmOptions.stream()
+            .noneMatch(
+                option -> option.startsWith("-Xmx") || option.startsWith("-XX:MaxHeapSize="));
   }
 
   private static Retention retention(SettingsReader reader) {

@@ -3,6 +3,8 @@ package io.conclave.keyspace;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.util.List;
+import java.util.OptionalLong;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -19,5 +21,19 @@ final class EarlierHeapTest {
     assertEquals(
         earlierMib << 20,
         KeySpaceSettings.earlierHeapBytes(mib << 20, List.of(options.split(" "))));
+  }
+
+  @Test
+  void theLaunchersPlanForTheKeysAppliesOnlyToItsOwnHeap() {
+    String limit = "-XX:ErgoHeapSizeLimit=112m";
+    String plan = "-Dconclave.memory.heap-for-keys-mib=80";
+    assertEquals(
+        OptionalLong.of(80 << 20),
+        KeySpaceSettings.plannedHeapBytes(112 << 20, List.of(limit, plan)));
+    assertEquals(
+        OptionalLong.empty(), KeySpaceSettings.plannedHeapBytes(112 << 20, List.of(limit)));
+    assertEquals(
+        OptionalLong.empty(),
+        KeySpaceSettings.plannedHeapBytes(112 << 20, List.of(limit, plan, "-Xmx200m")));
   }
 }

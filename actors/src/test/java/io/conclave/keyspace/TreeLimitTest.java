@@ -39,7 +39,8 @@ final class TreeLimitTest {
                 + " 1048"),
         cause);
     assertTrue(
-        cause.endsWith("delete keys, or give the members a larger heap (-Xmx in JAVA_OPTS)"),
+        cause.endsWith(
+            "delete keys, or give the members a larger heap (more memory, or -Xmx in JAVA_OPTS)"),
         cause);
   }
 

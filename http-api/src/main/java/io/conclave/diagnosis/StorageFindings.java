@@ -4,12 +4,13 @@ import io.conclave.cluster.MemberStatus;
 import io.conclave.cluster.MemberStatus.Figure;
 import io.conclave.keyspace.TreeLimit;
 import io.conclave.raft.core.Stall;
+import io.conclave.settings.MemoryShortage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.stream.Stream;
 
-/** Finds a disk that is slow, hung or full, and a store that is near one of its limits. */
+/** Finds a slow, hung or full disk, too little memory, and a store that is near a limit. */
 public final class StorageFindings {
   /** Leases are mentioned if they take this share of what is used. */
   private static final double LEASES_NOTABLE = 0.2;
@@ -18,7 +19,11 @@ public final class StorageFindings {
   private static final double LEASES_DOMINANT = 0.8;
 
   private enum Limit {
-    HEAP(Figure.KEY_BYTES, Figure.KEY_BYTES_MAX, "their memory limit", "give it a larger heap"),
+    HEAP(
+        Figure.KEY_BYTES,
+        Figure.KEY_BYTES_MAX,
+        "their memory limit",
+        "give it more memory for a larger heap"),
     QUOTA(
         Figure.DATA_BYTES,
         Figure.QUOTA_BYTES,
@@ -70,6 +75,13 @@ public final class StorageFindings {
           ("the disk of %s takes %d ms for a write on average: give the data directory a faster"
                   + " disk, or one of its own.")
               .formatted(name, syncMicros.getAsLong() / 1000));
+    }
+    OptionalLong memoryLimit = status.get(Figure.MEMORY_LIMIT);
+    OptionalLong memoryNeeded = status.get(Figure.MEMORY_NEEDED);
+    if (memoryLimit.isPresent() && memoryNeeded.isPresent()) {
+      findings.add(
+          new MemoryShortage(memoryLimit.getAsLong(), memoryNeeded.getAsLong()).message(name)
+              + ".");
     }
     for (Limit limit : Limit.values()) {
       if (limit.isNear(status)) {

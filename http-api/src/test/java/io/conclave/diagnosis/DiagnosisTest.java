@@ -283,6 +283,14 @@ final class DiagnosisTest {
     assertTrue(findings(Map.of(Figure.JOURNAL_STALLS, 1L)).getFirst().contains("does not finish"));
   }
 
+  @Test
+  void tooLittleMemoryIsAFindingThatSaysHowMuchToGive() {
+    String finding =
+        findings(Map.of(Figure.MEMORY_LIMIT, 192L << 20, Figure.MEMORY_NEEDED, 256L << 20))
+            .getFirst();
+    assertTrue(finding.matches(".* only 192 MiB .* give it at least 256 MiB\\."), finding);
+  }
+
   private static List<String> findings(Map<Figure, Long> figures) {
     return Diagnosis.of(List.of(running(1, leader(figures), 0))).findings();
   }

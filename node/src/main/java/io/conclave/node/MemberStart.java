@@ -27,6 +27,7 @@ import io.conclave.node.log.StartupLog;
 import io.conclave.node.peerport.PeerTls;
 import io.conclave.persistence.backup.ClusterOrigin;
 import io.conclave.settings.InvalidSettings;
+import io.conclave.settings.MemoryShortage;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.List;
@@ -51,6 +52,7 @@ final class MemberStart {
     refuse(values, content);
     prepareTls(values, settings, log);
     DescriptorBudget.check();
+    MemoryShortage.ofProcess().ifPresent(shortage -> log.warn(shortage.message("this member")));
     if (settings.autoJoin().isPresent() && content == DataDirectory.Content.MEMBER) {
       RefusedStart.await(
           RefusedStart.Moment.BEFORE_START, settings, host.config(), log, host::listening);

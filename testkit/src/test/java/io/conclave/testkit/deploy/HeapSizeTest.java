@@ -56,6 +56,124 @@ final class HeapSizeTest {
     assertEquals("", run("quota_in_file \"$1\"", "missing.yml", ""));
   }
 
+  /** Only a machine with at least 2 GiB has room for every row. */
+  @ParameterizedTest
+  @CsvSource({
+    "192, '', 106",
+    "256, '', 112",
+    "384, '', 180",
+    "512, '', 248",
+    "1024, '', 564",
+    "256, -Xmx200m, 200",
+    "256, -Xmx48m, 48",
+    "512, -XX:MaxRAMPercentage=75, 384",
+    "512, -XX:MaxRAMPercentage=90 -XX:MaxRAMPercentage=37.5 -Da=b, 192"
+  })
+  void theJvmObeysALimitThatItDoesNotSeeItself(String memoryMib, String javaOpts, long mib)
+      throws Exception {
+    String flags =
+        run(
+            "'%s/bin/java' '@%s' $(heap_options 0 \"$1\") $JAVA_OPTS -XX:+PrintFlagsFinal -version"
+                .formatted(
+                    System.getProperty("java.home"),
+                    ShellScript.root().resolve("deploy/jvm.options")),
+            memoryMib,
+            javaOpts);
+    assertEquals(mib, Long.parseLong(flag(flags, "MaxHeapSize")) >> 20);
+  }
+
+  /** Release 1.3.0 gave the keys their share of one and a half times a heap of 55 %. */
+  @ParameterizedTest
+  @ValueSource(ints = {512, 513, 515, 550, 584})
+  void from512MibOnTheKeysHaveAsMuchAsInEarlierReleases(int memoryMib) throws Exception {
+    String options = run("heap_options 0 \"$1\"", Integer.toString(memoryMib), "");
+    Matcher planned = Pattern.compile("heap-for-keys-mib=(\\d+)").matcher(options);
+    assertTrue(planned.find(), options);
+    int earlierHeapMib = Math.ceilDiv(memoryMib * 55, 200) * 2;
+    assertTrue(Integer.parseInt(planned.group(1)) >= earlierHeapMib * 3 / 2, options);
+  }
+
+  @Test
+  void moreMemoryNeverGivesLessHeap() throws Exception {
+    String options =
+        run("m=128; while [ $m -le 704 ]; do heap_options 0 $m; m=$((m + 8)); done", "", "");
+    List<Integer> heaps =
+        Pattern.compile("ErgoHeapSizeLimit=(\\d+)m")
+            .matcher(options)
+            .results()
+            .map(found -> Integer.valueOf(found.group(1)))
+            .toList();
+    assertEquals(73, heaps.size());
+    assertEquals(heaps.stream().sorted().toList(), heaps);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    // The limit is on the cgroup, on its parent, on both, or nowhere.
+    "/, /a/b, max, 268435456, 256",
+    "/, /a/b, 402653184, max, 384",
+    "/, /a/b, 402653184, 536870912, 384",
+    "/, /a/b, max, max, 2048",
+    "/, /a/b, max, 8589934592, 2048",
+    // A container sees its cgroup as the root, or has only that one mounted.
+    "/, /, 402653184, 1048576, 2048",
+    "/docker, /docker/a, 402653184, 1048576, 384",
+    "/x\\134x2dy, /x\\x2dy/a, 402653184, 1048576, 384",
+    "/other, /a/b, 402653184, 1048576, 2048"
+  })
+  void theLeastLimitOfCgroupsV2AndTheMachineCounts(
+      String mounted, String own, String ofParent, String ofChild, String mib) throws Exception {
+    write("proc/meminfo", "MemTotal:        2097152 kB");
+    write("proc/self/cgroup", "0::" + own);
+    write(
+        "proc/self/mountinfo",
+        "3 2 0:3 %s groups rw shared:9 - cgroup2 cgroup2 rw".formatted(mounted));
+    write("groups/a/memory.max", ofParent);
+    write("groups/a/b/memory.max", ofChild);
+    assertEquals(mib, run("memory_limit proc", "", ""));
+  }
+
+  @Test
+  void aContainerHasItsLimitAtTheRootOfItsCgroups() throws Exception {
+    write("proc/self/cgroup", "0::/");
+    write("proc/self/mountinfo", "3 2 0:3 / groups ro - cgroup2 cgroup rw,memory_recursiveprot");
+    write("groups/memory.max", "268435456");
+    assertEquals("256", run("memory_limit proc", "", ""));
+  }
+
+  /** There is no {@code meminfo}, as under systemd's {@code ProcSubset=pid}. */
+  @ParameterizedTest
+  @CsvSource({
+    "/, /a, 268435456, 256",
+    "/d/1, /d/1/a, 268435456, 256",
+    "/, /a, 9223372036854771712, ''"
+  })
+  void cgroupsV1AreFoundBesideThoseOfV2(String mounted, String own, String bytes, String mib)
+      throws Exception {
+    write("proc/self/cgroup", "5:cpu:/c\n4:memory:%s\n0::/".formatted(own));
+    write(
+        "proc/self/mountinfo",
+        """
+        3 2 0:3 / cpu rw - cgroup cgroup rw,cpu
+        4 2 0:4 %s groups rw - cgroup cgroup rw,memory
+        5 2 0:5 / unified rw - cgroup2 cgroup2 rw\
+        """
+            .formatted(mounted));
+    write("groups/a/memory.stat", "cache 0\nhierarchical_memory_limit " + bytes);
+    assertEquals(mib, run("memory_limit proc", "", ""));
+  }
+
+  @Test
+  void aSystemWithoutProcHasNoKnownLimit() throws Exception {
+    assertEquals("", run("memory_limit proc", "", ""));
+  }
+
+  private void write(String name, String text) throws Exception {
+    Path file = directory.resolve(name);
+    Files.createDirectories(file.getParent());
+    Files.writeString(file, text + "\n");
+  }
+
   @ParameterizedTest
   @CsvSource({
     "0, -XX:MaxRAM=512m, 282",
