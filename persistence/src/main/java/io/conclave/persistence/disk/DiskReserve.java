@@ -6,7 +6,9 @@ import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -15,17 +17,25 @@ import java.util.Optional;
  * checked before each write. Thread-safe; one check costs a microsecond or two.
  */
 public final class DiskReserve {
-  private final List<FileStore> stores;
+  private final List<Disk> disks;
   private final long reserveBytes;
 
+  private interface Disk {
+    long usableBytes() throws IOException;
+  }
+
   public DiskReserve(List<FileStore> stores, long reserveBytes) {
-    this.stores = stores.stream().distinct().toList();
+    this(reserveBytes, stores.stream().<Disk>map(store -> store::getUsableSpace).toList());
+  }
+
+  private DiskReserve(long reserveBytes, List<Disk> disks) {
+    this.disks = disks;
     this.reserveBytes = reserveBytes;
   }
 
   /** Creates a reserve for the file system of {@code directory}, which must exist. */
   public static DiskReserve of(Path directory, long reserveBytes) throws IOException {
-    return new DiskReserve(List.of(Files.getFileStore(directory)), reserveBytes);
+    return new DiskReserve(reserveBytes, disksOf(List.of(directory)));
   }
 
   /**
@@ -35,11 +45,32 @@ public final class DiskReserve {
   public static DiskReserve of(Path directory, Path other, long reserveBytes) {
     try {
       DurableFiles.createDirectories(other);
-      return new DiskReserve(
-          List.of(Files.getFileStore(directory), Files.getFileStore(other)), reserveBytes);
+      return new DiskReserve(reserveBytes, disksOf(List.of(directory, other)));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+  }
+
+  private static List<Disk> disksOf(List<Path> directories) throws IOException {
+    Map<Object, Disk> byDevice = new LinkedHashMap<>();
+    for (Path directory : directories) {
+      byDevice.putIfAbsent(Files.getAttribute(directory, "unix:dev"), () -> usableBytes(directory));
+    }
+    return List.copyOf(byDevice.values());
+  }
+
+  /**
+   * Returns the usable bytes of the file system that holds a file. {@link Files#getFileStore} would
+   * need {@code /proc/mounts}, which systemd's {@code ProcSubset=pid} hides.
+   *
+   * @throws NoSuchFileException if the file does not exist
+   */
+  public static long usableBytes(Path file) throws IOException {
+    long usable = file.toAbsolutePath().toFile().getUsableSpace();
+    if (usable == 0 && Files.notExists(file)) {
+      throw new NoSuchFileException(file.toString());
+    }
+    return usable;
   }
 
   /**
@@ -48,7 +79,7 @@ public final class DiskReserve {
    * floor too, because only they let the journal shrink.
    */
   public DiskReserve floor() {
-    return new DiskReserve(stores, reserveBytes / 4);
+    return new DiskReserve(reserveBytes / 4, disks);
   }
 
   public long reserveBytes() {
@@ -59,8 +90,8 @@ public final class DiskReserve {
   public long usableBytes() {
     long least = Long.MAX_VALUE;
     try {
-      for (FileStore store : stores) {
-        least = Math.min(least, store.getUsableSpace());
+      for (Disk disk : disks) {
+        least = Math.min(least, disk.usableBytes());
       }
       return least;
     } catch (IOException e) {
@@ -70,9 +101,9 @@ public final class DiskReserve {
 
   /** Returns a directory that was deleted while in use, so that its disk cannot be queried. */
   public Optional<String> missingDirectory() {
-    for (FileStore store : stores) {
+    for (Disk disk : disks) {
       try {
-        store.getUsableSpace();
+        disk.usableBytes();
       } catch (NoSuchFileException gone) {
         return Optional.of(gone.getFile());
       } catch (IOException unknown) {

@@ -3,6 +3,7 @@ package io.conclave.ctl.archive.write;
 import io.conclave.ctl.archive.format.FileName;
 import io.conclave.ctl.archive.format.SegmentWriter;
 import io.conclave.ctl.archive.read.Listing;
+import io.conclave.persistence.disk.DiskReserve;
 import io.conclave.persistence.disk.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -80,7 +81,7 @@ final class Housekeeping {
             && writtenAt(files.path(run.getFirst())).plus(MERGE_AGE).isAfter(now))) {
       return;
     }
-    if (Files.getFileStore(files.directory()).getUsableSpace() < 2 * bytes) {
+    if (DiskReserve.usableBytes(files.directory()) < 2 * bytes) {
       return; // New changes need the space more.
     }
     try (var merged = new SegmentWriter(files.directory().resolve(MERGE_FILE), now)) {
