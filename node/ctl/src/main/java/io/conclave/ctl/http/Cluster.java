@@ -156,6 +156,14 @@ public final class Cluster {
     return endpoints.inOrder().getFirst().toString();
   }
 
+  /** Makes one of the endpoints the first that is asked. */
+  public void prefer(String url) {
+    endpoints.inOrder().stream()
+        .filter(endpoint -> endpoint.toString().equals(url))
+        .findFirst()
+        .ifPresent(endpoints::prefer);
+  }
+
   public String list(String separator) {
     return String.join(separator, endpoints.texts());
   }

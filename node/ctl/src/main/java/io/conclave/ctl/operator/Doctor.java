@@ -45,6 +45,8 @@ public final class Doctor {
       "no member advertises this URL, so remove it from --endpoints if its member was removed or"
           + " has moved.";
 
+  private static final String IS_ETCD = " is etcd ";
+
   /**
    * A given endpoint that cannot be used.
    *
@@ -54,6 +56,10 @@ public final class Doctor {
   private record FailedEndpoint(String url, String problem, boolean isSilent) {
     String finding(String remedyIfSilent) {
       return "the endpoint " + problem + (isSilent ? ": " + remedyIfSilent : "");
+    }
+
+    boolean isEtcd() {
+      return problem.startsWith(url + IS_ETCD);
     }
 
     boolean isAdvertised(List<Json> members) {
@@ -179,6 +185,8 @@ public final class Doctor {
             && !version.body().utf8().contains("\"etcdserver\"")) {
           String problem = TlsAdvice.of(url, version).orElseGet(() -> unusable(url, version));
           failed.add(new FailedEndpoint(url, problem, false));
+        } else if (isEtcd(url, version)) {
+          failed.add(new FailedEndpoint(url, etcdProblem(url, version), false));
         }
       } catch (IOException failure) {
         Optional<String> advice = TlsAdvice.of(url, failure);
@@ -196,6 +204,21 @@ public final class Doctor {
     }
     failed.addAll(unreachable.values());
     return failed;
+  }
+
+  /** Conclave reports a version of etcd too, but serves the diagnosis even without the v2 API. */
+  private boolean isEtcd(String url, Response version) throws IOException, Failure {
+    return !version.headers().containsKey(Wait.HEADER)
+        && version.status() == 200
+        && cluster.sendTo(url, Request.get(Diagnosis.PATH)).status() == 404;
+  }
+
+  private static String etcdProblem(String url, Response version) throws IOException {
+    return url
+        + IS_ETCD
+        + Json.parse(version.body()).at("etcdserver").text()
+        + ", not Conclave, and doctor examines only Conclave. To replace that etcd, follow"
+        + " docs/migrate.md. To run both, give Conclave other ports, and name them in --endpoints.";
   }
 
   /** Explains a response to {@code /version} that has no version. */
@@ -217,6 +240,17 @@ public final class Doctor {
 
   /** Returns the member list, or an empty one if it is unavailable and an endpoint has failed. */
   private List<Json> members(List<FailedEndpoint> failed) throws Failure {
+    if (failed.stream().anyMatch(FailedEndpoint::isEtcd)) {
+      // An etcd with the v2 API would list its own members.
+      List<String> others = new ArrayList<>(List.of(cluster.list(",").split(",")));
+      others.removeAll(failed.stream().map(FailedEndpoint::url).toList());
+      Optional<String> member =
+          others.stream().filter(url -> Reports.respondsAt(url, cluster)).findFirst();
+      if (member.isEmpty()) {
+        return List.of();
+      }
+      cluster.prefer(member.get());
+    }
     try {
       return MemberCommands.members(cluster);
     } catch (Failure silent) {

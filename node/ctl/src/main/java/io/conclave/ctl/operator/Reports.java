@@ -142,6 +142,11 @@ final class Reports {
     return new Reply(id, name, new Contact("", problems, Optional.empty(), tlsAdvice), Json.NONE);
   }
 
+  /** Returns whether a member of Conclave responds at {@code url}. */
+  static boolean respondsAt(String url, Cluster cluster) {
+    return jsonAt(url, Diagnosis.PATH, cluster).isObject();
+  }
+
   /** Returns the waiting states of the member at {@code url}; none if it does not respond. */
   static List<Wait> waitsAt(String url, Cluster cluster) {
     Json body = jsonAt(url, Diagnosis.PATH, cluster);

@@ -2,6 +2,7 @@ package io.conclave.ctl.operator;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpServer;
 import io.conclave.ctl.CtlOutput;
@@ -54,6 +55,47 @@ final class DoctorTest {
                 + " responds with 503 (too many connections, the limit is 700): "
                 + Diagnosis.FREE_CONNECTIONS),
         run(5, endpoint, "doctor"));
+  }
+
+  @Test
+  void anEtcdIsNamed() throws IOException {
+    String etcd = serveEtcd();
+    List<String> lines = run(5, etcd, "doctor");
+    assertEquals(1, lines.size(), lines::toString);
+    assertTrue(
+        lines.getFirst().startsWith("the endpoint " + etcd + " is etcd 3.4.23, not Conclave"),
+        lines::toString);
+  }
+
+  @Test
+  void theMembersBesideAnEtcdAreExamined() throws IOException {
+    String etcd = serveEtcd();
+    String member =
+        serve(
+            200,
+            """
+            {"etcdserver": "3", "members": [{"id": "1", "name": "a", "role": "leader",
+              "clientURLs": [], "status": {"role": "leader"}}]}
+            """);
+    List<String> lines = run(5, etcd + "," + member, "doctor");
+    assertTrue(lines.getFirst().contains("a single member"), lines::toString);
+    assertTrue(lines.stream().anyMatch(line -> line.contains(etcd + " is etcd ")), lines::toString);
+  }
+
+  /** Serves as an etcd with the v2 API, which lists members but has no diagnosis. */
+  private String serveEtcd() throws IOException {
+    String url =
+        serve(200, "{\"etcdserver\":\"3.4.23\", \"members\": [{\"id\": \"2\"}, {\"id\": \"3\"}]}");
+    servers
+        .getLast()
+        .createContext(
+            Diagnosis.PATH,
+            exchange -> {
+              try (exchange) {
+                exchange.sendResponseHeaders(404, -1);
+              }
+            });
+    return url;
   }
 
   private static List<String> run(int status, String endpoints, String command) {
