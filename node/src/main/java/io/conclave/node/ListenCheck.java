@@ -124,7 +124,9 @@ final class ListenCheck {
     int port =
         url.portNumber()
             .orElseThrow(
-                () -> StartRefused.because("listen tcp: address %s: invalid port", url.port()));
+                () ->
+                    StartRefused.invalid(
+                        "listen tcp: address %s: invalid port".formatted(url.port())));
     if (url.host().isEmpty()) {
       return new InetSocketAddress(port);
     }

@@ -21,15 +21,19 @@ import io.conclave.node.flags.StartRefused;
 import io.conclave.node.flags.V3Flags;
 import io.conclave.node.log.LogFormat;
 import io.conclave.node.log.LogLevels;
+import io.conclave.node.log.LogOutputs;
 import io.conclave.node.log.LogbackFile;
 import io.conclave.node.log.StartupLog;
 import io.conclave.persistence.disk.DataFile;
 import io.conclave.proxy.Proxy;
+import io.conclave.systemd.Sandbox;
+import io.conclave.systemd.Service;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.net.SocketAddress;
 import java.net.UnixDomainSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -43,14 +47,13 @@ import org.slf4j.event.Level;
 /**
  * The entry point of the server, which starts a member or a proxy.
  *
- * <p>Exit codes: 0 help, version, or removed from the cluster; 1 start refused; 2 misuse of flags;
- * 10 a journal write failed; 11 data is damaged; 12 too many internal restarts; 13 refused because
- * of its identity; 255 a fatal error for which Pekko ends the process. When stopped by a signal,
- * the process dies of that signal; see {@link StopSignals}.
+ * <p>Exit codes: 0 help, version, or removed from the cluster; 1 start refused; 2 misuse of flags,
+ * and in a systemd service any invalid setting; 10 a journal write failed; 11 data is damaged; 12
+ * too many internal restarts; 13 refused because of its identity; 255 a fatal error for which Pekko
+ * ends the process. When stopped by a signal, the process dies of that signal; see {@link
+ * StopSignals}.
  */
 public final class Main {
-  private static final int MISUSED = 2;
-
   /** Stops the member or proxy that has been started. */
   private static volatile Runnable stop = () -> {};
 
@@ -58,13 +61,14 @@ public final class Main {
 
   public static void main(String[] args) {
     Locale.setDefault(Locale.ROOT); // other locales format numbers with other digits
-    var log = new StartupLog(System.err, InstantSource.system());
+    var log = StartupLog.ofServer();
     log.hold();
     try {
       CommandLine.Request request = CommandLine.read(List.of(args), System.getenv(), log);
       if (request instanceof CommandLine.Request.Start(FlagValues values)) {
-        DnsCache.shorten();
         LogbackFile.selectForServer();
+        handleStops();
+        DnsCache.shorten();
         LogFlags.apply(values.forOrigin(OriginSearch.peek(values.dataDirectory())), log);
       }
       log.release();
@@ -72,14 +76,30 @@ public final class Main {
         case CommandLine.Request.Start(FlagValues values) -> start(values, log, List.of(args));
         case CommandLine.Request.Print(String text) -> System.out.print(text);
         case CommandLine.Request.Misused(String problem) -> {
-          System.err.println(problem);
-          System.exit(MISUSED);
+          LogOutputs.printToStderr('E', problem + "\n");
+          System.exit(StartRefused.MISUSED);
         }
       }
     } catch (StartRefused refused) {
-      log.refusal(refused.getMessage());
+      log.refusal(Sandbox.ofThisProcess().explain(refused.getMessage()));
       refused.hints().forEach(log::refusal);
-      System.exit(refused.exitCode());
+      System.exit(Service.isThisProcess() ? refused.exitCodeOfService() : refused.exitCode());
+    } catch (RuntimeException unexpected) {
+      var trace = new StringWriter();
+      unexpected.printStackTrace(new PrintWriter(trace));
+      log.refusal(Sandbox.ofThisProcess().explain("the start has failed: " + unexpected));
+      LogOutputs.printToStderr('E', trace.toString());
+      System.exit(StartRefused.REFUSED);
+    }
+  }
+
+  private static void handleStops() {
+    try {
+      Runtime.getRuntime()
+          .addShutdownHook(Thread.ofPlatform().name("shutdown").unstarted(Main::end));
+      StopSignals.install();
+    } catch (IllegalStateException stopping) {
+      // A signal has already reached the JVM's own handler, which ends the process.
     }
   }
 
@@ -90,8 +110,7 @@ public final class Main {
   private static void start(FlagValues values, StartupLog log, List<String> arguments)
       throws StartRefused {
     NodeSettings settings = NodeSettings.from(values, log);
-    Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().name("shutdown").unstarted(Main::end));
-    StopSignals.install();
+    refusePrivateTmp(settings);
     NettyLibraries.unpackBeside(settings.dataDirectory());
     boolean wantsProxy = !values.text(Flag.PROXY).equals("off");
     boolean isProxy =
@@ -107,6 +126,20 @@ public final class Main {
               + " --data-dir to change the role");
     }
     stop = isProxy ? proxy(values, settings, log) : member(values, settings, log, arguments);
+  }
+
+  /** A member would lose acknowledged writes at each stop, and begin again as an empty one. */
+  private static void refusePrivateTmp(NodeSettings settings) throws StartRefused {
+    Sandbox sandbox = Sandbox.ofThisProcess();
+    Path data = settings.dataDirectory();
+    for (Path directory : List.of(data, settings.journalDirectory().orElse(data))) {
+      if (sandbox.isDeletedAtStop(directory)) {
+        throw StartRefused.invalid(
+            "the data in "
+                + directory.toAbsolutePath()
+                + " would be deleted when the service stops");
+      }
+    }
   }
 
   private static void end() {
@@ -281,7 +314,8 @@ public final class Main {
       reportAndEnd(code, reason);
     }
 
-    private void reportAndEnd(ExitCode code, String reason) {
+    private void reportAndEnd(ExitCode code, String cause) {
+      String reason = Sandbox.ofThisProcess().explain(cause);
       Level level = code == ExitCode.REMOVED ? Level.INFO : Level.ERROR;
       LOG.atLevel(level).addKeyValue("exitCode", code.number()).log(reason);
       if (code == ExitCode.REMOVED) {
@@ -302,7 +336,8 @@ public final class Main {
     }
 
     @Override
-    public void refuse(String reason) {
+    public void refuse(String cause) {
+      String reason = Sandbox.ofThisProcess().explain(cause);
       LOG.error(reason);
       StartupLog.copyToStderr(reason);
       end(StartRefused.REFUSED);

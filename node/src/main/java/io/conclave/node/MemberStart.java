@@ -103,7 +103,7 @@ final class MemberStart {
           host,
           waiting::close);
     } catch (InvalidSettings invalid) {
-      throw StartRefused.because("%s", invalid.getMessage());
+      throw StartRefused.invalid(invalid.getMessage());
     }
   }
 
@@ -196,10 +196,10 @@ final class MemberStart {
     }
     if (values.isGiven(Flag.DISCOVERY)
         && MemberUrl.hasUnix(values.text(Flag.INITIAL_ADVERTISE_PEER_URLS))) {
-      throw StartRefused.because("--discovery: %s", MemberUrl.PEERS_NEED_TCP);
+      throw StartRefused.invalid("--discovery: %s".formatted(MemberUrl.PEERS_NEED_TCP));
     }
     if (values.isOn(Flag.EXPERIMENTAL_V3DEMO)) {
-      throw StartRefused.because(
+      throw StartRefused.invalid(
           "--experimental-v3demo is not supported: the v3 API is served at the client URLs");
     }
   }

@@ -157,7 +157,7 @@ public final class RunningMember implements AutoCloseable {
         }
         return;
       } catch (InvalidSettings invalid) {
-        throw StartRefused.because("%s", invalid.getMessage());
+        throw StartRefused.invalid(invalid.getMessage());
       } catch (RemoteTransportException taken) {
         if (attempt == PORT_ATTEMPTS) {
           throw StartRefused.because("cannot listen on loopback: %s", taken.getMessage());

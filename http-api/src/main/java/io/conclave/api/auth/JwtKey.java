@@ -45,7 +45,7 @@ sealed interface JwtKey {
           ? Secret.read(method, privateFile)
           : Pair.read(method, privateFile, publicFile);
     } catch (UnusableFile unusable) {
-      throw new Invalid(unusable.getMessage());
+      throw new Invalid(unusable);
     }
   }
 

@@ -26,6 +26,11 @@ public record TokenOptions(Optional<JwtTokens> jwt, List<String> unknown) {
     Invalid(String problem) {
       super(problem);
     }
+
+    /** Reports a key file that cannot be used. Only this problem has a cause. */
+    Invalid(Exception ofFile) {
+      super(ofFile.getMessage(), ofFile);
+    }
   }
 
   /** Parses the value, and reads the key files that it names. */

@@ -33,6 +33,9 @@ import io.conclave.ctl.v3.Etcdutl;
 import io.conclave.ctl.v3.Root;
 import io.conclave.node.flags.BuildVersion;
 import io.conclave.node.log.LogbackFile;
+import io.conclave.systemd.Priority;
+import io.conclave.systemd.Sandbox;
+import io.conclave.systemd.StandardStream;
 import java.io.BufferedOutputStream;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
@@ -144,7 +147,8 @@ public final class Conclavectl {
     } catch (Failure failure) {
       console.out().flush();
       if (!failure.getMessage().isEmpty()) {
-        console.err().println(failure.getMessage());
+        String message = Sandbox.ofThisProcess().explain(failure.getMessage());
+        console.err().println(StandardStream.ERR.format(Priority.ERROR, message));
       }
       return failure.status();
     } finally {

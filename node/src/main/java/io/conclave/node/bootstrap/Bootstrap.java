@@ -19,6 +19,7 @@ import io.conclave.raft.core.MemberIds;
 import io.conclave.raft.core.Membership;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,6 +28,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 
 /**
  * The identity and initial membership of a member that starts on an empty data directory. The ids
@@ -157,20 +159,25 @@ public record Bootstrap(
     InitialCluster cluster = settings.initialCluster();
     List<MemberUrl> own = cluster.members().get(settings.name());
     if (own == null) {
-      throw StartRefused.because(
-          "couldn't find local name \"%s\" in the initial cluster configuration", settings.name());
+      throw StartRefused.invalid(
+          "couldn't find local name \"%s\" in the initial cluster configuration"
+              .formatted(settings.name()));
     }
     // The URLs of a joining member were registered with the cluster earlier.
     if (!settings.joinsCluster() && !sameUrls(own, settings.advertisePeerUrls())) {
-      throw new StartRefused(StartRefused.REFUSED, mustInclude(settings), hints(settings));
+      // A name that does not resolve yet may match at a later start.
+      throw Stream.concat(own.stream(), settings.advertisePeerUrls().stream())
+              .anyMatch(url -> new InetSocketAddress(url.host(), 0).isUnresolved())
+          ? new StartRefused(StartRefused.REFUSED, mustInclude(settings), hints(settings))
+          : StartRefused.invalid(mustInclude(settings), hints(settings).toArray(String[]::new));
     }
     if (cluster.hasDuplicateUrl()) {
-      throw StartRefused.because("initial cluster %s has duplicate url", cluster);
+      throw StartRefused.invalid("initial cluster %s has duplicate url".formatted(cluster));
     }
     if (cluster.members().size() > Membership.MEMBERS_MAX) {
-      throw StartRefused.because(
-          "initial cluster has %d members, the limit is %d",
-          cluster.members().size(), Membership.MEMBERS_MAX);
+      throw StartRefused.invalid(
+          "initial cluster has %d members, the limit is %d"
+              .formatted(cluster.members().size(), Membership.MEMBERS_MAX));
     }
   }
 

@@ -122,8 +122,10 @@ public final class AccessFlags {
     try {
       options = TokenOptions.parse(values.text(Flag.AUTH_TOKEN));
     } catch (TokenOptions.Invalid invalid) {
-      throw StartRefused.because(
-          "--auth-token: auth: invalid auth options: %s", invalid.getMessage());
+      String problem = "--auth-token: auth: invalid auth options: " + invalid.getMessage();
+      throw invalid.getCause() == null
+          ? StartRefused.invalid(problem)
+          : StartRefused.because("%s", problem);
     }
     for (String name : options.unknown()) {
       log.warn("--auth-token: the option %s is unknown and has no effect".formatted(name));

@@ -45,11 +45,11 @@ public final class CommandLine {
       return readEtcd01(Etcd01Flags.read(arguments, environment), environment, log);
     }
     if (!arguments.isEmpty() && ETCD_PROXIES.contains(arguments.getFirst())) {
-      throw StartRefused.because(
-          "'etcd %s' is not supported: to forward the requests of local clients to a cluster, start"
-              + " with --proxy on and --initial-cluster; to serve metrics on a port of their own,"
-              + " give the member --listen-metrics-urls",
-          arguments.getFirst());
+      throw StartRefused.invalid(
+          ("'etcd %s' is not supported: to forward the requests of local clients to a cluster,"
+               + " start with --proxy on and --initial-cluster; to serve metrics on a port of their"
+               + " own, give the member --listen-metrics-urls")
+              .formatted(arguments.getFirst()));
     }
     GoArguments read = GoArguments.read(arguments);
     GivenFlags flags = new GivenFlags(log);

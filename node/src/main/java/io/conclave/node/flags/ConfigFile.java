@@ -90,9 +90,9 @@ final class ConfigFile {
           "cannot read the configuration file %s: %s", path, StartRefused.problemOf(e));
     }
     if (bytes.length > BYTES_MAX) {
-      throw StartRefused.because(
-          "%s is larger than %d bytes, so it is not a configuration file: check --config-file",
-          path, BYTES_MAX);
+      throw StartRefused.invalid(
+          "%s is larger than %d bytes, so it is not a configuration file: check --config-file"
+              .formatted(path, BYTES_MAX));
     }
     // UTF-16, as PowerShell writes it, begins with the bytes FF FE or FE FF.
     boolean isUtf16 = bytes.length >= 2 && (bytes[0] ^ bytes[1]) == 1 && (bytes[0] | 1) == -1;
@@ -280,6 +280,7 @@ final class ConfigFile {
   }
 
   private StartRefused malformed(int line, String cause) {
-    return StartRefused.because("%s, line %d: %s", path, line, cause.replaceAll("\\R", " "));
+    return StartRefused.invalid(
+        "%s, line %d: %s".formatted(path, line, cause.replaceAll("\\R", " ")));
   }
 }

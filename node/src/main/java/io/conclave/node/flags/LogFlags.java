@@ -8,6 +8,8 @@ import io.conclave.node.log.LogFormat;
 import io.conclave.node.log.LogLevels;
 import io.conclave.node.log.LogOutputs;
 import io.conclave.node.log.StartupLog;
+import io.conclave.systemd.Sandbox;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -24,6 +26,7 @@ public final class LogFlags {
   /** Directs the log of this process, including the lines that {@code log} has held back. */
   public static void apply(FlagValues values, StartupLog log) {
     LogFormat.use(format(values));
+    Sandbox sandbox = Sandbox.ofThisProcess();
     LogOutputs outputs =
         LogOutputs.open(
             values.list(Flag.LOG_OUTPUTS),
@@ -31,8 +34,16 @@ public final class LogFlags {
             log,
             failed ->
                 log.warnAtAnyLevel(
-                    "--log-outputs: stderr is used, because the log file cannot be opened: "
-                        + StartRefused.problemOf(failed)));
+                    sandbox.explain(
+                        "--log-outputs: stderr is used, because the log file cannot be opened: "
+                            + StartRefused.problemOf(failed))));
+    for (String name : values.list(Flag.LOG_OUTPUTS)) {
+      String file = name.replaceFirst("^file://", "");
+      if (file.startsWith("/") && sandbox.isDeletedAtStop(Path.of(file))) {
+        log.warnAtAnyLevel(
+            sandbox.explain("--log-outputs: " + file + " is deleted when the service stops"));
+      }
+    }
     LogOutputs.use(outputs);
     log.release(outputs, level(values));
   }

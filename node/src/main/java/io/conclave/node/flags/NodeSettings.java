@@ -345,7 +345,7 @@ public record NodeSettings(
             : InitialCluster.ofOne(name.isEmpty() ? Flag.NAME.defaultText() : name, ownUrls);
     Optional<String> problem = InitialCluster.problem(text);
     if (problem.isPresent()) {
-      throw StartRefused.because("error setting up initial cluster: %s", problem.get());
+      throw StartRefused.invalid("error setting up initial cluster: %s".formatted(problem.get()));
     }
     return InitialCluster.parse(text);
   }

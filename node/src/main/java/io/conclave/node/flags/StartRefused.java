@@ -21,6 +21,9 @@ public final class StartRefused extends Exception {
   /** Exit code for a start refused because of flags, environment, data directory or ports. */
   public static final int REFUSED = 1;
 
+  /** Exit code for a misuse of flags. The package's unit does not restart after it. */
+  public static final int MISUSED = 2;
+
   /** Exit code for damaged data in the data directory. */
   static final int DAMAGED = 11;
 
@@ -34,11 +37,17 @@ public final class StartRefused extends Exception {
   static final String SEE_HELP = "See '" + PROGRAM + " --help'.";
 
   private final int exitCode;
+  private final boolean isInvalidSetting;
   private final transient List<String> hints;
 
   public StartRefused(int exitCode, String text, List<String> hints) {
+    this(exitCode, false, text, hints);
+  }
+
+  private StartRefused(int exitCode, boolean isInvalidSetting, String text, List<String> hints) {
     super(text);
     this.exitCode = exitCode;
+    this.isInvalidSetting = isInvalidSetting;
     this.hints = List.copyOf(hints);
   }
 
@@ -46,10 +55,17 @@ public final class StartRefused extends Exception {
     return new StartRefused(REFUSED, String.format(format, arguments), List.of());
   }
 
+  /**
+   * Returns the refusal for a setting that is wrong in itself. Unlike a missing file or address, it
+   * cannot become right while a supervisor repeats the start.
+   */
+  public static StartRefused invalid(String text, String... hints) {
+    return new StartRefused(REFUSED, true, text, List.of(hints));
+  }
+
   /** Returns the refusal for flags that contradict each other or are out of range. */
   static StartRefused flags(String problem, String... hints) {
-    String text = "error verifying flags, " + problem + ". " + SEE_HELP;
-    return new StartRefused(REFUSED, text, List.of(hints));
+    return invalid("error verifying flags, " + problem + ". " + SEE_HELP, hints);
   }
 
   /** Returns the refusal for an essential file that is damaged. */
@@ -68,6 +84,14 @@ public final class StartRefused extends Exception {
 
   public int exitCode() {
     return exitCode;
+  }
+
+  /**
+   * Returns the exit code of a systemd service. etcd exits with 1 for most invalid settings, but a
+   * unit must restart after that code, because an address may come up late.
+   */
+  public int exitCodeOfService() {
+    return isInvalidSetting ? MISUSED : exitCode;
   }
 
   /** Returns further lines to print after the message. */

@@ -295,8 +295,9 @@ public record TlsSettings(
     }
     if (isEmpty()) {
       String listener = side == TlsSide.PEER ? https.get().toString() : "given listener";
-      throw StartRefused.because(
-          "cannot listen on TLS for %s: KeyFile and CertFile are not presented", listener);
+      throw StartRefused.invalid(
+          "cannot listen on TLS for %s: KeyFile and CertFile are not presented"
+              .formatted(listener));
     }
     if (side == TlsSide.PEER && !policy.versions().contains(TlsPolicy.TLS_1_3)) {
       log.warn(
@@ -400,10 +401,10 @@ public record TlsSettings(
           var ignored = new SNIHostName(url.host().replaceFirst("\\.$", ""));
         }
       } catch (IllegalArgumentException unusual) {
-        throw StartRefused.because(
-            "%s: a certificate cannot be verified for this host name: use only letters, digits,"
-                + " hyphens and dots in it",
-            url);
+        throw StartRefused.invalid(
+            ("%s: a certificate cannot be verified for this host name: use only letters, digits,"
+                    + " hyphens and dots in it")
+                .formatted(url));
       }
     }
   }

@@ -98,7 +98,7 @@ final class Variables {
     unread.forEach(
         (name, text) -> log.warn("unrecognized environment variable " + forLog(name, text)));
     if (lastProblem.isPresent()) {
-      throw StartRefused.because("%s", lastProblem.get());
+      throw StartRefused.invalid(lastProblem.get());
     }
     return given;
   }

@@ -2,12 +2,12 @@ package io.conclave.node.log;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.conclave.systemd.Priority;
 import java.io.IOException;
 import java.net.UnixDomainSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
-import java.util.stream.Collectors;
 
 /**
  * Writes log lines with their priorities to systemd's journal, over the stream socket that
@@ -37,17 +37,10 @@ final class Journal implements LogOutputs.Output {
 
   @Override
   public void write(char level, String text) throws IOException {
-    String priority =
-        switch (level) {
-          case 'E' -> "<3>";
-          case 'W' -> "<4>";
-          case 'I' -> "<6>";
-          default -> "<7>";
-        };
     if (!channel.isOpen()) {
       connect();
     }
-    send(text.lines().map(line -> priority + line + "\n").collect(Collectors.joining()));
+    send(Priority.ofLevel(level).mark(text));
   }
 
   /** A failure closes the channel, so that the next line connects again. */

@@ -61,7 +61,9 @@ public record LogLevels(Map<String, Level> levels) {
 
   /** Flushes the queued log lines, for at most a second, and accepts no more. */
   public static void end() {
-    var context = (LoggerContext) LoggerFactory.getILoggerFactory();
+    if (!(LoggerFactory.getILoggerFactory() instanceof LoggerContext context)) {
+      return; // A stop has come while another thread is still loading Logback.
+    }
     // Stop only the queueing appender: the one behind it may block on its reader for ever.
     var waiting = context.getLogger(Logger.ROOT_LOGGER_NAME).getAppender("log");
     if (waiting != null) { // null with a custom Logback configuration

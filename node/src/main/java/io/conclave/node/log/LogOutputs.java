@@ -1,27 +1,35 @@
 package io.conclave.node.log;
 
+import io.conclave.systemd.Priority;
+import io.conclave.systemd.StandardStream;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
  * The destinations of the log ({@code --log-outputs}), which {@link StartupLog} and the logging
- * library share. A line that an output fails to write goes to stderr instead. Thread-safe.
+ * library share. A line that an output fails to write goes to stderr instead. If a standard stream
+ * leads to systemd's journal, its lines have their priorities. Thread-safe.
  */
 public final class LogOutputs {
   private static final String STDERR_NAME = "stderr";
   private static final String FILE_URL = "file://";
-  private static final Output STDERR = (level, text) -> System.err.print(text);
+  static final Output STDERR = LogOutputs::printToStderr;
+  static final Output STDOUT =
+      (level, text) -> System.out.print(StandardStream.OUT.format(Priority.ofLevel(level), text));
 
   private static volatile LogOutputs current = new LogOutputs(List.of(STDERR), true);
 
   private final List<Output> outputs;
+
+  /** Whether the lines arrive where stderr leads, so that a copy would repeat them. */
   private final boolean hasStderr;
 
   /** One destination. */
@@ -59,7 +67,7 @@ public final class LogOutputs {
       outputs.add(
           switch (name) {
             case STDERR_NAME -> STDERR;
-            case "stdout" -> (level, text) -> System.out.print(text);
+            case "stdout" -> STDOUT;
             case "systemd/journal" -> journal(Journal.SOCKET, log);
             default -> {
               namesFile = true;
@@ -73,7 +81,31 @@ public final class LogOutputs {
     if (outputs.isEmpty()) {
       outputs.add(STDERR);
     }
-    return new LogOutputs(outputs.stream().distinct().toList(), outputs.contains(STDERR));
+    return withoutRepetition(
+        outputs, StandardStream.OUT.isJournal(), StandardStream.ERR.isJournal());
+  }
+
+  /** Keeps one of the outputs that lead to the journal, and prefers the direct connection. */
+  static LogOutputs withoutRepetition(
+      List<Output> named, boolean stdoutIsJournal, boolean stderrIsJournal) {
+    List<Output> toJournal =
+        named.stream()
+            .filter(
+                output ->
+                    output instanceof Journal
+                        || (stdoutIsJournal && output.equals(STDOUT))
+                        || (stderrIsJournal && output.equals(STDERR)))
+            .sorted(Comparator.comparing(output -> !(output instanceof Journal)))
+            .toList();
+    List<Output> outputs = new ArrayList<>(named.stream().distinct().toList());
+    outputs.removeIf(output -> toJournal.indexOf(output) > 0);
+    return new LogOutputs(
+        outputs, outputs.contains(STDERR) || (stderrIsJournal && !toJournal.isEmpty()));
+  }
+
+  /** Writes lines to stderr, whatever the outputs are. */
+  public static void printToStderr(char level, String text) {
+    System.err.print(StandardStream.ERR.format(Priority.ofLevel(level), text));
   }
 
   private static String canonical(String name) {
@@ -131,11 +163,12 @@ public final class LogOutputs {
       try {
         output.write(level, text);
       } catch (IOException unwritable) {
-        failed = true;
+        // The direct connection to the journal may have replaced stderr.
+        failed |= !hasStderr || (output instanceof Journal && !outputs.contains(STDERR));
       }
     }
-    if (failed && !hasStderr) {
-      System.err.print(text);
+    if (failed) {
+      printToStderr(level, text);
     }
   }
 }

@@ -41,6 +41,11 @@ public final class StartupLog {
     this.hostLogger = hostLogger;
   }
 
+  /** Returns the log of the server, which writes to stderr until the flags name its outputs. */
+  public static StartupLog ofServer() {
+    return new StartupLog(LogOutputs.current(), InstantSource.system(), Optional.empty());
+  }
+
   /** Returns the log of an embedded member, which passes its lines to the application's logger. */
   public static StartupLog to(Logger logger) {
     return new StartupLog(LogOutputs.current(), InstantSource.system(), Optional.of(logger));
@@ -83,7 +88,7 @@ public final class StartupLog {
 
   private static void copyToStderr(LogOutputs outputs, Instant time, String text) {
     if (!outputs.hasStderr()) {
-      System.err.print(new Line(time, 'E', text, true).formatted());
+      LogOutputs.printToStderr('E', new Line(time, 'E', text, true).formatted());
     }
   }
 

@@ -1,5 +1,5 @@
 /**
  * The formats, levels and outputs of the server's log. Start at {@code StartupLog}, which works
- * before Logback is loaded. It uses no other package of this module.
+ * before Logback is loaded. Of this module, it uses only {@code systemd}.
  */
 package io.conclave.node.log;

@@ -230,6 +230,15 @@ final class CommandLineTest {
   }
 
   @Test
+  void aServiceIsNotRestartedForABadVariableButForAMissingFile() {
+    StartRefused bad = assertThrows(StartRefused.class, () -> read(Map.of("ETCD_DEBUG", "maybe")));
+    assertEquals(List.of(1, 2), List.of(bad.exitCode(), bad.exitCodeOfService()));
+    StartRefused missing =
+        assertThrows(StartRefused.class, () -> read(Map.of("ETCD_CONFIG_FILE", "/no/such/file")));
+    assertEquals(List.of(1, 1), List.of(missing.exitCode(), missing.exitCodeOfService()));
+  }
+
+  @Test
   void anUnknownVariableIsWarnedOf() throws StartRefused {
     values(Map.of("ETCD_NOSUCH", "1", "ETCDCTL_PEERS", "x", "ETCD_UNSUPPORTED_ARCH", "arm64"));
     assertEquals(List.of("W | node: unrecognized environment variable ETCD_NOSUCH=1"), log.lines());

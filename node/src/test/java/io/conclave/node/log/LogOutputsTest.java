@@ -2,6 +2,7 @@ package io.conclave.node.log;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
@@ -106,6 +107,14 @@ final class LogOutputsTest {
         assertEquals(expected, new String(in.readNBytes(expected.length()), UTF_8));
       }
     }
+  }
+
+  @Test
+  void aRefusalIsNotCopiedToAJournalThatHasIt() {
+    List<LogOutputs.Output> stdout = List.of(LogOutputs.STDOUT);
+    assertTrue(LogOutputs.withoutRepetition(stdout, true, true).hasStderr());
+    assertFalse(LogOutputs.withoutRepetition(stdout, false, true).hasStderr());
+    assertFalse(LogOutputs.withoutRepetition(stdout, false, false).hasStderr());
   }
 
   @Test

@@ -1,5 +1,7 @@
 package io.conclave.ctl.process;
 
+import io.conclave.systemd.Service;
+
 /** Ends a command with a message for stderr and an exit status. */
 public class Failure extends Exception {
   private static final long serialVersionUID = 1L;
@@ -19,6 +21,9 @@ public class Failure extends Exception {
   /** Exit status if {@code compare} found differences. */
   public static final int DIFFERENT = 5;
 
+  /** Exit status of a systemd service with an invalid setting: {@code EX_CONFIG} of sysexits.h. */
+  private static final int MISCONFIGURED = 78;
+
   private final int status;
 
   public Failure(int status, String text) {
@@ -34,6 +39,16 @@ public class Failure extends Exception {
   /** Creates a usage error. The text should say what is wrong and how to correct it. */
   public static Failure usage(String text) {
     return new Failure(REFUSED, text);
+  }
+
+  /**
+   * Returns this failure for a setting that no repetition makes valid. A systemd service exits with
+   * a status of its own then, because etcdctl's statuses also stand for problems that pass.
+   */
+  public Failure ofInvalidSetting() {
+    return Service.isThisProcess()
+        ? new Failure(MISCONFIGURED, String.valueOf(getMessage()))
+        : this;
   }
 
   public int status() {

@@ -148,7 +148,7 @@ public final class Root implements Program.Online {
     try {
       new Root(console, words).run();
     } catch (ParameterException invalid) {
-      throw Syntax.failure(invalid);
+      throw Syntax.failure(invalid).ofInvalidSetting();
     }
   }
 

@@ -1,5 +1,6 @@
 package io.conclave.ctl.archive.copy;
 
+import io.conclave.ctl.archive.format.ArchiveLog;
 import io.conclave.ctl.archive.format.FileName;
 import io.conclave.ctl.archive.format.Holdings;
 import io.conclave.ctl.archive.format.Inventory;
@@ -23,7 +24,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Executor;
-import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -62,7 +62,7 @@ public final class Copier implements Closeable {
   private final Path directory;
   private final Settings settings;
   private final LongSupplier nanos;
-  private final Consumer<String> log;
+  private final ArchiveLog log;
   private final Pruner pruner;
   private final Uploads uploads;
   private volatile CopyState state;
@@ -79,11 +79,7 @@ public final class Copier implements Closeable {
 
   /** Continues from the saved state, without touching the target. */
   public Copier(
-      Path directory,
-      Settings settings,
-      Executor background,
-      LongSupplier nanos,
-      Consumer<String> log) {
+      Path directory, Settings settings, Executor background, LongSupplier nanos, ArchiveLog log) {
     this.directory = directory;
     this.settings = settings;
     this.nanos = nanos;
@@ -98,7 +94,7 @@ public final class Copier implements Closeable {
     try {
       CopyState.keepFormer(directory, settings.target);
     } catch (IOException failed) {
-      log.accept("cannot keep the state of the former copy: " + reason(failed));
+      log.problem("cannot keep the state of the former copy: " + reason(failed));
     }
     save(state.error());
   }
@@ -306,7 +302,7 @@ public final class Copier implements Closeable {
       mayDelete = true;
     } catch (IOException refused) {
       if (mayDelete) {
-        log.accept(
+        log.problem(
             "%s refuses deletions, so it grows until 'conclavectl archive prune' can delete there: %s"
                 .formatted(settings.target, reason(refused)));
       }

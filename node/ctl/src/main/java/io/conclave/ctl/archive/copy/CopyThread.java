@@ -1,5 +1,6 @@
 package io.conclave.ctl.archive.copy;
 
+import io.conclave.ctl.archive.format.ArchiveLog;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -7,7 +8,6 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 
 /** Runs a {@link Copier} beside the archiver, which therefore never waits for the target. */
 public final class CopyThread implements AutoCloseable {
@@ -17,7 +17,7 @@ public final class CopyThread implements AutoCloseable {
   private static final Duration POLL = Duration.ofMillis(200);
   private static final int ROUNDS_PER_REMINDER = 8;
 
-  private final Consumer<String> log;
+  private final ArchiveLog log;
   private final Copier copier;
   private final CountDownLatch stopping = new CountDownLatch(1);
   private final CountDownLatch stopped = new CountDownLatch(1);
@@ -26,7 +26,7 @@ public final class CopyThread implements AutoCloseable {
   private int failures;
 
   /** Starts to copy. */
-  public CopyThread(Path directory, Copier.Settings settings, Consumer<String> log) {
+  public CopyThread(Path directory, Copier.Settings settings, ArchiveLog log) {
     this.log = log;
     this.copier = new Copier(directory, settings, threads, System::nanoTime, log);
     threads.execute(this::run);
@@ -69,7 +69,7 @@ public final class CopyThread implements AutoCloseable {
       return isComplete;
     } catch (IOException | RuntimeException failed) {
       if (failures++ % ROUNDS_PER_REMINDER == 0) {
-        log.accept(
+        log.problem(
             "cannot copy to " + state().target() + ", and will try again: " + state().error());
       }
       return false;

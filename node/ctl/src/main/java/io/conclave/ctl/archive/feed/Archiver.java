@@ -1,6 +1,7 @@
 package io.conclave.ctl.archive.feed;
 
 import io.conclave.ctl.archive.copy.CopyThread;
+import io.conclave.ctl.archive.format.ArchiveLog;
 import io.conclave.ctl.archive.format.DamagedArchive;
 import io.conclave.ctl.archive.format.Origin;
 import io.conclave.ctl.archive.format.TimelineId;
@@ -19,7 +20,6 @@ import java.nio.file.AccessDeniedException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,7 +51,7 @@ public final class Archiver {
   private final Optional<CopyThread> copy;
   private final Settings settings;
   private final Renewal renewal;
-  private final Consumer<String> log;
+  private final ArchiveLog log;
   private final Snapshots snapshots;
   private final Timer pruning = new Timer();
   private final Timer merging = new Timer();
@@ -73,7 +73,7 @@ public final class Archiver {
       Settings settings,
       Client client,
       Renewal renewal,
-      Consumer<String> log) {
+      ArchiveLog log) {
     this.writer = writer;
     this.pruner = pruner;
     this.copy = copy;
@@ -128,7 +128,7 @@ public final class Archiver {
         if (writer.isEmpty()) {
           throw refused;
         }
-        log.accept(describe(refused)); // A new v2 key must not stop the archive of the others.
+        log.problem(describe(refused)); // A new v2 key must not stop the archive of the others.
       }
     }
     if (writer.isEmpty()) {
@@ -216,7 +216,7 @@ public final class Archiver {
     // A cluster that compacts faster than it sends a snapshot would fill the disk with snapshots.
     Duration pause = RETRY_PAUSE.multipliedBy(1L << Math.min(futileTimelines++, DOUBLINGS_MAX));
     if (futileTimelines > 2) {
-      log.accept(
+      log.problem(
           "the next snapshot waits %d s; let the cluster keep its history for longer than a snapshot takes"
               .formatted(pause.toSeconds()));
     }
@@ -273,7 +273,7 @@ public final class Archiver {
   /** Logs a new problem at once, and a lasting one from time to time. */
   private void report(String text) {
     if (isRunning() && (!text.equals(problem) || reminder.isDue())) {
-      log.accept(text);
+      log.problem(text);
       reminder.restart(REMINDER_INTERVAL);
     }
     problem = text;

@@ -2,6 +2,7 @@ package io.conclave.ctl.archive.feed;
 
 import io.conclave.base.MalformedData;
 import io.conclave.ctl.archive.copy.CopyThread;
+import io.conclave.ctl.archive.format.ArchiveLog;
 import io.conclave.ctl.archive.format.Origin;
 import io.conclave.ctl.archive.read.Base;
 import io.conclave.ctl.archive.write.ArchiveWriter;
@@ -13,6 +14,7 @@ import io.conclave.etcd.v3.SnapshotRecords;
 import io.conclave.net.grpc.AuthStatusResponse;
 import io.conclave.net.grpc.Status.Code;
 import io.conclave.persistence.backup.Progress;
+import io.conclave.persistence.disk.DiskReserve;
 import io.conclave.persistence.disk.DurableFiles;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -25,7 +27,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Adds bases to one timeline. It downloads them on a thread of its own, so the feed goes on. */
@@ -44,7 +45,7 @@ final class Snapshots implements AutoCloseable {
   private final ArchiveWriter writer;
   private final Duration interval;
   private final Optional<CopyThread> copy;
-  private final Consumer<String> log;
+  private final ArchiveLog log;
   private final Timer retry = new Timer();
   private final Timer usersCheck = new Timer();
   private final Timer check = new Timer();
@@ -59,8 +60,7 @@ final class Snapshots implements AutoCloseable {
   /** The last revision that has arrived without its changes of attributes. */
   private long incompleteUntil;
 
-  Snapshots(
-      ArchiveWriter writer, Duration interval, Optional<CopyThread> copy, Consumer<String> log) {
+  Snapshots(ArchiveWriter writer, Duration interval, Optional<CopyThread> copy, ArchiveLog log) {
     this.writer = writer;
     this.interval = interval;
     this.copy = copy;
@@ -102,7 +102,7 @@ final class Snapshots implements AutoCloseable {
   }
 
   private Progress admit(long sizeBytes) throws IOException {
-    long free = Files.getFileStore(writer.downloadFile()).getUsableSpace();
+    long free = DiskReserve.usableBytes(writer.downloadFile());
     if (free < sizeBytes) {
       throw new IOException(
           "No space left for a snapshot of %d bytes, only %d".formatted(sizeBytes, free));
@@ -185,7 +185,7 @@ final class Snapshots implements AutoCloseable {
     } catch (ExecutionException failed) {
       download = null;
       retry.restart(Collections.min(List.of(RETRY_PAUSE, interval)));
-      log.accept(
+      log.problem(
           "cannot take a snapshot, and will try again: "
               + Archiver.describe(result.exceptionNow()));
     }

@@ -1,6 +1,7 @@
 package io.conclave.ctl.archive.prune;
 
 import io.conclave.base.Bytes;
+import io.conclave.ctl.archive.format.ArchiveLog;
 import io.conclave.ctl.archive.format.FileName;
 import io.conclave.ctl.archive.format.Inventory;
 import io.conclave.ctl.archive.format.TimelineId;
@@ -21,7 +22,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.StringJoiner;
-import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
@@ -34,7 +34,7 @@ public final class Pruner {
 
   private final Path stateFile;
   private final LongSupplier nanos;
-  private final Consumer<String> log;
+  private final ArchiveLog log;
   private final Set<FileName> damaged = new HashSet<>();
   private Retention retention;
   private long agedNanos;
@@ -42,7 +42,7 @@ public final class Pruner {
   private boolean hasAnnounced;
 
   /** Continues with the running times that {@code stateFile} has counted. */
-  public Pruner(Path stateFile, LongSupplier nanos, Consumer<String> log) {
+  public Pruner(Path stateFile, LongSupplier nanos, ArchiveLog log) {
     this.stateFile = stateFile;
     this.nanos = nanos;
     this.log = log;
@@ -52,7 +52,7 @@ public final class Pruner {
   }
 
   /** Returns the pruner of the archiver's own directory. */
-  public static Pruner of(Path directory, Consumer<String> log) {
+  public static Pruner of(Path directory, ArchiveLog log) {
     return new Pruner(directory.resolve("ages"), System::nanoTime, log);
   }
 
@@ -94,7 +94,7 @@ public final class Pruner {
       }
     } catch (IOException failed) {
       damaged.add(base);
-      log.accept("keeping older files, because a snapshot is unusable: " + failed.getMessage());
+      log.problem("keeping older files, because a snapshot is unusable: " + failed.getMessage());
     }
     return !damaged.contains(base);
   }

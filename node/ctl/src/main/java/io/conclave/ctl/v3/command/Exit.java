@@ -23,6 +23,11 @@ public enum Exit {
     return new Failure(status, "Error: " + text);
   }
 
+  /** Like {@link #because}, for a setting that is wrong in itself. */
+  public Failure invalid(String text) {
+    return because(text).ofInvalidSetting();
+  }
+
   /** Returns a failure that prints nothing. */
   public Failure silently() {
     return new Failure(status, "");

@@ -6,6 +6,7 @@ import io.conclave.ctl.archive.copy.CopyState;
 import io.conclave.ctl.archive.copy.CopyThread;
 import io.conclave.ctl.archive.feed.ArchiveMetrics;
 import io.conclave.ctl.archive.feed.Archiver;
+import io.conclave.ctl.archive.format.ArchiveLog;
 import io.conclave.ctl.archive.prune.Pruner;
 import io.conclave.ctl.archive.prune.StoredArchive;
 import io.conclave.ctl.archive.store.DirectoryStore;
@@ -19,7 +20,11 @@ import io.conclave.ctl.v3.command.AdminCommand;
 import io.conclave.ctl.v3.command.Exit;
 import io.conclave.ctl.v3.command.Printer;
 import io.conclave.ctl.v3.etcd.SnapshotGroup;
+import io.conclave.systemd.Priority;
+import io.conclave.systemd.Sandbox;
+import io.conclave.systemd.StandardStream;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -88,21 +93,22 @@ final class ArchiveRun extends AdminCommand {
   @Override
   public void run() throws Failure {
     if (arguments.size() != 1 || arguments.getFirst().isEmpty()) {
-      throw Exit.BAD_ARGUMENTS.because("archive run needs one directory");
+      throw Exit.BAD_ARGUMENTS.invalid("archive run needs one directory");
     }
     if (printer().format() != Printer.Format.SIMPLE || root().flags().hex) {
-      throw Exit.BAD_FEATURE.because("archive run prints only a log: omit --write-out and --hex");
+      throw Exit.BAD_FEATURE.invalid("archive run prints only a log: omit --write-out and --hex");
     }
     Path directory = Path.of(arguments.getFirst());
     Optional<Duration> givenKeep = optionalPeriod("--keep", keep);
     Optional<Duration> givenInterval = optionalPeriod("--snapshot-interval", snapshotInterval);
     Optional<Duration> givenCopyKeep = optionalPeriod("--copy-keep", copyKeep);
     Client client = client();
-    checkTarget(directory);
-    stores.reportProgressTo(this::log);
+    var log = new Log(console().err());
+    checkTarget(directory, log);
+    stores.reportProgressTo(log);
     try (var writer = ArchiveWriter.open(directory)) {
       var files = new StoredArchive(new DirectoryStore(directory), directory);
-      Pruner pruner = Pruner.of(directory, this::log);
+      Pruner pruner = Pruner.of(directory, log);
       Duration kept = givenKeep.orElse(pruner.lastWanted(files));
       pruner.ask(files, kept);
       Duration interval =
@@ -115,7 +121,7 @@ final class ArchiveRun extends AdminCommand {
                     to ->
                         new Copier.Settings(
                             to, kept, givenCopyKeep, stores::recipients, () -> stores.open(to)))
-                .map(settings -> new CopyThread(directory, settings, this::log));
+                .map(settings -> new CopyThread(directory, settings, log));
         runUntilSignal(
             new Archiver(
                 writer,
@@ -124,7 +130,7 @@ final class ArchiveRun extends AdminCommand {
                 new Archiver.Settings(kept, interval, allowsV2Keys),
                 client,
                 old -> old.withTls(root().flags().tls()),
-                this::log),
+                log),
             copy.orElse(null));
       } finally {
         metrics.ifPresent(ArchiveMetrics::close);
@@ -134,20 +140,33 @@ final class ArchiveRun extends AdminCommand {
     }
   }
 
-  private void log(String line) {
-    String time = Moment.format(Instant.now(), ZoneOffset.UTC);
-    console().err().println(time + " " + TerminalText.of(Bytes.utf8(line)));
+  private record Log(PrintStream err) implements ArchiveLog {
+    @Override
+    public void accept(String line) {
+      print(Priority.INFO, line);
+    }
+
+    @Override
+    public void problem(String line) {
+      print(Priority.ERROR, Sandbox.ofThisProcess().explain(line));
+    }
+
+    private void print(Priority priority, String line) {
+      String time = Moment.format(Instant.now(), ZoneOffset.UTC);
+      err.println(
+          StandardStream.ERR.format(priority, time + " " + TerminalText.of(Bytes.utf8(line))));
+    }
   }
 
   /** Refuses wrong flags. The problems of a target that has worked are left to the copy. */
-  private void checkTarget(Path directory) throws Failure {
+  private void checkTarget(Path directory, ArchiveLog log) throws Failure {
     if (target == null) {
       if (copyKeep != null || stores.encrypts()) {
-        throw Exit.BAD_ARGUMENTS.because("--copy-keep and --encrypt-to need --copy-to");
+        throw Exit.BAD_ARGUMENTS.invalid("--copy-keep and --encrypt-to need --copy-to");
       }
       Path state = directory.resolve(CopyState.FILE);
       if (Files.exists(state)) {
-        log("the copy of the last run falls behind: add --copy-to, or delete " + state);
+        log.problem("the copy of the last run falls behind: add --copy-to, or delete " + state);
       }
       return;
     }
@@ -158,7 +177,7 @@ final class ArchiveRun extends AdminCommand {
       }
       if (!StoreOptions.isUrl(target)
           && realPath(Path.of(target)).startsWith(realPath(directory))) {
-        throw Exit.BAD_ARGUMENTS.because("--copy-to must lie outside the archive's directory");
+        throw Exit.BAD_ARGUMENTS.invalid("--copy-to must lie outside the archive's directory");
       }
       stores.open(target).close();
     } catch (IOException failed) {
@@ -180,7 +199,7 @@ final class ArchiveRun extends AdminCommand {
     return Pruner.period(text)
         .orElseThrow(
             () ->
-                Exit.BAD_ARGUMENTS.because(
+                Exit.BAD_ARGUMENTS.invalid(
                     flag + " must be a time from 1s to 36500d, such as 12h or 7d"));
   }
 
@@ -191,7 +210,7 @@ final class ArchiveRun extends AdminCommand {
     }
     Matcher parts = Pattern.compile("([^/]+):([1-9]\\d{0,4})").matcher(metricsAddress);
     if (!parts.matches()) {
-      throw Exit.BAD_ARGUMENTS.because(
+      throw Exit.BAD_ARGUMENTS.invalid(
           "--listen-metrics must be HOST:PORT, such as 127.0.0.1:2382");
     }
     try {

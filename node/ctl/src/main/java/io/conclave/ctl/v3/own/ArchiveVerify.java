@@ -9,6 +9,8 @@ import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.v3.command.AdminCommand;
 import io.conclave.ctl.v3.command.Exit;
 import io.conclave.ctl.v3.command.Printer;
+import io.conclave.systemd.Priority;
+import io.conclave.systemd.StandardStream;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -50,7 +52,8 @@ final class ArchiveVerify extends AdminCommand {
       throw ArchiveGroup.heapTooSmall();
     }
     if (!problems.isEmpty()) {
-      problems.forEach(console().err()::println);
+      problems.forEach(
+          line -> console().err().println(StandardStream.ERR.format(Priority.ERROR, line)));
       throw Exit.ERROR.because("the archive has " + TerminalText.count(problems.size(), "problem"));
     }
     report("All files are intact.");
