@@ -62,6 +62,16 @@ final class ContainerFilesTest {
   }
 
   @Test
+  void theImageForKubeadmHasTheCommandLineOfEtcd3() throws Exception {
+    assertTrue(stage("etcd").contains("/image-commands etcd3/etcdctl etcd3/etcdutl\n"));
+  }
+
+  @Test
+  void theVolumeIsWritableForGroup0() throws Exception {
+    assertTrue(stage("conclave").contains(" -g 0 -m 770 /data\n"));
+  }
+
+  @Test
   void theServicesOfTheComposeFileFormOneCluster() throws Exception {
     // Jackson does not resolve anchors.
     JsonNode file = YAML.valueToTree(new Yaml().load(text("containers/compose.yaml")));
