@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -41,7 +42,10 @@ public final class Sandbox {
       String point =
           OCTAL_ESCAPE
               .matcher(fields.get(4))
-              .replaceAll(code -> "\\\\" + (char) Integer.parseInt(code.group(1), 8));
+              .replaceAll(
+                  code ->
+                      Matcher.quoteReplacement(
+                          Character.toString(Integer.parseInt(code.group(1), 8))));
       return new Mount(
           fields.get(3),
           Path.of(point),

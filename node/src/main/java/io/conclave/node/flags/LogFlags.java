@@ -37,15 +37,15 @@ public final class LogFlags {
                     sandbox.explain(
                         "--log-outputs: stderr is used, because the log file cannot be opened: "
                             + StartRefused.problemOf(failed))));
+    LogOutputs.use(outputs);
+    log.release(outputs, level(values));
     for (String name : values.list(Flag.LOG_OUTPUTS)) {
       String file = name.replaceFirst("^file://", "");
       if (file.startsWith("/") && sandbox.isDeletedAtStop(Path.of(file))) {
-        log.warnAtAnyLevel(
-            sandbox.explain("--log-outputs: " + file + " is deleted when the service stops"));
+        String problem = "--log-outputs: " + file + " is deleted when the service stops";
+        log.errorAlsoOnStderr(sandbox.explain(problem));
       }
     }
-    LogOutputs.use(outputs);
-    log.release(outputs, level(values));
   }
 
   /**

@@ -77,6 +77,11 @@ public final class StartupLog {
   /** Logs why the start is refused. The line also goes to stderr if the log does not. */
   public synchronized void refusal(String text) {
     release();
+    errorAlsoOnStderr(text);
+  }
+
+  /** Logs an error that an operator must see even without the log's files. */
+  public synchronized void errorAlsoOnStderr(String text) {
     error(text);
     copyToStderr(outputs, clock.instant(), text);
   }
