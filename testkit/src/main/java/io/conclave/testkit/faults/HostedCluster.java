@@ -131,14 +131,16 @@ final class HostedCluster implements AutoCloseable {
     some.forEach(host -> delays.get(host.number() - 1).set(delay));
   }
 
-  /** Shrinks the file systems to what they hold. That fails if a member writes just then. */
+  /** Shrinks the file systems to what they hold. That would fail if a member wrote meanwhile. */
   void fillDisks(List<Host> some) throws IOException, InterruptedException {
+    signal("STOP", some);
     for (Host host : some) {
       shell.run(
           "shrink() { mount -o remount,size=$(df -B1 --output=used $1 | tr -dc 0-9) $1; }; shrink"
-              + " $1 || shrink $1 || shrink $1",
+              + " $1 || shrink $1 || shrink $1", // A system call may still be running.
           host.name() + "/data");
     }
+    signal("CONT", some);
   }
 
   /** Stops the members for 400 of every 500 ms. */
