@@ -1,6 +1,7 @@
 package io.conclave.testkit.deploy;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.node.flags.BuildVersion;
@@ -110,14 +111,49 @@ final class InstalledPackageTest {
   }
 
   @Test
+  void aPathThatTheUnitHidesIsExplainedWithThePriorityOfAnError() throws Exception {
+    host.run(
+        "install -d -o conclave /home/data; echo ETCD_DATA_DIR=/home/data >/etc/default/conclave");
+    assertNotEquals(0, host.attempt("systemctl start conclave").exitCode());
+    assertContains(
+        "ProtectHome", host.await("journalctl -u conclave -p err -o cat | grep /home/data"));
+  }
+
+  @Test
+  void anInvalidVariableIsNotRetried() throws Exception {
+    host.run("echo ETCD_HEARTBEAT_INTERVAL=often >>/etc/default/conclave");
+    assertNotEquals(0, host.attempt("systemctl start conclave").exitCode());
+    assertEquals("failed 2", property("ActiveState") + " " + property("ExecMainStatus"));
+    host.await("journalctl -u conclave -p err -o cat | grep ETCD_HEARTBEAT_INTERVAL");
+  }
+
+  @Test
+  void theServiceRunsWithMostOfProcHidden() throws Exception {
+    host.write("/etc/systemd/system/conclave.service.d/proc.conf", "[Service]\nProcSubset=pid\n");
+    host.run("systemctl daemon-reload; systemctl start conclave");
+    host.await("etcdctl put greeting hello");
+    host.run("test ! -e /proc/" + property("MainPID") + "/root/proc/meminfo");
+    assertEquals("0", property("NRestarts"));
+    assertEquals("", host.run("journalctl -q -u conclave -p err"));
+  }
+
+  @Test
   void bothImagesServe() throws Exception {
     host.run(Packages.PREPARE_DOCKER);
     host.run(Packages.BUILD_IMAGE + "-t conclave .");
     host.run(Packages.BUILD_IMAGE + "--target etcd -t etcd .");
     String run = "docker run -d --name member -e JAVA_OPTS=-XX:AOTMode=on ";
 
-    host.run(run + "-p 127.0.0.1:2379:2379 -v conclave:/data --read-only --cap-drop ALL conclave");
+    host.run(
+        run
+            + "-p 127.0.0.1:2379:2379 -v conclave:/data --read-only --cap-drop ALL --user 1000:0"
+            + " conclave");
     host.await("etcdctl put greeting hello");
+    stopContainer();
+
+    // The launcher can handle the stop from its first line on, and the JVM only much later.
+    host.run(run + "--network none conclave");
+    host.run("timeout 120 sh -c 'until pgrep -u 2379 -f -- -classpath; do :; done'");
     stopContainer();
 
     host.run(run + "--network host etcd");
@@ -126,7 +162,17 @@ final class InstalledPackageTest {
         "greeting\nagain",
         host.run(
             "docker exec member etcdctl --command-timeout 60s --dial-timeout 60s get greeting"));
+    assertContains("etcdctl version: 3.7.", host.run("docker exec member etcdctl version"));
     stopContainer();
+  }
+
+  @Test
+  @Order(Integer.MAX_VALUE) // The other tests need the package.
+  void aPurgeLeavesOnlyTheData() throws Exception {
+    host.run("systemctl enable --now conclave conclave-archive; dpkg --purge conclave");
+    assertEquals("", host.run("pgrep -a -u conclave || :"));
+    assertEquals("", host.run("find /etc /usr/bin /usr/lib -maxdepth 4 -name 'conclave*'"));
+    host.run("test -d /var/lib/conclave/default.etcd/member");
   }
 
   private static void stopContainer() throws Exception {
