@@ -93,7 +93,11 @@ fixed_need_options() {
     # The optimizing compiler would take the room of the keys.
     echo -XX:TieredStopAtLevel=1
     # The heap stays close to the live data, so that its maximum is a reserve for bursts and for larger existing stores.
-    echo -Xms32m -XX:MaxNewSize=8m -XX:MinHeapFreeRatio=0 -XX:MaxHeapFreeRatio=10
+    echo -Xms32m -XX:MaxNewSize=8m
+    case ${JAVA_OPTS-} in
+      *HeapFreeRatio=*) ;; # The JVM would refuse a minimum above our maximum.
+      *) echo -XX:MinHeapFreeRatio=0 -XX:MaxHeapFreeRatio=10 ;;
+    esac
     # Each marking would otherwise read all classes, which could then never leave the page cache.
     echo -XX:-ClassUnloadingWithConcurrentMark
   fi

@@ -66,6 +66,7 @@ final class HeapSizeTest {
     "1024, '', 564",
     "256, -Xmx200m, 200",
     "256, -Xmx48m, 48",
+    "256, -XX:MinHeapFreeRatio=20, 112",
     "512, -XX:MaxRAMPercentage=75, 384",
     "512, -XX:MaxRAMPercentage=90 -XX:MaxRAMPercentage=37.5 -Da=b, 192"
   })
