@@ -1,4 +1,5 @@
 # Follows docs/production.md, and then causes symptoms of docs/troubleshooting.md. GuidePage names the steps.
+# It runs on the workstation 10.0.0.4, which also has the bucket.
 
 # step NAME: runs a block of commands in this shell, and keeps its output.
 step() {
@@ -19,26 +20,22 @@ printed() {
   grep -q "$1" "$TOP/step.log" || fail "the output lacks $1"
 }
 
-promtool() {
-  command "$PROMTOOL" "$@"
-}
-
 fetch() {
-  curl -sS --fail-with-body --max-time 30 --noproxy '*' "$@"
+  curl -sS --fail-with-body --max-time 30 "$@"
 }
 
 await_ready() {
   for n in 1 2 3; do
-    await fetch "http://127.0.0.$n:2381/readyz"
+    await fetch "http://10.0.0.$n:2381/readyz"
   done
 }
 
 has_no_leader() {
-  fetch http://127.0.0.1:2381/metrics | grep '^etcd_server_has_leader 0'
+  fetch http://10.0.0.1:2381/metrics | grep '^etcd_server_has_leader 0'
 }
 
 has_copied() {
-  [ "$(sed -n 's/^revision=//p' "$TOP/3/var/lib/conclave-archive/copy")" -ge "$1" ]
+  [ "$(ssh root@10.0.0.3 sed -n s/^revision=//p /var/lib/conclave-archive/copy)" -ge "$1" ]
 }
 
 await_copy() {
@@ -47,15 +44,14 @@ await_copy() {
 }
 
 # The reader has three machines, a workstation with the package, and a bucket.
-forget_settings
-export ETCDCTL_DIAL_TIMEOUT=60s ETCDCTL_COMMAND_TIMEOUT=60s GNUPGHOME="$TOP/gnupg"
-mkdir -m 700 1 2 3 workstation gnupg
-echo s2k-count 65536 >gnupg/gpg-agent.conf
-background minio exec env -i HOME="$TOP" MINIO_ROOT_USER=YOUR-KEY-ID MINIO_ROOT_PASSWORD=YOUR-SECRET-KEY \
-  MINIO_UPDATE=off MINIO_BROWSER=off "$MINIO" server minio --quiet --address 127.0.0.1:9000
-await fetch --aws-sigv4 aws:amz:us-east-1:s3 -u YOUR-KEY-ID:YOUR-SECRET-KEY -XPUT http://127.0.0.1:9000/backups
+export ETCDCTL_DIAL_TIMEOUT=60s ETCDCTL_COMMAND_TIMEOUT=60s
+mkdir -m 700 workstation .gnupg
+echo s2k-count 65536 >.gnupg/gpg-agent.conf
+background minio exec env MINIO_ROOT_USER=YOUR-KEY-ID MINIO_ROOT_PASSWORD=YOUR-SECRET-KEY \
+  MINIO_UPDATE=off MINIO_BROWSER=off minio server minio --quiet --address 10.0.0.4:9000
+await fetch --aws-sigv4 aws:amz:us-east-1:s3 -u YOUR-KEY-ID:YOUR-SECRET-KEY -XPUT http://10.0.0.4:9000/backups
 cd workstation
-touch conclave.deb
+cp /share/conclave.deb .
 
 step install-the-package-1
 step make-certificates-and-secrets-1
@@ -69,18 +65,15 @@ printed '^Healthy: 3 of 3'
 step give-an-application-a-user-and-a-quota-1
 step_ends_with 1 give-an-application-a-user-and-a-quota-2
 
-(
-  trap 'gpgconf --kill gpg-agent' EXIT
-  step archive-to-the-bucket-1
-)
+step archive-to-the-bucket-1
 step archive-to-the-bucket-2
-[ "$AWS_ENDPOINT_URL" = http://127.0.0.1:9000 ] || fail "the page's endpoint was not replaced by MinIO's"
+[ "$AWS_ENDPOINT_URL" = http://10.0.0.4:9000 ] || fail "the page's endpoint was not replaced by MinIO's"
 step archive-to-the-bucket-3
 await_copy
 step archive-to-the-bucket-4
 
 step load-the-alerts-1
-targets=$(grep -o '127[0-9.:]*' prometheus.yml)
+targets=$(grep -o '10\.0[0-9.:]*' prometheus.yml)
 for target in $targets; do
   fetch "http://$target/metrics" >metrics
   grep -Eq '^(etcd_server_has_leader|conclave_archive_timeline) 1' metrics || fail "$target lacks the alerts' metrics"
@@ -131,16 +124,17 @@ step a-prefix-is-full-2
 conclavectl put /shop/second <value
 
 # Two members are down, and one of them has lost a file.
-ssh 127.0.0.3 'systemctl stop conclave-archive && systemctl stop conclave'
-ssh 127.0.0.2 'systemctl stop conclave && mv etc/conclave/clients/m2.key . && systemctl start conclave'
-if end_of conclave-2; then
+ssh root@10.0.0.3 'systemctl stop conclave-archive && systemctl stop conclave'
+ssh root@10.0.0.2 'systemctl stop conclave && mv /etc/conclave/clients/m2.key .'
+if ssh root@10.0.0.2 systemctl start conclave; then
   fail "a member without its key reported no failure"
 fi
+await ssh root@10.0.0.2 'journalctl -u conclave | grep "m2.key: no such file"'
 step the-process-exits-1
 printed m2.key
 await has_no_leader
 step_ends_with 5 there-is-no-leader-1
 printed '^No quorum: 1 of 3'
-ssh 127.0.0.2 'mv m2.key etc/conclave/clients/ && systemctl start conclave'
-await fetch http://127.0.0.2:2381/readyz
-ETCDCTL_ENDPOINTS=https://127.0.0.2:2379 conclavectl put /shop/db postgres://db2
+ssh root@10.0.0.2 'mv m2.key /etc/conclave/clients/ && systemctl start conclave'
+await fetch http://10.0.0.2:2381/readyz
+ETCDCTL_ENDPOINTS=https://10.0.0.2:2379 conclavectl put /shop/db postgres://db2

@@ -1,12 +1,11 @@
 package io.conclave.testkit.deploy;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.conclave.loopback.FreePort;
 import io.conclave.programs.Needs;
 import io.conclave.programs.Program;
-import io.conclave.testkit.process.LaunchCommand;
+import io.conclave.testkit.faults.SystemdHost;
+import io.conclave.testkit.faults.SystemdHosts;
 import io.conclave.testkit.process.ReleasedBuild;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -14,88 +13,94 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Follows the guide to production, and then the page of symptoms on the same cluster. With {@code
- * -Dconclave.rewrite=true}, it writes the output of the run into the pages.
+ * Follows the guide to production on three hosts and a workstation, and then the page of symptoms
+ * on the same cluster. With {@code -Dconclave.rewrite=true}, it writes the output of the run into
+ * the pages.
  */
 @Tag("nightly")
 @Needs({
-  Program.CURL,
-  Program.ANY_OPENSSL,
-  Program.GPG,
-  Program.GPG_AGENT,
+  Program.HOST_TREE,
+  Program.CGROUPS,
+  Program.NAMESPACES,
+  Program.DNSMASQ,
+  Program.CC,
   Program.MINIO,
   Program.PROMTOOL
 })
 final class ProductionGuideTest {
   private static final Path ROOT = ShellScript.root();
-  private static final Path SCRIPTS = Path.of("testkit/src/test/resources/manual");
   private static final List<Path> PAGES =
       List.of(Path.of("docs/production.md"), Path.of("docs/troubleshooting.md"));
-  private static final Pattern PORT = Pattern.compile(":\\d{4}\\b");
-
-  private final Map<String, String> ports = new HashMap<>();
-
-  @TempDir private Path home;
 
   @Test
   void theCommandsPrintWhatThePagesShow() throws Exception {
-    Path steps = follow(ROOT);
+    Map<String, String> outputs = follow(ROOT);
     for (Path page : PAGES) {
-      compareOutputs(ROOT.resolve(page), steps);
+      compareOutputs(ROOT.resolve(page), outputs);
     }
   }
 
-  /** The release's script checks the results. The wording of the output may have changed. */
+  /** The script checks the results. The wording of the output may have changed. */
   @Test
   void theCommandsOfThePreviousReleaseStillWork(@TempDir Path release) throws Exception {
     ReleasedBuild.unpack(release);
     follow(release);
   }
 
-  /** Runs the pages of a source tree with this build, and returns the directory of the outputs. */
-  private Path follow(Path tree) throws Exception {
-    Path steps = Files.createDirectory(home.resolve("steps"));
+  /** Runs the pages of a source tree with this build, and returns the output of each step. */
+  private static Map<String, String> follow(Path tree) throws Exception {
+    Map<String, String> steps = new HashMap<>();
     for (Path page : PAGES) {
       for (GuidePage.Step step : new GuidePage(Files.readString(tree.resolve(page))).steps()) {
-        Files.writeString(steps.resolve(step.name()), onThisMachine(step.commands()));
+        steps.put(
+            step.name(), step.commands().replace("https://s3.example.com", "http://10.0.0.4:9000"));
       }
     }
-    var script = new StringBuilder();
-    for (String part : List.of("processes.sh", "machines.sh", "guide.sh")) {
-      script.append(Files.readString(tree.resolve(SCRIPTS).resolve(part)));
+    try (var hosts = SystemdHosts.boot(4)) {
+      SystemdHost workstation = equipWorkstation(hosts);
+      for (var step : steps.entrySet()) {
+        workstation.write("steps/" + step.getKey(), step.getValue());
+      }
+      workstation.run("DEPLOY=/usr; . /share/manual/processes.sh; . /share/manual/guide.sh");
+      Map<String, String> outputs = new HashMap<>();
+      for (String name : steps.keySet()) {
+        // The first line keeps the indentation of the output.
+        SystemdHost.Result read = workstation.attempt("echo output; cat steps/" + name + ".out");
+        assertEquals(0, read.exitCode(), "guide.sh does not run " + name);
+        outputs.put(name, (read.output() + "\n").substring("output\n".length()));
+      }
+      return outputs;
     }
-    Path file = Files.writeString(home.resolve("guide"), withFreePorts(script.toString()));
-    Map<String, String> variables =
-        Map.of(
-            "DEPLOY",
-            ROOT + "/deploy",
-            "MINIO",
-            Program.MINIO.command(),
-            "PROMTOOL",
-            Program.PROMTOOL.command(),
-            "JAVA_OPTS",
-            LaunchCommand.quickJavaOpts(),
-            "TZ",
-            "UTC");
-    ShellScript.Outcome outcome = ShellScript.run(List.of(file.toString()), home, variables);
-    assertEquals(0, outcome.exitCode(), outcome::output);
-    return steps;
   }
 
-  private void compareOutputs(Path file, Path steps) throws IOException {
-    var page = new GuidePage(Files.readString(file));
-    Map<String, String> outputs = new HashMap<>();
-    for (GuidePage.Step step : page.steps()) {
-      Path output = steps.resolve(step.name() + ".out");
-      assertTrue(Files.exists(output), "guide.sh does not run " + step.name());
-      outputs.put(step.name(), asOnThePage(Files.readString(output)));
+  /** Gives the last host the programs of the guide, and root's access to all hosts. */
+  private static SystemdHost equipWorkstation(SystemdHosts hosts) throws Exception {
+    Packages.shareWith(hosts);
+    hosts.share(ROOT.resolve("testkit/src/test/resources/manual"), "manual");
+    hosts.share(Program.MINIO.path(), "minio");
+    hosts.share(Program.PROMTOOL.path(), "promtool");
+    SystemdHost workstation = hosts.all().getLast();
+    workstation.run("ln -s /share/minio /share/promtool /usr/local/bin");
+    String key =
+        workstation.run(
+            "mkdir -p .ssh; ssh-keygen -q -t ed25519 -N '' -f .ssh/id_ed25519; cat"
+                + " .ssh/id_ed25519.pub");
+    for (SystemdHost host : hosts.all()) {
+      host.write(".ssh/authorized_keys", key);
+      host.useQuickJava();
+      host.run("systemctl start ssh");
+      workstation.await("ssh-keyscan -t ed25519 " + host.address() + " >>.ssh/known_hosts");
     }
+    return workstation;
+  }
+
+  private static void compareOutputs(Path file, Map<String, String> outputs) throws IOException {
+    var page = new GuidePage(Files.readString(file));
     if (Boolean.getBoolean("conclave.rewrite")) {
       page = page.withOutputs(outputs);
       Files.writeString(file, page.text());
@@ -113,27 +118,5 @@ final class ProductionGuideTest {
         .map(line -> line.replaceAll("\\w*\\d[\\w.]*", "#").replaceAll(" +", " ").strip())
         .sorted()
         .toList();
-  }
-
-  /** Uses loopback addresses, and paths below the directory that stands for a machine. */
-  private String onThisMachine(String commands) {
-    return withFreePorts(
-        commands
-            .replace("https://s3.example.com", "http://127.0.0.1:9000")
-            .replace("10.0.0.", "127.0.0.")
-            .replaceAll("(?<![\\w./])/(etc|usr|var)/", "./$1/"));
-  }
-
-  private String withFreePorts(String text) {
-    return PORT.matcher(text)
-        .replaceAll(port -> ports.computeIfAbsent(port.group(), unused -> ":" + FreePort.take()));
-  }
-
-  private String asOnThePage(String output) {
-    String text = output.replace("127.0.0.", "10.0.0.").replaceAll("\\./(etc|usr|var)/", "/$1/");
-    for (Map.Entry<String, String> port : ports.entrySet()) {
-      text = text.replace(port.getValue(), port.getKey());
-    }
-    return text.stripTrailing() + "\n";
   }
 }
