@@ -14,7 +14,9 @@ import java.util.concurrent.TimeUnit;
 
 /** Builds the member of the previous release from this repository's history. */
 public final class ReleasedBuild {
-  /** Release 1.3.0. A clone need not have tags. */
+  public static final String VERSION = "1.3.0";
+
+  /** The commit of that release. A clone need not have tags. */
   private static final String COMMIT = "0f6bf0831912f1e1b4658e904604382588e2b8c2";
 
   private static final String JDK = System.getProperty("java.home");
