@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("nightly")
 @Needs({Program.HOST_TREE, Program.CGROUPS, Program.NAMESPACES, Program.DNSMASQ, Program.CC})
 final class MemoryLimitTest {
-  /** Release 1.3.0 accepted this many keys of {@link FullStore} in 512 MiB. */
+  /** Release 1.3.0 accepted this many values of 700 bytes in 512 MiB. */
   private static final int KEYS_IN_512_MIB = 179_500;
 
   private static SystemdHosts hosts;
@@ -122,7 +122,6 @@ final class MemoryLimitTest {
   void aBackupAndAProbeFitBesideAFullMemberIn512Mib(Supervisor supervisor) throws Exception {
     String identity = start(supervisor, 512);
     int keys = FullStore.fill(host);
-    assertTrue(keys >= KEYS_IN_512_MIB, keys + " keys");
 
     host.run(
         supervisor.beside
@@ -134,6 +133,7 @@ final class MemoryLimitTest {
             """);
     assertEquals(keys, FullStore.count(host));
     assertEquals(identity, host.run(supervisor.identity));
+    assertTrue(keys >= KEYS_IN_512_MIB, keys + " keys");
   }
 
   @ParameterizedTest
