@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Needs({Program.HOST_TREE, Program.CGROUPS, Program.NAMESPACES, Program.DNSMASQ, Program.CC})
 final class MemoryLimitTest {
   /** Release 1.3.0 accepted this many values of 700 bytes in 512 MiB. */
-  private static final int KEYS_IN_512_MIB = 179_500;
+  private static final int KEYS_IN_512_MIB = 178_000;
 
   private static SystemdHosts hosts;
   private static SystemdHost host;

@@ -39,6 +39,7 @@ final class PackageUpgradeTest {
           """);
       host.await("etcdctl endpoint health");
       int keys = FullStore.fill(host);
+      System.out.println("The previous release accepts " + keys + " keys in 512 MiB.");
       host.run("systemctl enable --now conclave-archive");
       host.await("conclavectl archive status /var/lib/conclave-archive --max-age 1m");
       String build = host.run("conclave --version");
