@@ -16,11 +16,27 @@ rounded() (
   printf '%.0f' "$1" 2>/dev/null
 )
 
+# in_bytes SIZE: about the bytes of a size with a unit, such as 8GB or 1.5GiB. It fails if the unit or number is malformed.
+in_bytes() {
+  conclave_number=${1%%[!0-9.]*}
+  case ${1#"$conclave_number"} in
+    [mM] | [mM][bB]) conclave_unit=1000000 ;;
+    [gG] | [gG][bB]) conclave_unit=1000000000 ;;
+    [tT] | [tT][bB]) conclave_unit=1000000000000 ;;
+    [mM][iI] | [mM][iI][bB]) conclave_unit=$((1 << 20)) ;;
+    [gG][iI] | [gG][iI][bB]) conclave_unit=$((1 << 30)) ;;
+    [tT][iI] | [tT][iI][bB]) conclave_unit=$((1 << 40)) ;;
+    *) return 1 ;;
+  esac
+  conclave_number=$(rounded "${conclave_number}e2") && echo $((conclave_number * (conclave_unit / 100)))
+}
+
 # heap_for_quota QUOTA: the heap in MiB whose budget for keys, 30 %, holds a full quota of small values. It prints
 # nothing unless that is more than the 7 GiB for the default quota: a lower quota must not lock out existing data.
 # Above 29 GiB the JVM would need longer pointers. The member, not this function, refuses a malformed quota.
 heap_for_quota() {
   case $1 in
+    [0-9]*[mMgGtT]*) conclave_bytes=$(in_bytes "$(printf %s "$1" | tr -d ' ')") || return 0 ;;
     '' | *[!-+.0-9a-fA-FxX]*) return 0 ;;
     -*[1-9]*) conclave_bytes=999999999999 ;; # no quota
     *) conclave_bytes=$(rounded "$1") || return 0 ;;
@@ -98,6 +114,8 @@ fixed_need_options() {
       *HeapFreeRatio=*) ;; # The JVM would refuse a minimum above our maximum.
       *) echo -XX:MinHeapFreeRatio=0 -XX:MaxHeapFreeRatio=10 ;;
     esac
+    # The program's files are read page by page, so that only the pages in use take memory (MappedFiles).
+    echo -Dconclave.memory.read-ahead=false
     # Each marking would otherwise read all classes, which could then never leave the page cache.
     echo -XX:-ClassUnloadingWithConcurrentMark
   fi
@@ -110,9 +128,10 @@ fitting_heap() {
 }
 
 # heap_for_keys MEMORY HEAP: the MiB of which the keys get their share if the heap is less than HEAP, the full percentage
-# (KeySpaceSettings). From 512 MiB on, the keys have as much as with that heap.
+# (PlannedHeap). The other budgets follow it where it is less than the heap. From 512 MiB on, the keys have as much as
+# with HEAP.
 heap_for_keys() {
-  least $(($1 < 224 ? 32 : 80 + ($1 - 256) * 352 / 256)) $((($2 + 1) * 3 / 2))
+  least $(($1 < 240 ? 32 : 56 + ($1 - 256) * 376 / 256)) $((($2 + 1) * 3 / 2))
 }
 
 least() {

@@ -3,6 +3,7 @@ package io.conclave.keyspace;
 import com.typesafe.config.Config;
 import io.conclave.keyspace.command.HistoryLimits;
 import io.conclave.settings.InvalidSettings;
+import io.conclave.settings.PlannedHeap;
 import io.conclave.settings.SettingsReader;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
@@ -22,8 +23,6 @@ public record KeySpaceSettings(HistoryLimits history, CompactionPolicy compactio
   /** The default heap of the releases without value files. */
   private static final long EARLIER_HEAP_BYTES = 512 << 20;
 
-  private static final String PLANNED_OPTION = "-Dconclave.memory.heap-for-keys-mib=";
-
   /**
    * @param root the whole configuration
    * @throws InvalidSettings naming every bad key
@@ -36,7 +35,7 @@ public record KeySpaceSettings(HistoryLimits history, CompactionPolicy compactio
             reader.bytes("history-bytes-max", 0, 1L << 40));
     long heap = Runtime.getRuntime().maxMemory();
     List<String> jvmOptions = ManagementFactory.getRuntimeMXBean().getInputArguments();
-    OptionalLong planned = plannedHeapBytes(heap, jvmOptions);
+    OptionalLong planned = PlannedHeap.bytes(heap, jvmOptions);
     long earlierHeap = planned.orElse(earlierHeapBytes(heap, jvmOptions));
     // What an earlier release accepted stays writable, if the memory has room for it.
     long heapForKeys = planned.orElse(Math.max(heap, earlierHeap));
@@ -58,26 +57,7 @@ public record KeySpaceSettings(HistoryLimits history, CompactionPolicy compactio
    * times {@code heap}.
    */
   static long earlierHeapBytes(long heap, List<String> jvmOptions) {
-    return isDerived(jvmOptions) ? Math.min(heap + heap / 2, EARLIER_HEAP_BYTES) : heap;
-  }
-
-  /**
-   * Returns the size of which the keys get their share if the launcher ({@code deploy/heap.sh}) has
-   * fitted the heap into little memory. It is empty with enough memory, and with {@code -Xmx}.
-   */
-  static OptionalLong plannedHeapBytes(long heap, List<String> jvmOptions) {
-    return jvmOptions.stream()
-        .filter(option -> option.startsWith(PLANNED_OPTION) && isDerived(jvmOptions))
-        .mapToLong(option -> Long.parseLong(option.substring(PLANNED_OPTION.length())) << 20)
-        .filter(planned -> planned <= 2 * heap) // otherwise another option has lowered the heap
-        .findFirst();
-  }
-
-  private static boolean isDerived(List<String> jvmOptions) {
-    return jvmOptions.stream().anyMatch(option -> option.startsWith("-XX:ErgoHeapSizeLimit="))
-        && jvmOptions.stream()
-            .noneMatch(
-                option -> option.startsWith("-Xmx") || option.startsWith("-XX:MaxHeapSize="));
+    return PlannedHeap.isDerived(jvmOptions) ? Math.min(heap + heap / 2, EARLIER_HEAP_BYTES) : heap;
   }
 
   private static Retention retention(SettingsReader reader) {

@@ -48,11 +48,12 @@ public final class SettingsReader {
   }
 
   /**
-   * Reads a size, or a share of this JVM's maximum heap such as {@code 15%}. A share is clamped to
-   * the range. Don't use it for a setting that must be equal on all members.
+   * Reads a size, or a share of this JVM's {@linkplain PlannedHeap#ofBudgets heap} such as {@code
+   * 15%}. A share is clamped to the range. Don't use it for a setting that must be equal on all
+   * members.
    */
   public long bytesOrShare(String key, long min, long max) {
-    return bytesOrShare(key, min, max, Runtime.getRuntime().maxMemory());
+    return bytesOrShare(key, min, max, PlannedHeap.ofBudgets());
   }
 
   /** Like {@link #bytesOrShare(String, long, long)}, for a share of the given heap. */

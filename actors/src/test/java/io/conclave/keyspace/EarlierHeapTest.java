@@ -2,6 +2,7 @@ package io.conclave.keyspace;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.conclave.settings.PlannedHeap;
 import java.util.List;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
@@ -27,13 +28,9 @@ final class EarlierHeapTest {
   void theLaunchersPlanForTheKeysAppliesOnlyToItsOwnHeap() {
     String limit = "-XX:ErgoHeapSizeLimit=112m";
     String plan = "-Dconclave.memory.heap-for-keys-mib=80";
+    assertEquals(OptionalLong.of(80 << 20), PlannedHeap.bytes(112 << 20, List.of(limit, plan)));
+    assertEquals(OptionalLong.empty(), PlannedHeap.bytes(112 << 20, List.of(limit)));
     assertEquals(
-        OptionalLong.of(80 << 20),
-        KeySpaceSettings.plannedHeapBytes(112 << 20, List.of(limit, plan)));
-    assertEquals(
-        OptionalLong.empty(), KeySpaceSettings.plannedHeapBytes(112 << 20, List.of(limit)));
-    assertEquals(
-        OptionalLong.empty(),
-        KeySpaceSettings.plannedHeapBytes(112 << 20, List.of(limit, plan, "-Xmx200m")));
+        OptionalLong.empty(), PlannedHeap.bytes(112 << 20, List.of(limit, plan, "-Xmx200m")));
   }
 }

@@ -46,6 +46,10 @@ public final class CLibrary {
     call(Integer.class, "close_range", first, last, flags);
   }
 
+  public static int madvise(long address, long length, int advice) {
+    return call(Integer.class, "madvise", address, length, advice);
+  }
+
   public static void restoreDefaultAction(int signal) {
     call(Long.class, "signal", signal, DEFAULT_ACTION);
   }

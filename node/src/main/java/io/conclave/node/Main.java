@@ -166,6 +166,7 @@ public final class Main {
       HeapResizer heap = HeapResizer.start();
       RunningMember member = new ServerHost(values, settings, log).start();
       heap.growUntil(member::hasBecomeReady);
+      MappedFiles.limitReadAhead(log);
       return member::closeWithinGrace;
     } catch (ClusterIsFull full) {
       if (values.text(Flag.DISCOVERY_FALLBACK).equals("exit")) {
