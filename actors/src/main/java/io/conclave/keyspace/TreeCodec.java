@@ -125,6 +125,15 @@ public final class TreeCodec {
   /** Occurs only from {@link CommandVersion#PREFIX_QUOTA} on, after {@link #STORAGE}. */
   private static final int QUOTA = 32;
 
+  /**
+   * Takes the place of {@link #QUOTA} once the margin of {@link CommandVersion#QUOTA_MARGIN} is in
+   * use.
+   */
+  private static final int QUOTA_WITH_MARGIN = 33;
+
+  /** Follows a {@link #LEASE}, and occurs only from {@link CommandVersion#RENEWED_LEASE} on. */
+  private static final int LEASE_KEPT_ALIVE = 34;
+
   private static final int LENGTH_BYTES = 4;
 
   private TreeCodec() {}
@@ -205,7 +214,8 @@ public final class TreeCodec {
     }
     if (isWhole) {
       tree.quotas().list().forEach(blocks::quota);
-      tree.allLeases().forEach(blocks::lease);
+      boolean marksRenewals = tree.supports(CommandVersion.RENEWED_LEASE);
+      tree.allLeases().forEach(lease -> blocks.lease(lease, marksRenewals));
     }
     nodes.forEachRemaining(blocks::node);
     long newest = tree.history().newestIndex();
@@ -247,15 +257,23 @@ public final class TreeCodec {
     }
 
     private void quota(PrefixQuota quota) {
-      StoredParts.write(records.writeByte(QUOTA), quota);
+      if (quota.marginFrom() == 0) {
+        StoredParts.write(records.writeByte(QUOTA), quota);
+      } else {
+        StoredParts.write(records.writeByte(QUOTA_WITH_MARGIN), quota);
+        records.writeVarint(quota.marginFrom());
+      }
       closeIfFull();
     }
 
-    private void lease(Lease lease) {
+    private void lease(Lease lease, boolean marksRenewals) {
       StoredParts.write(records.writeByte(LEASE), lease);
       if (lease.pausedBefore() != 0 || lease.checkAt() != lease.renewedAt() + lease.millis()) {
         records.writeByte(LEASE_SCHEDULE).writeLong(lease.id());
         records.writeVarint(lease.pausedBefore()).writeVarint(lease.checkAt());
+      }
+      if (marksRenewals && lease.wasKeptAlive()) {
+        records.writeByte(LEASE_KEPT_ALIVE).writeLong(lease.id());
       }
       closeIfFull();
     }
@@ -496,6 +514,9 @@ public final class TreeCodec {
           case LEASE_CLOCK -> restore.leaseClock(StoredParts.readLeaseClock(in));
           case STORAGE -> restore.storage(StoredParts.readStorage(in));
           case QUOTA -> restore.quota(StoredParts.readQuota(in));
+          case QUOTA_WITH_MARGIN ->
+              restore.quota(StoredParts.readQuota(in).withMarginFrom(in.readNatural()));
+          case LEASE_KEPT_ALIVE -> restore.leaseKeptAlive(in.readLong());
           case KEY_LEASE -> keyLease = in.readLong();
           case AUTH -> restore.auth(AuthCodec.readState(in));
           default -> throw new MalformedData("unknown kind of record " + kind);

@@ -3,6 +3,7 @@ package io.conclave.keyspace;
 import io.conclave.base.HeapTooSmall;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.CommandVersion;
+import io.conclave.keyspace.key.GrowthMargin;
 import io.conclave.keyspace.state.KeySpace;
 import java.util.Optional;
 
@@ -61,6 +62,10 @@ public record TreeLimit(long quotaSetting, long heapBytesMax, long earlierHeapBy
 
     public double share() {
       return (double) bytes / bytesMax;
+    }
+
+    private boolean fitsMargin(long pendingBytes, long growth) {
+      return GrowthMargin.admits(bytesMax, growth, bytes + pendingBytes + growth);
     }
 
     private boolean isAmple(long pendingBytes) {
@@ -141,7 +146,8 @@ public record TreeLimit(long quotaSetting, long heapBytesMax, long earlierHeapBy
   /**
    * Checks whether {@code command} may be proposed. Deletes and writes that do not grow the store
    * pass. The only exception is a small value that replaces a large one, and so moves into the
-   * heap: it is refused once the heap limit is exceeded by a quarter.
+   * heap: it is refused once the heap limit is exceeded by a quarter. Existing keys may also grow
+   * into the {@link GrowthMargin}.
    *
    * @param tree the newest applied tree
    * @param pendingBytes the size of the commands that are proposed but not yet applied to {@code
@@ -157,12 +163,16 @@ public record TreeLimit(long quotaSetting, long heapBytesMax, long earlierHeapBy
       return Optional.empty();
     }
     long growth = tree.growth(command);
-    if (growth > 0 && !quota.fits(pendingBytes + growth)) {
+    if (growth > 0
+        && !quota.fits(pendingBytes + growth)
+        && !(quota.fitsMargin(pendingBytes, growth) && tree.createsNoKey(command))) {
       return Optional.of(new Excess(quota, growth));
     }
     long heapGrowth = countsAllValues(tree) ? growth : tree.heapGrowth(command);
     long allowed = growth > 0 ? heap.bytesMax : overdrawn(heap.bytesMax);
-    return heapGrowth == 0 || heap.bytes + pendingHeap + heapGrowth <= allowed
+    return heapGrowth == 0
+            || heap.bytes + pendingHeap + heapGrowth <= allowed
+            || (heap.fitsMargin(pendingHeap, heapGrowth) && tree.createsNoKey(command))
         ? Optional.empty()
         : Optional.of(new Excess(heap, heapGrowth));
   }

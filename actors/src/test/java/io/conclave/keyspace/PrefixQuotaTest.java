@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests which writes the quotas of prefixes refuse. */
 final class PrefixQuotaTest {
-  private final StoreRig store = new StoreRig(CommandVersion.PREFIX_QUOTA.number);
+  private StoreRig store = new StoreRig(CommandVersion.PREFIX_QUOTA.number);
 
   private Outcome limit(String prefix, long bytes) {
     return store.apply(new Command.SetQuota(Bytes.utf8(prefix), bytes));
@@ -94,6 +94,49 @@ final class PrefixQuotaTest {
           store.apply(
               new Command.Update(KeyPath.of(key), Bytes.EMPTY, false, new Ttl.Seconds(9), true)));
       refuses("/a/", put(key, i % 8 + 1));
+    }
+  }
+
+  @Test
+  void existingKeysGrowIntoABoundedMarginAlsoFarAboveTheQuota() {
+    store = new StoreRig(CommandVersion.QUOTA_MARGIN.number);
+    accepts(put("/a/1", 50_000), put("/a/2", 50_000), put("/a/3", 50_000));
+    limit("/a/", 1);
+    refuses("/a/", put("/a/new", 0));
+    refuses("/a/", put("/a/1", 53_000));
+    accepts(put("/a/1", 52_000));
+    accepts(put("/a/1", 54_000));
+    store.restart();
+    refuses("/a/", put("/a/1", 54_200));
+    // Small marks still fit, until the other half of the margin is used up too.
+    for (int i = 1; i <= 41; i++) {
+      accepts(put("/a/2", 50_000 + 100 * i));
+    }
+    refuses("/a/", put("/a/2", 54_200));
+    accepts(delete("/a/3"));
+    accepts(put("/a/1", 56_000));
+    accepts(put("/a/1", 58_000));
+    refuses("/a/", put("/a/1", 60_000));
+  }
+
+  @Test
+  void theMarginAndRenewalsAreStoredOnlyFromTheirVersionOn() {
+    for (CommandVersion version :
+        List.of(CommandVersion.PREFIX_QUOTA, CommandVersion.QUOTA_MARGIN)) {
+      store = new StoreRig(version.number);
+      store.apply(new Command.Grant(7, 60));
+      store.apply(new Command.KeepAlive(List.of(7L)));
+      accepts(put("/a/1", 10));
+      limit("/a/", 100);
+      txn(put("/a/1", 100));
+      var snapshot = new StringBuilder();
+      TreeCodec.write(
+          store.tree, part -> snapshot.append(HexFormat.of().formatHex(part.unsafeArray())));
+      store.restart();
+      boolean isNew = version == CommandVersion.QUOTA_MARGIN;
+      assertEquals(isNew, snapshot.toString().contains("21032f612f64000064"));
+      assertEquals(isNew, snapshot.toString().contains("220000000000000007"));
+      assertEquals(isNew, store.tree.lease(7).orElseThrow().wasKeptAlive());
     }
   }
 

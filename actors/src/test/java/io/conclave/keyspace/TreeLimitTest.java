@@ -6,10 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.CommandVersion;
+import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.key.KeyPath;
+import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.key.Ttl;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.raft.core.Stamp;
+import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -91,6 +94,52 @@ final class TreeLimitTest {
     KeySpace overfull =
         full.apply(renewal, Stamp.ZERO).after().apply(set("/more", 8 << 20), Stamp.ZERO).after();
     assertEquals(Optional.empty(), LIMIT.refusal(overfull, renewal, 0));
+  }
+
+  private static KeyOperation put(String key, int bytes) {
+    return new KeyOperation.Put(Bytes.utf8(key), Bytes.adopt(new byte[bytes]), false, false, false);
+  }
+
+  @Test
+  void aFullStoreLetsExistingKeysGrowALittle() {
+    var limit = new TreeLimit(full.treeBytes(), Long.MAX_VALUE);
+    var mark = new Command.Operate(put("/large", (9 << 20) + 1_100));
+    assertEquals(Optional.empty(), limit.refusal(full, mark, 0));
+    assertTrue(limit.refusal(full, mark, 1 << 20).isPresent());
+    assertTrue(
+        limit.refusal(full, new Command.Operate(put("/large", (9 << 20) + 9_000)), 0).isPresent());
+    assertTrue(limit.refusal(full, new Command.Operate(put("/new", 1)), 0).isPresent());
+  }
+
+  /** Without the comparison, many transactions could count on the same delete. */
+  @Test
+  void aTransactionMakesRoomOnlyWithTheDeletesThatItGuards() {
+    var limit = new TreeLimit(full.treeBytes(), Long.MAX_VALUE);
+    KeyRange large = KeyRange.of(LARGE.bytes());
+    List<KeyOperation> move =
+        List.of(new KeyOperation.DeleteRange(large, false), put("/moved", 8 << 20));
+    var guard =
+        new KeyOperation.Compare(
+            large,
+            KeyOperation.Target.MOD,
+            KeyOperation.Relation.EQUAL,
+            full.revision(),
+            Bytes.EMPTY);
+    assertEquals(
+        Optional.empty(),
+        limit.refusal(
+            full, new Command.Operate(new KeyOperation.Txn(List.of(guard), move, List.of())), 0));
+    assertTrue(
+        limit
+            .refusal(full, new Command.Operate(new KeyOperation.Txn(List.of(), move, List.of())), 0)
+            .isPresent());
+    KeyOperation nested = new KeyOperation.Txn(List.of(guard), move, List.of());
+    for (int depth = 0; depth < 60; depth++) {
+      nested =
+          new KeyOperation.Txn(List.of(guard), List.of(put("/" + depth, 1), nested), List.of());
+    }
+    assertTrue(
+        limit.refusal(full, new Command.Operate(nested), 0).orElseThrow().growth() > 8 << 20);
   }
 
   /** The condition may hold by the time the command is applied. */

@@ -47,7 +47,11 @@ public enum CommandVersion {
   /** {@link Command.SetQuota}. */
   PREFIX_QUOTA(11),
   /** {@link Command.RevokeUnused}. */
-  REVOKE_UNUSED(11);
+  REVOKE_UNUSED(11),
+  /** Existing keys may grow a little in a full prefix. */
+  QUOTA_MARGIN(12),
+  /** Snapshots record which leases a client has renewed. */
+  RENEWED_LEASE(12);
 
   /** The first command version that has this command or rule. */
   public final int number;

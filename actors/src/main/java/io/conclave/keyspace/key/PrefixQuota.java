@@ -10,12 +10,19 @@ import java.util.regex.Pattern;
  *
  * @param refusals the number of writes that were refused since the limit was set
  * @param refusedAt the cluster time of the last of these writes, in milliseconds
+ * @param marginFrom the size at which the {@link GrowthMargin} began when a write last used it, or
+ *     0
  */
-public record PrefixQuota(Bytes prefix, long limitBytes, long refusals, long refusedAt) {
+public record PrefixQuota(
+    Bytes prefix, long limitBytes, long refusals, long refusedAt, long marginFrom) {
   public static final int PREFIX_BYTES_MAX = 1024;
 
   /** Matches text without control characters, backslashes and the mark of invalid UTF-8. */
   private static final Pattern PRINTABLE = Pattern.compile("[^\\p{C}\\p{Zl}\\p{Zp}\\\\\\x{FFFD}]*");
+
+  public PrefixQuota(Bytes prefix, long limitBytes, long refusals, long refusedAt) {
+    this(prefix, limitBytes, refusals, refusedAt, 0);
+  }
 
   /** Returns why a prefix cannot have a quota, or empty if it can. */
   public static Optional<String> problemOf(Bytes prefix) {
@@ -52,6 +59,18 @@ public record PrefixQuota(Bytes prefix, long limitBytes, long refusals, long ref
 
   /** Counts one more refused write. */
   public PrefixQuota withRefusalAt(long clusterTime) {
-    return new PrefixQuota(prefix, limitBytes, refusals + 1, clusterTime);
+    return new PrefixQuota(prefix, limitBytes, refusals + 1, clusterTime, marginFrom);
+  }
+
+  /**
+   * Returns the size at which the margin begins. That is the limit, or the size of a prefix that
+   * was already larger when it got its quota. It follows deletes, and never rises.
+   */
+  public long marginStart(long usedBytes) {
+    return Math.max(limitBytes, marginFrom == 0 ? usedBytes : Math.min(marginFrom, usedBytes));
+  }
+
+  public PrefixQuota withMarginFrom(long bytes) {
+    return new PrefixQuota(prefix, limitBytes, refusals, refusedAt, bytes);
   }
 }

@@ -27,6 +27,7 @@ public final class Lease {
   private final long checkAt;
   private final OrderedMap<byte[]> keys;
   private final long keyBytes;
+  private final boolean wasKeptAlive;
 
   private Lease(
       long id,
@@ -35,7 +36,9 @@ public final class Lease {
       long pausedBefore,
       long checkAt,
       OrderedMap<byte[]> keys,
-      long keyBytes) {
+      long keyBytes,
+      boolean wasKeptAlive) {
+    this.wasKeptAlive = wasKeptAlive;
     this.id = id;
     this.seconds = seconds;
     this.renewedAt = renewedAt;
@@ -61,7 +64,8 @@ public final class Lease {
         0,
         deadline,
         OrderedMap.empty(OrderedMap.ITSELF),
-        0);
+        0,
+        false);
   }
 
   /** Returns the id, which is never 0, because 0 means "no lease". */
@@ -150,11 +154,23 @@ public final class Lease {
 
   public Lease renewed(long clusterTime, LeaseClock clock) {
     long deadline = clusterTime + millis();
-    return new Lease(id, seconds, clusterTime, clock.pausedMillis(), deadline, keys, keyBytes);
+    return new Lease(
+        id, seconds, clusterTime, clock.pausedMillis(), deadline, keys, keyBytes, wasKeptAlive);
+  }
+
+  /** Whether a client has ever renewed the lease. No command depends on this. */
+  public boolean wasKeptAlive() {
+    return wasKeptAlive;
+  }
+
+  public Lease keptAlive() {
+    return wasKeptAlive
+        ? this
+        : new Lease(id, seconds, renewedAt, pausedBefore, checkAt, keys, keyBytes, true);
   }
 
   public Lease scheduled(long paused, long nextCheck) {
-    return new Lease(id, seconds, renewedAt, paused, nextCheck, keys, keyBytes);
+    return new Lease(id, seconds, renewedAt, paused, nextCheck, keys, keyBytes, wasKeptAlive);
   }
 
   /** Returns this lease with {@code key}, which must not be attached yet. */
@@ -162,7 +178,14 @@ public final class Lease {
     byte[] name = key.unsafeArray();
     long bytes = keyBytes + HeapBytes.ofLeasedKey(name.length);
     return new Lease(
-        id, seconds, renewedAt, pausedBefore, checkAt, keys.with(name, name, owner), bytes);
+        id,
+        seconds,
+        renewedAt,
+        pausedBefore,
+        checkAt,
+        keys.with(name, name, owner),
+        bytes,
+        wasKeptAlive);
   }
 
   /** Returns this lease without {@code key}, which must be attached. */
@@ -170,6 +193,13 @@ public final class Lease {
     byte[] name = key.unsafeArray();
     long bytes = keyBytes - HeapBytes.ofLeasedKey(name.length);
     return new Lease(
-        id, seconds, renewedAt, pausedBefore, checkAt, keys.without(name, owner), bytes);
+        id,
+        seconds,
+        renewedAt,
+        pausedBefore,
+        checkAt,
+        keys.without(name, owner),
+        bytes,
+        wasKeptAlive);
   }
 }

@@ -15,8 +15,12 @@ import io.conclave.keyspace.tree.Directory;
 import io.conclave.keyspace.tree.FileNode;
 import io.conclave.keyspace.tree.Node;
 import io.conclave.keyspace.tree.TreeEdit;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
 
 /**
  * Estimates how many bytes a command would add to the tree, for the limits on its size. The result
@@ -37,19 +41,20 @@ final class Growth {
    * @param size measures the root of a tree
    */
   Growth(KeySpace before, ToLongFunction<Directory> size) {
-    this(before, size, true);
+    this(before, before.root(), size, true);
   }
 
-  private Growth(KeySpace before, ToLongFunction<Directory> size, boolean countsLeases) {
+  private Growth(
+      KeySpace before, Directory root, ToLongFunction<Directory> size, boolean countsLeases) {
     this.countsLeases = countsLeases;
     this.size = size;
     this.before = before;
-    this.root = before.root();
+    this.root = root;
   }
 
   /** Estimates only the growth that counts against a quota. */
   static Growth ofPrefix(KeySpace before, PrefixQuota quota) {
-    return new Growth(before, root -> QuotaCheck.usedBytes(root, quota), false);
+    return new Growth(before, before.root(), root -> QuotaCheck.usedBytes(root, quota), false);
   }
 
   /** Returns the growth in bytes, never negative. It is 0 for commands that can't grow any tree. */
@@ -66,6 +71,7 @@ final class Growth {
       case Command.CompareAndSwap swap ->
           ofNode(swap.key(), swap.value(), swap.dir(), swap.ttl(), swap.refresh());
       case Command.WithCaller withCaller -> of(withCaller.command());
+      case Command.Operate(KeyOperation.Txn txn) -> Math.max(ofSuccess(txn), of(txn.failure()));
       case Command.Operate(KeyOperation operation) -> of(operation);
       case Command.Grant grant -> countsLeases ? HeapBytes.LEASE_BYTES : 0;
       case Command.Revoke revoke -> 0;
@@ -100,14 +106,83 @@ final class Growth {
     return operations.stream().mapToLong(this::of).sum();
   }
 
+  /**
+   * Subtracts what an outermost transaction frees in keys whose mod revisions it compares. Of
+   * several such transactions only one succeeds, so they cannot all count on the same room. Nested
+   * ones could, because they all compare the state before their parent.
+   */
+  private long ofSuccess(KeyOperation.Txn txn) {
+    long gross = of(txn.success());
+    if (gross == 0 || txn.success().size() < 2) {
+      return gross;
+    }
+    Set<Bytes> guarded = guardedKeys(txn);
+    TreeEdit freed = new TreeEdit(root);
+    List<KeyOperation> others = new ArrayList<>();
+    for (KeyOperation operation : txn.success()) {
+      if (operation instanceof KeyOperation.DeleteRange delete
+          && delete.keys().isOneKey()
+          && guarded.remove(delete.keys().key())) {
+        freed.removeKey(delete.keys().key());
+      } else if (operation instanceof KeyOperation.Put put
+          && ofPut(put) == 0
+          && guarded.remove(put.key())) {
+        write(put, freed);
+      } else {
+        others.add(operation);
+      }
+    }
+    long room = size.applyAsLong(root) - size.applyAsLong(freed.root());
+    return Math.max(0, new Growth(before, freed.root(), size, countsLeases).of(others) - room);
+  }
+
+  /** Returns the existing keys that must be unchanged for the transaction to succeed. */
+  private Set<Bytes> guardedKeys(KeyOperation.Txn txn) {
+    Set<Bytes> keys = new HashSet<>();
+    for (KeyOperation.Compare compare : txn.compares()) {
+      FileNode file = compare.keys().isOneKey() ? root.keyOrNull(compare.keys().key()) : null;
+      if (file != null
+          && compare.target() == KeyOperation.Target.MOD
+          && compare.relation() == KeyOperation.Relation.EQUAL
+          && compare.number() == file.revisions().modified()) {
+        keys.add(compare.keys().key());
+      }
+    }
+    return keys;
+  }
+
+  /** Whether the command is one of v3 whose puts all replace keys of this tree. */
+  static boolean createsNoKey(Command command, Directory root) {
+    return switch (command) {
+      case Command.WithCaller withCaller -> createsNoKey(withCaller.command(), root);
+      case Command.Operate(KeyOperation operation) -> createsNoKey(operation, root);
+      default -> false;
+    };
+  }
+
+  private static boolean createsNoKey(KeyOperation operation, Directory root) {
+    return switch (operation) {
+      case KeyOperation.Put put -> root.keyOrNull(put.key()) != null;
+      case KeyOperation.Txn txn ->
+          Stream.concat(txn.success().stream(), txn.failure().stream())
+              .allMatch(each -> createsNoKey(each, root));
+      case KeyOperation.Range range -> true;
+      case KeyOperation.DeleteRange delete -> true;
+    };
+  }
+
   private long ofPut(KeyOperation.Put put) {
+    TreeEdit tree = new TreeEdit(root);
+    write(put, tree);
+    return added(tree)
+        + (put.lease() == 0 || !countsLeases ? 0 : HeapBytes.ofLeasedKey(put.key().length()));
+  }
+
+  private void write(KeyOperation.Put put, TreeEdit tree) {
     Bytes key = put.key();
     FileNode replaced = root.keyOrNull(key);
     Value value = put.keepsValue() && replaced != null ? replaced.content() : put.value();
-    TreeEdit tree = new TreeEdit(root);
     tree.putKey(key, file(FlatKey.name(key), value, Deadline.NEVER, put.lease(), replaced), 0);
-    return added(tree)
-        + (put.lease() == 0 || !countsLeases ? 0 : HeapBytes.ofLeasedKey(key.length()));
   }
 
   private long ofNode(KeyPath key, Bytes value, boolean dir, Ttl ttl, boolean refresh) {

@@ -98,6 +98,9 @@ public final class HeapCount implements StoredKeySpace, ValueKeeper {
   public void leaseSchedule(long id, long pausedBefore, long checkAt) {}
 
   @Override
+  public void leaseKeptAlive(long id) {}
+
+  @Override
   public void storage(StorageState stored) {}
 
   @Override

@@ -387,6 +387,11 @@ public final class KeySpace implements ClientView {
     return new Growth(this, Directory::dataBytes).of(command);
   }
 
+  /** Whether {@code command} is one of v3 that only replaces or deletes keys. */
+  public boolean createsNoKey(Command command) {
+    return Growth.createsNoKey(command, root);
+  }
+
   /** Like {@link #growth}, for {@link #treeHeapBytes}. */
   public long heapGrowth(Command command) {
     return new Growth(this, keys -> keys.dataBytes() - keys.largeValueBytes()).of(command);

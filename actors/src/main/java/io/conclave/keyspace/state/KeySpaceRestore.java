@@ -77,6 +77,13 @@ public final class KeySpaceRestore implements StoredKeySpace {
   }
 
   @Override
+  public void leaseKeptAlive(long id) {
+    Lease lease = leases.findOrNull(id);
+    require(lease != null, "a renewal refers to an unknown lease");
+    leases = leases.with(lease.keptAlive(), this);
+  }
+
+  @Override
   public void storage(StorageState stored) {
     storage = stored;
   }

@@ -305,10 +305,14 @@ final class KeyWrites {
     if (quotas.isEmpty()) {
       return Optional.empty();
     }
-    var check = new QuotaCheck(quotas, tree.root(), index + 1);
+    var check =
+        new QuotaCheck(
+            quotas, tree.root(), index + 1, version >= CommandVersion.QUOTA_MARGIN.number);
     write.accept(check);
     Optional<PrefixQuota> exceeded = check.exceeded();
-    exceeded.ifPresent(quota -> quotas = quotas.with(quota.withRefusalAt(now.clusterTime())));
+    exceeded.ifPresentOrElse(
+        quota -> quotas = quotas.with(quota.withRefusalAt(now.clusterTime())),
+        () -> check.usedMargins().forEach(quota -> quotas = quotas.with(quota)));
     return exceeded;
   }
 
@@ -440,7 +444,8 @@ final class KeyWrites {
     for (long id : ids) {
       Lease lease = leases.findOrNull(id);
       if (lease != null) {
-        leases = leases.with(lease.renewed(now.clusterTime(), leases.clock()), leasesOwner);
+        leases =
+            leases.with(lease.renewed(now.clusterTime(), leases.clock()).keptAlive(), leasesOwner);
       }
       seconds.add(lease == null ? 0 : lease.seconds());
     }

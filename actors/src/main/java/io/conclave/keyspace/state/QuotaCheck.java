@@ -5,6 +5,7 @@ import io.conclave.base.Value;
 import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.key.Deadline;
 import io.conclave.keyspace.key.FlatKey;
+import io.conclave.keyspace.key.GrowthMargin;
 import io.conclave.keyspace.key.HeapBytes;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.key.KeyRange;
@@ -33,13 +34,15 @@ import java.util.Set;
  *
  * <p>A write is refused if it leaves a prefix above its limit and grows it. Growth ignores the
  * <em>metadata</em> of keys, because revisions get longer by themselves, and a value of the same
- * length must always fit. Log entries are applied again at each start, so these rules and the sizes
- * in {@link HeapBytes} may change only with a new command version.
+ * length must always fit. A write that creates nothing in the prefix may also use the {@link
+ * GrowthMargin}. Log entries are applied again at each start, so these rules and the sizes in
+ * {@link HeapBytes} may change only with a new command version.
  */
 final class QuotaCheck {
   private final PrefixQuotas quotas;
   private final Directory before;
   private final long revision;
+  private final boolean hasMargin;
   private final TreeEdit tree;
   private final Set<Bytes> written = new HashSet<>();
   private final List<KeyRange> deleted = new ArrayList<>();
@@ -47,7 +50,13 @@ final class QuotaCheck {
   /** Holds the quotas that the write touches, each with the bytes of metadata that it gains. */
   private final Map<PrefixQuota, Long> addedMetadata = new LinkedHashMap<>();
 
-  QuotaCheck(PrefixQuotas quotas, Directory before, long revision) {
+  /** The quotas in whose prefixes the write creates a key or a directory. */
+  private final Set<PrefixQuota> extended = new HashSet<>();
+
+  private final List<PrefixQuota> inMargin = new ArrayList<>();
+
+  QuotaCheck(PrefixQuotas quotas, Directory before, long revision, boolean hasMargin) {
+    this.hasMargin = hasMargin;
     this.quotas = quotas;
     this.before = before;
     this.revision = revision;
@@ -95,6 +104,9 @@ final class QuotaCheck {
                 lease);
     tree.putKey(key, file, revision);
     written.add(key);
+    if (old == null) {
+      extended.addAll(covering);
+    }
     long added = metadataBytes(key, file) - (old == null ? 0 : metadataBytes(key, old));
     covering.forEach(quota -> addedMetadata.merge(quota, added, Long::sum));
   }
@@ -103,11 +115,31 @@ final class QuotaCheck {
   void addDirectory(KeyPath path, long deadline) {
     tree.put(path, Directory.empty(path.name().unsafeArray(), revision, deadline), revision);
     quotas.covering(path.bytes()).forEach(quota -> addedMetadata.putIfAbsent(quota, 0L));
+    extended.addAll(quotas.covering(path.bytes()));
   }
 
   /** Returns the first quota that the write does not fit. */
   Optional<PrefixQuota> exceeded() {
-    return addedMetadata.keySet().stream().filter(quota -> !fits(quota)).findFirst();
+    return addedMetadata.keySet().stream()
+        .filter(quota -> !fits(quota) && !takeMargin(quota))
+        .findFirst();
+  }
+
+  /** Returns the new states of the quotas whose margins the write uses, if none is exceeded. */
+  List<PrefixQuota> usedMargins() {
+    return inMargin;
+  }
+
+  private boolean takeMargin(PrefixQuota quota) {
+    long used = usedBytes(before, quota);
+    long result = usedBytes(tree.root(), quota);
+    long start = quota.marginStart(used);
+    boolean fits =
+        hasMargin && !extended.contains(quota) && GrowthMargin.admits(start, result - used, result);
+    if (fits) {
+      inMargin.add(quota.withMarginFrom(start));
+    }
+    return fits;
   }
 
   /** Tries only as many of the deletes as are needed to make room for the puts. */

@@ -23,6 +23,9 @@ public interface StoredKeySpace extends StoredChanges {
   /** Follows the {@link #lease} of this id if that has been paused or extended. */
   void leaseSchedule(long id, long pausedBefore, long checkAt);
 
+  /** Follows the {@link #lease} of this id if a client has renewed that. */
+  void leaseKeptAlive(long id);
+
   /** Sets the storage state. It is not called for {@link StorageState#NONE}. */
   void storage(StorageState stored);
 

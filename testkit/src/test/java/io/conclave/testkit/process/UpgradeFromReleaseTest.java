@@ -107,8 +107,11 @@ final class UpgradeFromReleaseTest {
     requireAgreement("history/changes", "{'key':'AA==','range_end':'AA==','limit':10000}");
     requireKeysEndWithTheirLease();
 
-    // This build has no newer format, so the way back needs no hold.
+    // Without the hold, the cluster has switched to formats that the release refuses.
     restart(0, released, Map.of());
+    Polling.await(
+        () -> "the refusal" + members.getFirst().logTail(), () -> !members.getFirst().isAlive());
+    restart(0, current, Map.of());
     awaitReadiness();
     requireAgreement("kv/range", ALL_KEYS);
     requireAgreement("quota/list", "{}");
