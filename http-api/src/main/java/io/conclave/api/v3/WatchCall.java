@@ -189,7 +189,12 @@ final class WatchCall implements StreamedCall {
     }
     auth = now.auth();
     int before = watches.size();
-    watches.cancelIf(this::refusal);
+    // As in etcd, a new password ends no watch. Its proxy carries all clients on one user's stream.
+    Caller owner =
+        identified() instanceof Caller.Known user
+            ? new Caller.Known(user.name(), Bytes.EMPTY)
+            : caller;
+    watches.cancelIf(keys -> refusal(owner, keys));
     settle();
     return watches.size() < before;
   }
@@ -217,7 +222,7 @@ final class WatchCall implements StreamedCall {
 
   /** Creates or refuses a watch. Returns false if it was refused for lack of memory. */
   private boolean create(WatchSpec spec, long from) {
-    Optional<String> forbidden = refusal(spec.keys());
+    Optional<String> forbidden = refusal(identified(), spec.keys());
     if (forbidden.isPresent()) {
       watches.refuse(forbidden.get());
       return true;
@@ -231,14 +236,18 @@ final class WatchCall implements StreamedCall {
     return true;
   }
 
-  private Optional<String> refusal(KeyRange keys) {
-    KeySpace rights = loop.currentTree();
+  private Caller identified() {
     if (!(caller instanceof Caller.Known)) {
-      caller = callerBy.apply(rights); // this member may not have known the token before
+      caller =
+          callerBy.apply(loop.currentTree()); // this member may not have known the token before
     }
+    return caller;
+  }
+
+  private Optional<String> refusal(Caller of, KeyRange keys) {
     return shared
         .reads()
-        .refusal(caller, rights, Reads.Permission.toRead(keys))
+        .refusal(of, loop.currentTree(), Reads.Permission.toRead(keys))
         .map(Status::toGoString);
   }
 

@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.conclave.api.routes.TestServer;
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.auth.AuthChange;
-import io.conclave.auth.User;
 import io.conclave.base.Bytes;
 import io.conclave.json.JsonBytes;
 import io.conclave.keyspace.command.Command;
@@ -414,6 +413,8 @@ final class V3AuthorizationTest {
         var client = new GrpcClient(server.clientPort())) {
       protect(client);
       client.setHeader("token", logIn(client, "root"));
+      must(client, AuthService.USER_GRANT_ROLE, "{'user':'nobody','role':'root'}");
+      client.setHeader("token", logIn(client, "nobody"));
       must(client, LeaseService.LEASE_REVOKE, "{'ID':7}"); // The member now writes nothing itself.
       var watch = client.open(WatchService.WATCH);
       watch.send(parse(WatchService.WATCH, json("{'create_request':{'key':'</a>'}}")));
@@ -423,7 +424,7 @@ final class V3AuthorizationTest {
       server.loseLeader();
       nanos.set(Duration.ofDays(1).toNanos());
       var tree = server.gateways().published().tree();
-      var lockOut = new AuthChange.SetPassword(User.ROOT, Bytes.utf8("other"), false);
+      var lockOut = new AuthChange.DeleteUser(Bytes.utf8("nobody"));
       var command =
           new Command.WithCaller(new Caller.Owner(), false, false, new Command.ChangeAuth(lockOut));
       tree.set(tree.get().apply(command, Stamp.ZERO).after());
@@ -431,6 +432,27 @@ final class V3AuthorizationTest {
       assertFalse(watch.hasNext());
 
       nanos.set(0); // The rights count as confirmed again.
+      assertTrue(watch.next().canceled());
+    }
+  }
+
+  @Test
+  void aNewPasswordLeavesOpenWatchesAloneButAllowsNoFurtherOne() throws Exception {
+    try (var server = TestServer.start("conclave.http.v3 = on", System::nanoTime);
+        var client = new GrpcClient(server.clientPort())) {
+      protect(client);
+      client.setHeader("token", logIn(client, "root"));
+      must(client, AuthService.USER_GRANT_ROLE, "{'user':'nobody','role':'root'}");
+      var watch = client.open(WatchService.WATCH);
+      Message create = parse(WatchService.WATCH, json("{'create_request':{'key':'</a>'}}"));
+      watch.send(create);
+      assertFalse(watch.next().canceled());
+
+      client.setHeader("token", logIn(client, "nobody"));
+      must(client, AuthService.USER_CHANGE_PASSWORD, "{'name':'root','password':'other'}");
+      must(client, KvService.PUT, "{'key':'</a>'}");
+      assertEquals(1, watch.next().events().size());
+      watch.send(create);
       assertTrue(watch.next().canceled());
     }
   }
