@@ -4,6 +4,7 @@ import io.conclave.base.Bytes;
 import io.conclave.keyspace.command.KeyResult.KeyValue;
 import io.conclave.keyspace.key.Deadline;
 import io.conclave.keyspace.key.KeyRange;
+import io.conclave.keyspace.key.KeyRanges;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -21,8 +22,9 @@ public interface KeyBrowser {
    * @param file empty for a directory
    * @param keys the number of keys below a directory
    * @param deadline the cluster time at which its TTL or lease ends, or {@link Deadline#NEVER}
+   * @param holdsTtl whether it, or anything below it, has a v2 TTL
    */
-  record Entry(Bytes key, Optional<KeyValue> file, int keys, long deadline) {}
+  record Entry(Bytes key, Optional<KeyValue> file, int keys, long deadline, boolean holdsTtl) {}
 
   /**
    * @param next the name with which the next page begins, which is that of a visible entry
@@ -48,6 +50,15 @@ public interface KeyBrowser {
    * @param limit the number of entries after which no further name is listed
    */
   Page list(Bytes prefix, Bytes from, int limit, Predicate<Entry> visible);
+
+  /**
+   * Lists the keys whose names contain {@code part}, in any case of ASCII letters. A page examines
+   * a limited number of keys, so it may be empty and still name a next one.
+   *
+   * @param readable the keys to examine
+   * @param from the first key to examine
+   */
+  Page search(Bytes part, KeyRanges readable, Bytes from, int limit);
 
   int count(KeyRange keys);
 

@@ -5,6 +5,7 @@ import io.conclave.keyspace.command.KeyBrowser;
 import io.conclave.keyspace.key.Deadline;
 import io.conclave.keyspace.key.FlatKey;
 import io.conclave.keyspace.key.KeyRange;
+import io.conclave.keyspace.key.KeyRanges;
 import io.conclave.keyspace.lease.Lease;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -20,6 +21,9 @@ public final class TreeBrowser implements KeyBrowser {
 
   /** A page ends with the entry whose key reaches this total. */
   private static final int KEY_BYTES_MAX = 1 << 20;
+
+  /** A page of a search ends once the names that it has examined reach this total. */
+  private static final int SEARCHED_BYTES_MAX = 16 << 20;
 
   private final Directory root;
   private final Leases leases;
@@ -60,6 +64,41 @@ public final class TreeBrowser implements KeyBrowser {
     return new Page(entries, Optional.empty());
   }
 
+  @Override
+  public Page search(Bytes part, KeyRanges readable, Bytes from, int limit) {
+    String wanted = folded(part);
+    List<Entry> entries = new ArrayList<>();
+    long searched = 0;
+    long bytes = 0;
+    for (KeyRange range : readable.within(from.isEmpty() ? KeyRange.ALL : KeyRange.from(from))) {
+      for (var walk = new FlatWalk(root, range); walk.next(); ) {
+        Bytes key = walk.key();
+        if (searched >= SEARCHED_BYTES_MAX) {
+          return new Page(entries, Optional.of(key));
+        }
+        searched += key.length();
+        if (folded(key).contains(wanted)) {
+          if (entries.size() >= limit || bytes >= KEY_BYTES_MAX) {
+            return new Page(entries, Optional.of(key));
+          }
+          entries.add(entry(key, walk.file()));
+          bytes += key.length();
+        }
+      }
+    }
+    return new Page(entries, Optional.empty());
+  }
+
+  /** Returns one character for each byte, with ASCII letters in lower case. */
+  private static String folded(Bytes name) {
+    char[] text = new char[name.length()];
+    for (int i = 0; i < text.length; i++) {
+      int each = name.at(i) & 0xff;
+      text[i] = (char) (each >= 'A' && each <= 'Z' ? each - 'A' + 'a' : each);
+    }
+    return new String(text);
+  }
+
   /** Returns the entry of one key, if the key exists. */
   Optional<Entry> find(Bytes key) {
     return Optional.ofNullable(root.keyOrNull(key)).map(file -> entry(key, file));
@@ -78,7 +117,8 @@ public final class TreeBrowser implements KeyBrowser {
   private Entry entry(Bytes key, FileNode file) {
     Lease lease = file.hasLease() ? leases.findOrNull(file.lease()) : null;
     long deadline = lease == null ? file.deadline() : leases.clock().deadline(lease);
-    return new Entry(key, Optional.of(file.toKeyValue(key)), 0, deadline);
+    return new Entry(
+        key, Optional.of(file.toKeyValue(key)), 0, deadline, file.deadline() != Deadline.NEVER);
   }
 
   /** Returns the directory {@code /}, unless it is empty. */
@@ -86,7 +126,8 @@ public final class TreeBrowser implements KeyBrowser {
     int bare = root.childOrNull(FlatKey.BARE) instanceof Directory keys ? keys.keys() : 0;
     for (Iterator<Node> children = root.children(); children.hasNext(); ) {
       if (!isBare(children.next())) {
-        return Optional.of(new Entry(SLASH, Optional.empty(), root.keys() - bare, Deadline.NEVER));
+        return Optional.of(
+            new Entry(SLASH, Optional.empty(), root.keys() - bare, Deadline.NEVER, holdsTtl(root)));
       }
     }
     return Optional.empty();
@@ -113,9 +154,19 @@ public final class TreeBrowser implements KeyBrowser {
       entries.add(entry(key, child.fileOrNull()));
     }
     if (child instanceof Directory below && !isBare(below)) {
-      entries.add(new Entry(key.concat(SLASH), Optional.empty(), below.keys(), below.deadline()));
+      entries.add(
+          new Entry(
+              key.concat(SLASH),
+              Optional.empty(),
+              below.keys(),
+              below.deadline(),
+              holdsTtl(below)));
     }
     return entries;
+  }
+
+  private static boolean holdsTtl(Directory directory) {
+    return directory.earliestDeadline() != Deadline.NEVER;
   }
 
   static boolean isBare(Node child) {

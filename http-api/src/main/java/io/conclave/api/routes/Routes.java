@@ -40,8 +40,6 @@ final class Routes extends HandlerDirectives {
           Responses.now(
               MessageErrors.of(404, V2Off.MESSAGE, List.of(RawHeader.create(V2Off.HEADER, "off"))));
 
-  private static final RawHeader TO_PAGE = RawHeader.create("Location", "/ui");
-
   private final Apis apis;
 
   Routes(Apis apis, Function<RequestHandler, Route> completion) {
@@ -230,14 +228,22 @@ final class Routes extends HandlerDirectives {
 
   /** The page's files and rates are open to all, like the metrics. Its reads check the token. */
   private Route ui() {
-    Route toPage = serve(now(() -> Responses.empty(302).addHeader(TO_PAGE)));
+
     return concat(
         pathSingleSlash(
-            () -> extractRequest(request -> UiRoute.wantsPage(request) ? toPage : reject())),
+            () ->
+                extractRequest(request -> UiRoute.wantsPage(request) ? redirect("ui") : reject())),
         at("ui", onlyGet(guarded(apis.uiFiles::page))),
         at("ui/user", onlyGet(guarded((request, target) -> apis.ui.user(request)))),
         at("ui/rates", onlyGet(now(apis.ui::rates))),
-        below("ui", concat(pathSingleSlash(() -> toPage), uiFiles(), below("read", uiReads()))));
+        below(
+            "ui",
+            concat(pathSingleSlash(() -> redirect("../ui")), uiFiles(), below("read", uiReads()))));
+  }
+
+  /** The target is relative, because a proxy may serve the member below a path. */
+  private Route redirect(String target) {
+    return serve(now(() -> Responses.empty(302).addHeader(RawHeader.create("Location", target))));
   }
 
   private Route uiFiles() {

@@ -66,6 +66,9 @@ public final class BrowseCalls {
   private static final int KEYS_OF_LISTED_LEASE_MAX = 3;
   private static final int QUEUE_MAX = 50;
 
+  /** The time of a search can grow with the length of the part that it looks for. */
+  private static final int SEARCHED_PART_BYTES_MAX = 256;
+
   /** A page ends with the item that reaches this size. */
   private static final long BYTES_MAX = 1 << 20;
 
@@ -154,14 +157,29 @@ public final class BrowseCalls {
       return ResultMemory.reply(budget, 2 * bytes, () -> response);
     }
 
-    private BrowseKeysResponse listKeys(BrowseKeysRequest request) {
+    private BrowseKeysResponse listKeys(BrowseKeysRequest request) throws Refused {
       int limit = limit(request.limit());
       Bytes prefix = request.prefix();
-      KeyBrowser.Page page = browser.list(prefix, request.from(), limit, this::isVisible);
+      KeyBrowser.Page page =
+          request.anywhere()
+              ? search(request, limit)
+              : browser.list(
+                  prefix,
+                  request.from(),
+                  limit,
+                  entry -> (entry.holdsTtl() || !request.withTtl()) && isVisible(entry));
       return new BrowseKeysResponse()
           .entries(page.entries().stream().map(entry -> message(entry, request.formats())).toList())
           .next(page.next().orElse(Bytes.EMPTY))
           .keys(mayReadBelow(prefix) ? browser.count(KeyRange.withPrefix(prefix)) : -1);
+    }
+
+    private KeyBrowser.Page search(BrowseKeysRequest request, int limit) throws Refused {
+      if (request.prefix().length() > SEARCHED_PART_BYTES_MAX) {
+        throw new Refused(
+            EtcdError.KEY_TOO_LONG.status(request.prefix().length(), SEARCHED_PART_BYTES_MAX));
+      }
+      return browser.search(request.prefix(), readable, request.from(), limit);
     }
 
     private BrowseLeasesResponse listLeases(BrowseLeasesRequest request) {
@@ -343,6 +361,7 @@ public final class BrowseCalls {
           .id(lease.id())
           .ttl(secondsUntil(tree.leaseClock().deadline(lease)))
           .grantedTtl(lease.seconds())
+          .renewed(lease.wasKeptAlive())
           .keys(listed)
           .keyCount(count);
     }

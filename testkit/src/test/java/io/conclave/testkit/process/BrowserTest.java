@@ -104,8 +104,13 @@ final class BrowserTest {
     browser.ask("document.getElementById('prefix').value = '/list/many/11'");
     browser.ask("document.getElementById('search').requestSubmit()");
     browser.await("document.querySelectorAll('.entry').length === 10");
+    open("keys?prefix=MANY/20");
+    awaitText("matches", "/list/many/200", "/list/many/204");
+
+    send("POST", "/v3/quota/set", "{\"prefix\":\"L2xpc3Qv\",\"limit_bytes\":1048576}");
     open("sizes?prefix=/list/");
     awaitText("sizes", "/list/many/", "105");
+    awaitText("quotas", "/list/", "1.0 MiB");
   }
 
   @Test

@@ -6,6 +6,9 @@ const TIMEOUT_MS = 30_000;
 const PERMISSION_DENIED = 7;
 const UNAUTHENTICATED = 16;
 
+/** The member's URL, which has a path if a proxy serves the member below one. */
+const ROOT = location.origin + location.pathname.replace(/\/ui$/, '');
+
 let password = '';
 
 /** The response of /ui/user: the user, its token, and the APIs that are on. */
@@ -23,7 +26,7 @@ export async function get(path, authorization) {
   const headers = authorization ? {Authorization: authorization} : {};
   let response, text;
   try {
-    response = await fetch(path, {headers, cache: 'no-store', signal: AbortSignal.timeout(TIMEOUT_MS)});
+    response = await fetch(ROOT + path, {headers, cache: 'no-store', signal: AbortSignal.timeout(TIMEOUT_MS)});
     text = await response.text();
   } catch {
     throw new Failure('the member does not respond');

@@ -11,7 +11,7 @@ export function size(bytes) {
   let number = Number(bytes ?? 0);
   let unit = 0;
   for (; number >= 1024 && unit < 4; unit++) number /= 1024;
-  return `${unit && number < 100 ? number.toFixed(1) : Math.round(number)} ${['B', 'KiB', 'MiB', 'GiB', 'TiB'][unit]}`;
+  return `${unit && number < 99.95 ? number.toFixed(1) : Math.round(number)} ${['B', 'KiB', 'MiB', 'GiB', 'TiB'][unit]}`;
 }
 
 export function duration(seconds) {

@@ -4,7 +4,7 @@ import {address} from './address.js';
 import {read, session} from './api.js';
 import {directoryOf, fromBase64} from './bytes.js';
 import {latestChanges} from './changes.js';
-import {card, crumbs, h, isPointedAt, keyText, note, pager, tag} from './dom.js';
+import {card, crumbs, h, isPointedAt, keyLink, keyText, note, pager, table, tag} from './dom.js';
 import {counted, duration, preview, size} from './format.js';
 import {keyHistory} from './history.js';
 import {valueCard} from './value.js';
@@ -20,13 +20,25 @@ export async function keysView(place) {
     ...place.key
       ? [orNote('value-card', 'Value', valueCard(place)), orNote('history', 'History', keyHistory(place))]
       : [orNote('changes', 'Latest changes', latestChanges(place))]]);
+  const isSought = place.prefix && !place.key && !place.from && (!page.entries || !place.prefix.includes('/'));
+  if (isSought) side.unshift(await orNote('matches', 'Keys that contain this', matchesCard(place)));
   const entries = steady(address({view: 'keys', prefix: place.prefix, from: place.from, user: session.user}), page.entries ?? []);
   const total = Number(page.keys ?? 0) < 0 ? 'Only the keys that this user may read' : counted(page.keys, 'key') + (place.prefix && ' with this prefix');
   return h('div', {class: 'split'},
     card('directory', crumbs('keys', place.prefix), null,
-      h('div', {id: 'keys'}, entries.length ? entries.map(entry => row(place, entry)) : note('No keys.')),
+      h('div', {id: 'keys'}, entries.length ? entries.map(entry => row(place, entry)) : note(isSought ? 'No key begins with this.' : 'No keys.')),
       pager(place, 'from', fromBase64(page.next), total)),
-    h('div', {class: place.key ? 'stack selected' : 'stack'}, side));
+    h('div', {class: place.key || isSought ? 'stack selected' : 'stack'}, side));
+}
+
+/** Lists the keys that have the typed text anywhere in their names. */
+async function matchesCard(place) {
+  const {entries = [], next} = await read('browse/keys', {prefix: btoa(place.prefix), anywhere: true, from: btoa(place.after ?? ''), limit: PAGE_ENTRIES});
+  return card('matches', 'Keys that contain this', null,
+    entries.length
+      ? table([['Key'], ['Size', 'number']], entries.map(entry => [keyLink(fromBase64(entry.key)), size(entry.value_size)]))
+      : note(next ? 'No key of this page.' : 'No keys.'),
+    pager(place, 'after', fromBase64(next)));
 }
 
 /** While the mouse is on the list, no row is added or removed, so that a click hits the row it aims at. */
