@@ -42,12 +42,16 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 
 /**
  * The JSON gateway: serves the v3 calls over HTTP/1.1 and WebSocket to clients without gRPC, as
  * etcd's gateway does.
  */
 public final class GatewayRoute {
+  /** nginx would otherwise hold small events back until its buffer is full. */
+  private static final RawHeader UNBUFFERED = RawHeader.create("X-Accel-Buffering", "no");
+
   /**
    * Factor by which a JSON body may exceed the request limit, to allow for field names and base64.
    */
@@ -262,7 +266,7 @@ public final class GatewayRoute {
     if (stopped) {
       stream.stop();
     }
-    return Responses.streamed(HttpResponse.create(), Responses.JSON, stream);
+    return Responses.streamed(HttpResponse.create().addHeader(UNBUFFERED), Responses.JSON, stream);
   }
 
   /** Ends the streams that require a leader, so that their clients move to another member. */
