@@ -148,6 +148,7 @@ final class StartedMember implements Server {
       commands.add(new Command.ChangeAuth(new AuthChange.ThroughV3(new AuthChange.DropRole(role))));
     }
     leasesOf(tree).forEach(lease -> commands.add(new Command.Revoke(lease)));
+    tree.quotas().list().forEach(quota -> commands.add(new Command.SetQuota(quota.prefix(), 0)));
     commands.add(new Command.Operate(new KeyOperation.DeleteRange(KeyRange.ALL, false)));
     // Directories that v2 has created are not keys of v3, and outlive that deletion.
     if (tree.get(KeyPath.ROOT, false, true, 0) instanceof Lookup.Found root) {
