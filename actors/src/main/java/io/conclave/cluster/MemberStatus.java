@@ -101,6 +101,8 @@ public record MemberStatus(
     FORCE_FLAG("forceFlag"),
     /** 1 if the member runs with {@code --restore-from}; otherwise absent. */
     RESTORE_FLAG("restoreFlag"),
+    /** The number of flags whose values the member ignores as invalid; absent if there are none. */
+    IGNORED_FLAGS("ignoredFlags"),
     /** 1 if the member runs with {@code --hold-version}, and otherwise 0. */
     HOLDS_VERSION("holdsVersion"),
     /**

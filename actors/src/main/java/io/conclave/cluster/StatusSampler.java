@@ -98,6 +98,10 @@ public final class StatusSampler implements Supplier<MemberStatus> {
       figures.put(Figure.WAITS, Wait.toBits(raft.waits()));
     }
     flags.forEach(flag -> figures.put(flag, 1L));
+    metrics
+        .ignoredFlags
+        .current()
+        .forEach(one -> figures.merge(Figure.IGNORED_FLAGS, one, Long::sum));
     figures.put(Figure.HOLDS_VERSION, versions.isHeld() ? 1L : 0L);
     figures.put(Figure.PREVIOUS_FORMAT, (long) versions.previous());
     if (view.ready()) {

@@ -355,6 +355,11 @@ public final class Metrics extends Declarations implements Extension {
           "etcd_tls_trusted_ca_unenforced",
           "1 if a trusted CA is set, but connections need no certificate.",
           "side");
+  public final Value ignoredFlags =
+      gauge(
+          "conclave_ignored_flag",
+          "1 for each flag whose value is invalid, so that its default applies.",
+          "flag");
   public final Value tlsRefused =
       total(
           "etcd_tls_refused_total",
@@ -490,6 +495,11 @@ public final class Metrics extends Declarations implements Extension {
     public OptionalLong current(String label) {
       LongSupplier value = values.get(label);
       return value == null ? OptionalLong.empty() : OptionalLong.of(value.getAsLong());
+    }
+
+    /** Returns the labels that have a supplier of their own, in order. */
+    public List<String> labels() {
+      return values.keySet().stream().sorted().toList();
     }
 
     void collect(Listener callback) {

@@ -129,7 +129,9 @@ public final class Exchange implements AutoCloseable {
   /** Prepares for a streamed body: sets the read timeout (zero for none) and enables keep-alive. */
   void startStreaming(Duration readTimeout) throws IOException {
     socket.setSoTimeout(millis(readTimeout));
-    KeepAlive.on(socket);
+    if (!endpoint.isUnix()) {
+      KeepAlive.on(socket);
+    }
   }
 
   /** Reads the body and closes the connection. */
@@ -189,13 +191,11 @@ public final class Exchange implements AutoCloseable {
   }
 
   /** Connects to the first address of the host that accepts: "localhost" may have two. */
-  private void connect() throws IOException {
-    MemberUrl first = proxy.isPresent() ? proxy.get().url() : endpoint;
+  private void connectTcp(MemberUrl first, int timeoutMillis) throws IOException {
     if (first.portNumber().isEmpty()) {
       throw new IOException("the port is out of range");
     }
     int port = first.portNumber().get();
-    int timeoutMillis = millis(settings.connectTimeout());
     InetAddress[] addresses = InetAddress.getAllByName(first.host());
     for (int i = 0; ; i++) {
       try {
@@ -213,6 +213,18 @@ public final class Exchange implements AutoCloseable {
       }
     }
     socket.setTcpNoDelay(true);
+  }
+
+  private void connect() throws IOException {
+    MemberUrl first = proxy.isPresent() ? proxy.get().url() : endpoint;
+    int timeoutMillis = millis(settings.connectTimeout());
+    if (first.isUnix()) {
+      var unix = new UnixSocket();
+      socket = unix;
+      unix.connect(first.socketFile().toString());
+    } else {
+      connectTcp(first, timeoutMillis);
+    }
     Socket connected = socket; // the raw socket: TLS blocks until it has a whole record
     timedOut.thenRun(
         new Runnable() { // no lambda, to start fast: see ClusterClient
@@ -257,11 +269,13 @@ public final class Exchange implements AutoCloseable {
 
   private void startTls(MemberUrl server) throws IOException {
     SSLContext context = settings.tls().orElseGet(SystemAuthorities::context);
+    String name =
+        server.isUnix() ? UnixSocket.serverName(server.socketFile().toString()) : server.host();
     SSLSocket secured =
         (SSLSocket)
             context
                 .getSocketFactory()
-                .createSocket(socket, server.host(), server.portNumber().orElse(0), true);
+                .createSocket(socket, name, server.portNumber().orElse(0), true);
     SSLParameters parameters = secured.getSSLParameters();
     settings.tlsPolicy().configureClient(parameters);
     secured.setSSLParameters(parameters);
@@ -280,7 +294,9 @@ public final class Exchange implements AutoCloseable {
     boolean isPassedOn = proxy.isPresent() && !endpoint.isHttps();
     head.append(request.method()).append(' ').append(isPassedOn ? endpoint : "");
     head.append(request.target()).append(" HTTP/1.1\r\n");
-    head.append("Host: ").append(endpoint.hostPort()).append("\r\nConnection: close\r\n");
+    head.append("Host: ")
+        .append(endpoint.isUnix() ? "localhost" : endpoint.hostPort())
+        .append("\r\nConnection: close\r\n");
     if (isPassedOn) {
       addProxyAuthorization(proxy.get(), head);
     }

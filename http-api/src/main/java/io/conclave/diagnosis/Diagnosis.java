@@ -318,6 +318,13 @@ public record Diagnosis(
           "%s is paused or busy for most of the time: check its processor limit, load and memory."
               .formatted(name));
     }
+    status
+        .get(Figure.IGNORED_FLAGS)
+        .ifPresent(
+            count ->
+                findings.add(
+                    "%s ignores the invalid value of %s, and uses the default: correct what the first warnings in its log name, and restart it."
+                        .formatted(name, count == 1 ? "a flag" : count + " flags")));
     findings.addAll(StorageFindings.of(name, status));
     status.clients().stream()
         .flatMap(clients -> clients.nearLimits().stream())

@@ -1,5 +1,6 @@
 package io.conclave.diagnosis;
 
+import io.conclave.base.ByteSize;
 import io.conclave.keyspace.TreeLimit;
 import io.conclave.keyspace.key.PrefixQuota;
 import io.conclave.keyspace.state.KeySpace;
@@ -50,8 +51,11 @@ public final class FullPrefixes {
   }
 
   private static String finding(KeySpace tree, PrefixQuota quota, boolean refuses) {
-    return "the prefix %s uses %s %% of its quota of %s bytes"
-            .formatted(quota.name(), Math.round(100 * share(tree, quota)), quota.limitBytes())
+    return "the prefix %s uses %s %% of its quota of %s"
+            .formatted(
+                quota.name(),
+                Math.round(100 * share(tree, quota)),
+                ByteSize.format(quota.limitBytes()))
         + (refuses ? ", and was too full for a write in the last minute" : "")
         + ": delete keys in it, or raise the quota with 'conclavectl quota set'.";
   }

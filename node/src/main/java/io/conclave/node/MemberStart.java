@@ -158,6 +158,7 @@ final class MemberStart {
               Bootstrap.founding(directory, bootstrap, prepareForce(directory, settings)),
               origin,
               peerTls(settings, log),
+              log.ignoredFlags(),
               clocks,
               host);
       freePorts.run();

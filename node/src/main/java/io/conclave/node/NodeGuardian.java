@@ -127,6 +127,7 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
    * The parameters of a guardian.
    *
    * @param peerTls TLS for peer connections, if the member has usable certificate files
+   * @param ignoredFlags the flags whose values are invalid
    * @param ready called when the member serves the requests of all APIs; must not block
    * @param move stops this guardian and restarts the member at another address; returns at once
    * @param route receives the factory of the route that an embedding application can mount
@@ -138,6 +139,7 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
       ClusterOrigin origin,
       PeerSetup peers,
       Optional<PeerTls> peerTls,
+      List<String> ignoredFlags,
       Clocks clocks,
       Host host,
       Runnable ready,

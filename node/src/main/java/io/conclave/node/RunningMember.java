@@ -64,6 +64,7 @@ public final class RunningMember implements AutoCloseable {
   private final Founding founding;
   private final ClusterOrigin origin;
   private final Optional<PeerTls> peerTls;
+  private final List<String> ignoredFlags;
   private final Clocks clocks;
   private final Host host;
   private final CompletableFuture<Done> ready = new CompletableFuture<>();
@@ -83,6 +84,7 @@ public final class RunningMember implements AutoCloseable {
       Founding founding,
       ClusterOrigin origin,
       Optional<PeerTls> peerTls,
+      List<String> ignoredFlags,
       Clocks clocks,
       Host host) {
     this.settings = settings;
@@ -90,6 +92,7 @@ public final class RunningMember implements AutoCloseable {
     this.founding = founding;
     this.origin = origin;
     this.peerTls = peerTls;
+    this.ignoredFlags = ignoredFlags;
     this.clocks = clocks;
     this.host = host;
   }
@@ -133,6 +136,7 @@ public final class RunningMember implements AutoCloseable {
             origin,
             peerSetup(at),
             peerTls,
+            ignoredFlags,
             clocks,
             host,
             () -> ready.complete(Done.getInstance()),

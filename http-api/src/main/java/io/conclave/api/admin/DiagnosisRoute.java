@@ -58,18 +58,22 @@ public final class DiagnosisRoute {
   private final MemberGateways gateways;
   private final StatusBoard statuses;
   private final V3Settings settings;
+  private final Metrics.Value ignoredFlags;
 
   private final Document forAnybody = new Document(false);
   private final Document forRoot = new Document(true);
 
-  public DiagnosisRoute(MemberGateways gateways, StatusBoard statuses, V3Settings settings) {
+  public DiagnosisRoute(
+      MemberGateways gateways, StatusBoard statuses, V3Settings settings, Metrics metrics) {
+    this.ignoredFlags = metrics.ignoredFlags;
     this.settings = settings;
     this.gateways = gateways;
     this.statuses = statuses;
+    registerMetrics(metrics);
   }
 
   /** Exports the judgement of the disks and voters, so that alerts agree with the diagnosis. */
-  public void registerMetrics(Metrics metrics) {
+  private void registerMetrics(Metrics metrics) {
     metrics.diskSlow.read(() -> ownDisk().isSlowOrHung() ? 1 : 0);
     metrics.diskHung.read(() -> ownDisk() == DiskState.HUNG ? 1 : 0);
     metrics.spareDisks.read(() -> new SpareDisks(LocalReports.of(gateways)).count());
@@ -146,6 +150,7 @@ public final class DiagnosisRoute {
       json.writeStringField(AccessWarning.FIELD, anonymousAccess.get());
     }
     json.writeStringField("conventions", settings.conventionsNote());
+    JsonDocument.writeStrings(json, "ignoredFlags", ignoredFlags.labels());
     json.writeBooleanField("v2Directories", tree.hasDirectoryOfV2(TOP_LEVEL_KEYS_MAX));
     json.writeStringField("self", view.self().toString());
     json.writeNumberField("term", view.term());

@@ -146,7 +146,7 @@ public final class UiRoute {
     }
     KeySpace tree = gateways.published().tree().get();
     return access
-        .caller(request)
+        .login(request)
         .handle(
             (caller, failure) ->
                 switch (caller) {

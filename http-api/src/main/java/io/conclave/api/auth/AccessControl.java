@@ -18,6 +18,7 @@ import io.conclave.log.Causes;
 import io.conclave.member.MemberReply;
 import io.conclave.metrics.Metrics;
 import io.conclave.net.clients.ClientRequest;
+import io.conclave.net.grpc.Credentials;
 import io.conclave.net.http.ClientAddress;
 import io.conclave.net.http.MessageErrors;
 import io.conclave.net.http.Responses;
@@ -64,6 +65,7 @@ public final class AccessControl {
       new Verdict.Unknown(new Failure.NotYet(CUT_OFF_TEXT));
 
   private final MemberGateways gateways;
+  private final Tokens tokens;
   private final boolean applies;
   private final long validNanos;
   private final LongSupplier nanoTime;
@@ -88,12 +90,14 @@ public final class AccessControl {
    */
   public AccessControl(
       MemberGateways gateways,
+      Tokens tokens,
       boolean applies,
       Duration valid,
       boolean certificatesNameUsers,
       int bcryptCost,
       LongSupplier nanoTime) {
     this.gateways = gateways;
+    this.tokens = tokens;
     this.applies = applies;
     this.validNanos = valid.toNanos();
     this.nanoTime = nanoTime;
@@ -178,12 +182,36 @@ public final class AccessControl {
                     : new Verdict.Unknown(new Failure.NotYet(cause(failure))));
   }
 
+  /** Checks a v3 token that is sent as {@code Authorization: Bearer}. */
+  private Optional<CompletionStage<Caller>> callerOfToken(HttpRequest request, AuthState auth) {
+    String header = request.getHeader("authorization").map(HttpHeader::value).orElse("");
+    String token = Credentials.tokenOf(header);
+    if (token.length() == header.length()) {
+      return Optional.empty();
+    }
+    long now = gateways.published().now().get().at(System.nanoTime()).clusterTime();
+    Caller caller = tokens.check(token, ClientAddress.from(request).address(), auth, now);
+    if (caller instanceof Caller.Known user) {
+      ClientRequest.of(request).setUser(user.name());
+    }
+    return Optional.of(CompletableFuture.completedFuture(caller));
+  }
+
   /** Authenticates a request without authorizing it. */
   public CompletionStage<Caller> caller(HttpRequest request) {
     return applies ? caller(request, auth()) : CompletableFuture.completedFuture(OWNER);
   }
 
+  /** Like {@link #caller}, but accepts no token, which must not be traded for a new one. */
+  public CompletionStage<Caller> login(HttpRequest request) {
+    return applies ? login(request, auth()) : CompletableFuture.completedFuture(OWNER);
+  }
+
   private CompletionStage<Caller> caller(HttpRequest request, AuthState auth) {
+    return callerOfToken(request, auth).orElseGet(() -> login(request, auth));
+  }
+
+  private CompletionStage<Caller> login(HttpRequest request, AuthState auth) {
     String credentials = request.getHeader("authorization").map(HttpHeader::value).orElse("");
     return credentials.isEmpty()
         ? CompletableFuture.completedFuture(withoutPassword(request, auth))

@@ -1,6 +1,6 @@
 package io.conclave.api.auth;
 
-import io.conclave.go.GoText;
+import io.conclave.go.TypedDuration;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -74,7 +74,7 @@ public record TokenOptions(Optional<JwtTokens> jwt, List<String> unknown) {
   private static Duration ttl(String text) throws Invalid {
     Duration ttl;
     try {
-      ttl = text.isEmpty() ? JWT_TTL : GoText.duration(text);
+      ttl = text.isEmpty() ? JWT_TTL : TypedDuration.parse(text);
     } catch (IllegalArgumentException malformed) {
       ttl = Duration.ZERO;
     }

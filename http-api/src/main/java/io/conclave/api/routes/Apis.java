@@ -5,7 +5,7 @@ import io.conclave.api.EtcdVersion;
 import io.conclave.api.MemberGateways;
 import io.conclave.api.Probes;
 import io.conclave.api.ReadCounters;
-import io.conclave.api.SlowRequests;
+import io.conclave.api.RequestLog;
 import io.conclave.api.admin.BackupRoute;
 import io.conclave.api.admin.DiagnosisRoute;
 import io.conclave.api.admin.LogLevelRoute;
@@ -133,9 +133,11 @@ public final class Apis {
     this.counters = new ReadCounters(() -> gateways.published().tree().get().auth().hasBegun());
     var bodies = new RequestBodies(settings);
     this.responseBudget = new ResponseBudget(settings.responsesBytesMax(), settings.idleTimeout());
+    Tokens tokens = tokens(settings);
     this.access =
         new AccessControl(
             gateways,
+            tokens,
             settings.auth(),
             settings.rightsValid(),
             settings.clientCertUsers(),
@@ -172,18 +174,16 @@ public final class Apis {
     this.servesV2 = settings.access().v2();
     this.servesUi = settings.ui();
     statuses.readClientsFrom(() -> ClientFindings.summarize(clients.report()));
-    this.diagnosis = new DiagnosisRoute(gateways, statuses, settings.v3Api());
-    diagnosis.registerMetrics(metrics);
+    this.diagnosis = new DiagnosisRoute(gateways, statuses, settings.v3Api(), metrics);
     ReplyHeader header = new ReplyHeader(gateways);
     var executor = system.executionContext();
     boolean isStatusPublic = servesV2 && !settings.v3Api().etcd3Conventions();
-    var v3Access = new V3Access(gateways, access, tokens(settings), isStatusPublic);
+    var v3Access = new V3Access(gateways, access, tokens, isStatusPublic);
     this.tracking =
         new ClientTracking(
             clients,
             new KnownUsers(access, v3Access),
-            settings.slowRequest().toNanos(),
-            new SlowRequests(gateways)::log);
+            new RequestLog(gateways, settings.slowRequest()));
     var keyCalls = new KeyCalls(gateway, limits, v3Access, responseBudget, oldTrees, header);
     this.watchCalls =
         new WatchCalls(

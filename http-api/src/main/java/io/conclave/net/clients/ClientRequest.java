@@ -92,7 +92,7 @@ public final class ClientRequest {
     slot = Optional.of(ofStream);
   }
 
-  /** Names the keys of a v3 call for the log of slow requests. */
+  /** Names the keys of a v3 call for the log of requests. */
   public synchronized void setKeys(Optional<KeyRange> keys) {
     this.keys = keys;
   }
@@ -124,10 +124,10 @@ public final class ClientRequest {
 
   /** Ends the request when its response has been sent or abandoned. Idempotent. */
   public void end(int status) {
-    finish(status).ifPresent(connection.tracking().slowLog());
+    finish(status).ifPresent(connection.tracking().log()::add);
   }
 
-  private synchronized Optional<ClientTracking.SlowRequest> finish(int status) {
+  private synchronized Optional<ClientTracking.EndedRequest> finish(int status) {
     if (!inProgress) {
       return Optional.empty();
     }
@@ -135,10 +135,10 @@ public final class ClientRequest {
     countOnce();
     sender.addHttpRequests(-1);
     long nanos = System.nanoTime() - begunNanos;
-    Optional<ClientTracking.SlowRequest> slow =
-        isTimed && nanos >= connection.tracking().slowNanos()
+    Optional<ClientTracking.EndedRequest> logged =
+        connection.tracking().log().wants(isTimed, nanos)
             ? Optional.of(
-                new ClientTracking.SlowRequest(
+                new ClientTracking.EndedRequest(
                     sender.id(),
                     method,
                     path.utf8(),
@@ -146,10 +146,11 @@ public final class ClientRequest {
                     status,
                     receivedBytes,
                     sentBytes,
+                    isTimed,
                     nanos))
             : Optional.empty();
     path = Bytes.EMPTY; // an idle connection must not keep a long path
     keys = Optional.empty();
-    return slow;
+    return logged;
   }
 }

@@ -7,12 +7,22 @@ import java.net.InetAddress;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Consumer;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
 
-/** What a server needs to attribute requests to clients, and to report the slow ones. */
-public record ClientTracking(
-    ClientTable table, Users users, long slowNanos, Consumer<SlowRequest> slowLog) {
+/** What a server needs to attribute requests to clients, and to log them. */
+public record ClientTracking(ClientTable table, Users users, Log log) {
+  /** Receives the requests that it wants. */
+  public interface Log {
+    /**
+     * @param isTimed false for a request that waits by design, such as a watch
+     */
+    default boolean wants(boolean isTimed, long nanos) {
+      return false;
+    }
+
+    default void add(EndedRequest request) {}
+  }
+
   /** Finds the users behind credentials. The results serve for counting, and never grant access. */
   public interface Users {
     /** Returns the users and roles. The instance stays the same until they change. */
@@ -35,12 +45,12 @@ public record ClientTracking(
   }
 
   /**
-   * A request whose response was sent late.
+   * A request whose response has been sent or abandoned.
    *
    * @param status the HTTP status, or the code of gRPC
    * @param keys the first keys that a v3 request names
    */
-  public record SlowRequest(
+  public record EndedRequest(
       ClientId client,
       String method,
       String path,
@@ -48,11 +58,11 @@ public record ClientTracking(
       int status,
       long receivedBytes,
       long sentBytes,
+      boolean isTimed,
       long nanos) {}
 
-  /** Returns the tracking for a server that has no users and logs no slow requests. */
+  /** Returns the tracking for a server that has no users and logs no requests. */
   public static ClientTracking withoutUsers() {
-    return new ClientTracking(
-        new ClientTable(System::nanoTime), new Users() {}, Long.MAX_VALUE, slow -> {});
+    return new ClientTracking(new ClientTable(System::nanoTime), new Users() {}, new Log() {});
   }
 }

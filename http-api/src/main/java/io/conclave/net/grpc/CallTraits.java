@@ -4,7 +4,7 @@ import io.conclave.base.Bytes;
 import io.conclave.keyspace.key.KeyRange;
 import java.util.Optional;
 
-/** Classifies v3 calls for the shared limits and for the log of slow requests. */
+/** Classifies v3 calls for the shared limits and for the log of requests. */
 public final class CallTraits {
   private static final int KEY_BYTES_MAX = 200;
 
@@ -45,6 +45,8 @@ public final class CallTraits {
       case TxnRequest txn when !txn.success().isEmpty() -> keys(txn.success().getFirst());
       case TxnRequest txn when !txn.failure().isEmpty() -> keys(txn.failure().getFirst());
       case TxnRequest txn when !txn.compare().isEmpty() -> keys(txn.compare().getFirst());
+      case WatchRequest watch ->
+          watch.createRequest().flatMap(create -> shortened(create.key(), create.rangeEnd()));
       case RequestOp operation ->
           Optional.<Message>empty()
               .or(operation::requestPut)

@@ -314,9 +314,7 @@ final class GrpcCall implements StreamHandler {
           && !admitConnection()) {
         return;
       }
-      if (!CallTraits.waits(method)) {
-        response.logIfSlow(method, CallTraits.keys(request), wantedBytes);
-      }
+      response.describe(method, request, wantedBytes);
       if (streamed == null) {
         CompletionStage<Reply> reply = server.calls().handle(method, request, from);
         if (reply instanceof LongReply longReply) {

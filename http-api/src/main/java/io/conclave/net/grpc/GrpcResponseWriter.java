@@ -81,11 +81,13 @@ final class GrpcResponseWriter {
   /** The client, which is known before any message is sent. */
   private Client sender;
 
-  /** The method of a call that is logged if it is slow; otherwise null. */
-  private Rpc<?, ?> timedOrNull;
+  private String path = "";
+
+  /** Whether the call counts as slow if it takes long. */
+  private boolean isTimed;
 
   private Optional<KeyRange> keys = Optional.empty();
-  private int requestBytes;
+  private long requestBytes;
   private long sentBytes;
 
   private final Runnable sendingPiece = this::sendPiece;
@@ -110,17 +112,18 @@ final class GrpcResponseWriter {
   void countAs(Rpc<?, ?> method) {
     countersOrNull = server.counters().of(method);
     start = countersOrNull.started();
+    path = method.path();
   }
 
   void attributeTo(Client client) {
     sender = client;
   }
 
-  /** Describes the request for the log of slow requests. */
-  void logIfSlow(Rpc<?, ?> method, Optional<KeyRange> requested, int bytes) {
-    timedOrNull = method;
-    keys = requested;
-    requestBytes = bytes;
+  /** Describes a message of the call for the log of requests. */
+  void describe(Rpc<?, ?> method, Message request, int bytes) {
+    isTimed = !CallTraits.waits(method);
+    keys = keys.isPresent() ? keys : CallTraits.keys(request);
+    requestBytes += bytes;
   }
 
   private void countSentBytes(int bytes) {
@@ -135,20 +138,19 @@ final class GrpcResponseWriter {
     if (countersOrNull != null) {
       long nanos = countersOrNull.handled(code.number(), start);
       countersOrNull = null;
-      ClientTracking tracking = connection.senders().tracking();
-      if (timedOrNull != null && nanos >= tracking.slowNanos()) {
-        tracking
-            .slowLog()
-            .accept(
-                new ClientTracking.SlowRequest(
-                    sender.id(),
-                    "gRPC",
-                    timedOrNull.path(),
-                    keys,
-                    code.number(),
-                    requestBytes,
-                    sentBytes,
-                    nanos));
+      ClientTracking.Log log = connection.senders().tracking().log();
+      if (sender != null && log.wants(isTimed, nanos)) {
+        log.add(
+            new ClientTracking.EndedRequest(
+                sender.id(),
+                "gRPC",
+                path,
+                keys,
+                code.number(),
+                requestBytes,
+                sentBytes,
+                isTimed,
+                nanos));
       }
     }
   }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.api.auth.AccessControl;
+import io.conclave.api.auth.SimpleTokens;
 import io.conclave.api.routes.TestServer;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.state.KeySpace;
@@ -106,8 +107,24 @@ final class AuthRouteTest {
     var unknown = new ClientAddress(InetAddress.getLoopbackAddress(), "nobody");
     HttpRequest read = HttpRequest.GET("/v2/keys/a");
     HttpRequest wrong = read.addHeader(Authorization.basic("carl", "no"));
-    var on = new AccessControl(server.gateways(), true, Duration.ofMinutes(1), true, 10, () -> 0);
-    var off = new AccessControl(server.gateways(), true, Duration.ofMinutes(1), false, 10, () -> 0);
+    var on =
+        new AccessControl(
+            server.gateways(),
+            new SimpleTokens(Duration.ofMinutes(1)),
+            true,
+            Duration.ofMinutes(1),
+            true,
+            10,
+            () -> 0);
+    var off =
+        new AccessControl(
+            server.gateways(),
+            new SimpleTokens(Duration.ofMinutes(1)),
+            true,
+            Duration.ofMinutes(1),
+            false,
+            10,
+            () -> 0);
     assertTrue(isAllowed(on, certified.attachTo(read)));
     assertFalse(isAllowed(on, certified.attachTo(wrong)), "a password wins");
     assertFalse(isAllowed(on, unknown.attachTo(read)), "a guest");

@@ -138,7 +138,8 @@ public final class AccessFlags {
   /** As in etcd, a cost that bcrypt does not define is replaced by the default. */
   private static boolean isUsableCost(long cost, StartupLog log) {
     if (cost < AccessSettings.BCRYPT_COST_MIN || cost > AccessSettings.BCRYPT_COST_MAX) {
-      log.warn(
+      log.ignored(
+          Flag.BCRYPT_COST.flagName(),
           "--bcrypt-cost=%d is not between %d and %d: the default applies"
               .formatted(cost, AccessSettings.BCRYPT_COST_MIN, AccessSettings.BCRYPT_COST_MAX));
       return false;

@@ -46,7 +46,9 @@ final class GivenFlags {
             || flag.outcome() == FlagOutcome.UNSUPPORTED
             || flag.section() == Flag.Section.INTERNALS;
     String value =
-        isTolerant && flag.kind() == FlagKind.CHOICE ? text.toLowerCase(Locale.ROOT) : text;
+        isTolerant && flag.kind() == FlagKind.CHOICE
+            ? text.toLowerCase(Locale.ROOT)
+            : FlagUnits.convert(flag, text);
     Optional<String> problem = flag.kind().problemOf(flag, value);
     if (problem.isPresent() && !isTolerant) {
       return problem;
@@ -57,7 +59,8 @@ final class GivenFlags {
           put(flag, name, value);
           return Optional.empty();
         }
-        log.warn(
+        log.ignored(
+            flag.flagName(),
             "%s=%s is invalid, so the default applies: %s".formatted(name, text, problem.get()));
       }
       case NO_EFFECT -> {

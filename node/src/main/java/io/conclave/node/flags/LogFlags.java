@@ -139,6 +139,6 @@ public final class LogFlags {
   }
 
   private static void warn(StartupLog log, String problem) {
-    log.warn("--log-rotation-config-json: " + problem);
+    log.ignored(Flag.LOG_ROTATION_CONFIG_JSON.flagName(), "--log-rotation-config-json: " + problem);
   }
 }

@@ -1,6 +1,6 @@
 package io.conclave.node.flags;
 
-import io.conclave.go.GoText;
+import io.conclave.go.TypedDuration;
 import io.conclave.keyspace.KeySpaceSettings;
 import io.conclave.node.log.StartupLog;
 import java.time.Duration;
@@ -34,13 +34,14 @@ public final class StorageFlags {
     parsed.ifPresentOrElse(
         value -> settings.put(key, value),
         () ->
-            log.warn(
+            log.ignored(
+                Flag.AUTO_COMPACTION_RETENTION.flagName(),
                 "--auto-compaction-retention=%s is invalid, so the default applies: write %s"
                     .formatted(
                         retention,
                         countsRevisions
                             ? "a number of revisions, or use --auto-compaction-mode=periodic"
-                            : "a number of hours, or a time with its unit, such as 30m")));
+                            : "a number of hours, or a time with its unit, such as 30m or 7d")));
     return settings;
   }
 
@@ -61,7 +62,7 @@ public final class StorageFlags {
       Duration period =
           count(text)
               .map(hours -> Duration.ofHours(Math.min(hours, longest.toHours())))
-              .orElseGet(() -> GoText.duration(text));
+              .orElseGet(() -> TypedDuration.parse(text));
       return period.isNegative()
           ? Optional.empty()
           : Optional.of(period.compareTo(longest) > 0 ? longest : period);

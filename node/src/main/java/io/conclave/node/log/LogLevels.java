@@ -31,7 +31,9 @@ public record LogLevels(Map<String, Level> levels) {
       int equals = item.indexOf('=');
       Level level = equals < 0 ? null : level(item.substring(equals + 1).strip());
       if (level == null) {
-        log.warn("log-package-levels: can't use \"" + item + "\", it is not package=LEVEL");
+        log.ignored(
+            "log-package-levels",
+            "log-package-levels:  can't use \"" + item + "\", it is not package=LEVEL");
       } else {
         levels.put(item.substring(0, equals).strip(), level);
       }

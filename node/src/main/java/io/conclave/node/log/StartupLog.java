@@ -8,6 +8,8 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import org.slf4j.Logger;
 
 /**
@@ -24,6 +26,7 @@ public final class StartupLog {
   private char lowestLevel = 'I';
   private boolean holding;
   private final List<Line> held = new ArrayList<>();
+  private final Set<String> ignoredFlags = new TreeSet<>();
 
   private record Line(Instant time, char level, String text, boolean atAnyLevel) {
     String formatted() {
@@ -103,6 +106,17 @@ public final class StartupLog {
 
   public void warn(String text) {
     line('W', text, false);
+  }
+
+  /** Warns of a flag whose value is invalid, and remembers the flag for {@code doctor}. */
+  public synchronized void ignored(String flag, String text) {
+    ignoredFlags.add(flag);
+    warn(text);
+  }
+
+  /** Returns the names of the flags whose values were {@link #ignored}, without dashes. */
+  public synchronized List<String> ignoredFlags() {
+    return List.copyOf(ignoredFlags);
   }
 
   /** Logs a warning that {@code --log-level} does not suppress. */

@@ -66,6 +66,15 @@ final class MemberReportingTest {
       }
       WireConnection.exchange(
           member.clientUrl(),
+          WireRequest.form("PUT", "/config/local/log", "{\"Level\":\"DEBUG\"}"),
+          ProcessCluster.PATIENCE);
+      while (!member.log().contains("a request ended method=PUT path=/v2/keys/")) {
+        member.requireAlive();
+        put(member, "confidential");
+      }
+
+      WireConnection.exchange(
+          member.clientUrl(),
           WireRequest.form("PUT", "/config/local/log", "{\"Level\":\"ERROR\"}"),
           ProcessCluster.PATIENCE);
       long told = member.log().length();
