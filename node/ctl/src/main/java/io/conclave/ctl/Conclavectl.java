@@ -132,7 +132,7 @@ public final class Conclavectl {
       } else if (ApiChoice.isV3(words, console)) {
         Root.run(words, console);
       } else {
-        Arguments arguments = ApiChoice.parseV2(words, console);
+        Arguments arguments = Arguments.parse(words);
         Optional<List<String>> inV3 = ApiChoice.insteadOfV2(words, arguments, console);
         if (inV3.isPresent()) {
           Root.run(inV3.get(), console);
@@ -162,6 +162,7 @@ public final class Conclavectl {
     } else if (arguments.command().isEmpty() || arguments.is(Option.HELP)) {
       console.out().print(Help.about(arguments.topic()));
     } else {
+      arguments.checkFormat();
       run(arguments.command().get(), arguments, console);
     }
   }

@@ -4,7 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.conclave.client.ClusterClient.Credentials;
+import io.conclave.ctl.connection.CallOptions;
 import io.conclave.ctl.connection.ConnectionSettings;
 import io.conclave.ctl.grpc.Client;
 import io.conclave.junit.ConclaveCluster;
@@ -201,7 +203,8 @@ class V3CommandLineTest {
               wait,
               wait,
               wait,
-              Optional.empty());
+              Optional.empty(),
+              CallOptions.NONE);
       try (var early =
           new Client(List.of(closed.member(0).clientEndpoint().toString()), settings)) {
         var list = new RangeRequest().key("absent");
@@ -295,6 +298,42 @@ class V3CommandLineTest {
   }
 
   @Test
+  void doctorUsesASocketAndPrintsJson() throws Exception {
+    Outcome doctor = run("doctor -w json", "ETCDCTL_ENDPOINTS=unix://" + home.resolve("socket"));
+    assertTrue(
+        new ObjectMapper().readTree(doctor.out()).path("headline").asText().contains("1 of 1"),
+        doctor::out);
+    assertTrue(run("--help", "ETCDCTL_API=3").out().contains("\n  doctor "));
+  }
+
+  @Test
+  void unitsAreObeyedAndDoctorNamesWhatIsNot() throws Exception {
+    try (var store =
+        ConclaveCluster.builder()
+            .withAdditionalArgs(
+                "--quota-backend-bytes=8GB", "--auto-compaction-retention=7d", "--max-txn-ops=many")
+            .start()) {
+      String at = "ETCDCTL_ENDPOINTS=" + store.member(0).clientEndpoint();
+      assertTrue(run("endpoint status -w json", at).out().contains(":8000000000"));
+      Outcome doctor = run("doctor", at);
+      assertEquals(5, doctor.status());
+      assertTrue(doctor.out().contains("ignores the value of --max-txn-ops."), doctor::out);
+      Outcome quota = run("quota set /a/*/ 500Mi", at);
+      assertTrue(
+          quota.out().contains("500 MiB. The prefix has 0 keys")
+              && quota.err().contains("no wildcard"),
+          quota::toString);
+      String longKey = "a: 1\n? " + "k".repeat(40_000) + "\n: 1\n";
+      assertTrue(
+          Etcdctl.ours(variables(at), longKey, words("load - --yes"))
+              .out()
+              .contains("its name is longer"));
+      assertTrue(run("snapshot save -", at).out().length() > 10_000);
+      assertTrue(run("archive run s3://bucket/a", at).err().contains("--copy-to s3://bucket/a"));
+    }
+  }
+
+  @Test
   void pruneSparesALeaseThatGetsAKeyAfterItWasShown() throws Exception {
     try (var store = ConclaveCluster.builder().start();
         var answer = new PipedOutputStream()) {
@@ -313,6 +352,13 @@ class V3CommandLineTest {
       }
       assertEquals(printed("found 0 leases without keys\n"), run("lease prune", at));
       assertEquals(printed("v\n"), run("get late", at));
+
+      String renewed = run("lease grant 900", at).out().split(" ")[1];
+      run("lease keep-alive --once " + renewed, at);
+      assertTrue(
+          run("lease prune --yes", at).out().contains("found 0 leases without keys\nleft 1 "));
+      assertTrue(run("lease prune --yes --older-than 10m", at).out().contains("found 0 "));
+      assertTrue(run("lease prune --yes --older-than 0s", at).out().contains("revoked 1 lease"));
     }
   }
 

@@ -38,6 +38,7 @@ final class ManualTest {
       List.of(
           "docs/backup-reference.md",
           "docs/command-line.md",
+          "docs/dump-and-load.md",
           "docs/history.md",
           "docs/monitoring.md",
           "docs/tls.md",

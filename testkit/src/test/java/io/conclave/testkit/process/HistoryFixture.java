@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.conclave.base.Bytes;
 import io.conclave.client.ClusterClient.Credentials;
 import io.conclave.ctl.Conclavectl;
+import io.conclave.ctl.connection.CallOptions;
 import io.conclave.ctl.connection.ConnectionSettings;
 import io.conclave.ctl.grpc.CallFailure;
 import io.conclave.ctl.grpc.Client;
@@ -110,7 +111,8 @@ abstract class HistoryFixture {
                 PATIENCE,
                 PATIENCE,
                 PATIENCE,
-                Optional.empty()));
+                Optional.empty(),
+                CallOptions.NONE));
   }
 
   @AfterAll
@@ -298,6 +300,10 @@ abstract class HistoryFixture {
 
   /** Runs an undo, does something while its question is open, and then confirms. */
   int undoAfter(long to, String flags, Action meanwhile) {
+    return confirmAfter("undo --prefix %s --to %d %s".formatted(prefix, to, flags), meanwhile);
+  }
+
+  int confirmAfter(String command, Action meanwhile) {
     var answer =
         new ByteArrayInputStream("y\n".getBytes(UTF_8)) {
           @Override
@@ -312,14 +318,14 @@ abstract class HistoryFixture {
             }
           }
         };
-    return run(asRoot("undo --prefix %s --to %d %s".formatted(prefix, to, flags)), answer);
+    return run(asRoot(command), answer);
   }
 
   int ctl(String command) {
     return run(asRoot(command), InputStream.nullInputStream());
   }
 
-  private static String asRoot(String command) {
+  static String asRoot(String command) {
     return "--endpoint=" + member.clientUrl() + " --user=root:r " + command;
   }
 

@@ -14,6 +14,7 @@ import javax.net.ssl.SSLContext;
  * @param dialTimeout the time after which the next endpoint is tried
  * @param commandTimeout the time for all endpoints together
  * @param debug where each call is logged
+ * @param options the token and the limits of each request
  */
 public record ConnectionSettings(
     Optional<SSLContext> tls,
@@ -23,7 +24,35 @@ public record ConnectionSettings(
     Duration commandTimeout,
     Duration keepAliveTime,
     Duration keepAliveTimeout,
-    Optional<PrintStream> debug) {
+    Optional<PrintStream> debug,
+    CallOptions options) {
+  public ConnectionSettings withOptions(CallOptions other) {
+    return new ConnectionSettings(
+        tls,
+        tlsByDefault,
+        credentials,
+        dialTimeout,
+        commandTimeout,
+        keepAliveTime,
+        keepAliveTimeout,
+        debug,
+        other);
+  }
+
+  /** Returns settings for a probe, which has no credentials and only the dial timeout. */
+  public ConnectionSettings forProbe() {
+    return new ConnectionSettings(
+        tls,
+        tlsByDefault,
+        Optional.empty(),
+        dialTimeout,
+        dialTimeout,
+        keepAliveTime,
+        keepAliveTimeout,
+        Optional.empty(),
+        CallOptions.NONE);
+  }
+
   public ConnectionSettings withTls(Optional<SSLContext> other) {
     return new ConnectionSettings(
         other,
@@ -33,7 +62,8 @@ public record ConnectionSettings(
         commandTimeout,
         keepAliveTime,
         keepAliveTimeout,
-        debug);
+        debug,
+        options);
   }
 
   public ConnectionSettings withoutDebug() {
@@ -45,6 +75,7 @@ public record ConnectionSettings(
         commandTimeout,
         keepAliveTime,
         keepAliveTimeout,
-        Optional.empty());
+        Optional.empty(),
+        options);
   }
 }

@@ -1,5 +1,6 @@
 package io.conclave.ctl.grpc;
 
+import io.conclave.client.UnixSocket;
 import io.conclave.net.http.MemberUrl;
 import java.util.List;
 import java.util.Locale;
@@ -50,12 +51,7 @@ record Address(String text, String host, int port, boolean usesTls) {
 
   /** Returns the name that the server's certificate must have. */
   String serverName() {
-    if (port != UNIX) {
-      return host;
-    }
-    // etcd's sockets are named like localhost:2379.
-    String file = host.substring(host.lastIndexOf('/') + 1);
-    return file.contains(":") ? file.substring(0, file.lastIndexOf(':')) : "localhost";
+    return port == UNIX ? UnixSocket.serverName(host) : host;
   }
 
   /** Returns the URL of a TCP endpoint without its path. */

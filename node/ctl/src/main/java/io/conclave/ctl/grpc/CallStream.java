@@ -4,6 +4,7 @@ import static io.conclave.ctl.grpc.Channel.PREFIX_BYTES;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.conclave.base.Bytes;
+import io.conclave.ctl.connection.CallOptions;
 import io.conclave.ctl.process.HeapGrowth;
 import io.conclave.net.grpc.MalformedMessage;
 import io.conclave.net.grpc.Message;
@@ -58,11 +59,17 @@ public final class CallStream<Q extends Message, R extends Message> implements A
   }
 
   synchronized void send(Q request, boolean isLast) throws CallFailure {
-    options.checkRequest(Math.toIntExact(request.encodedBytes()));
+    refuse(options.requestRefusal(request.encodedBytes()));
     try {
       connection.send(request, isLast);
     } catch (IOException failed) {
       throw failure(failed);
+    }
+  }
+
+  private static void refuse(Optional<String> reason) throws CallFailure {
+    if (reason.isPresent()) {
+      throw new CallFailure(Code.RESOURCE_EXHAUSTED, reason.get());
     }
   }
 
@@ -82,7 +89,7 @@ public final class CallStream<Q extends Message, R extends Message> implements A
       byte[] prefix = read(PREFIX_BYTES);
       if (prefix.length == PREFIX_BYTES) {
         int length = ByteBuffer.wrap(prefix).getInt(1);
-        options.checkResponse(length);
+        refuse(options.responseRefusal(length));
         byte[] body = read(length);
         if (body.length == length) {
           return Optional.of(call.parseResponse(Bytes.adopt(body)));
@@ -119,7 +126,7 @@ public final class CallStream<Q extends Message, R extends Message> implements A
     try {
       while (responseBytes == 0) {
         int length = ByteBuffer.wrap(readFully(PREFIX_BYTES)).getInt(1);
-        options.checkResponse(length);
+        refuse(options.responseRefusal(length));
         responseBytes = Integer.toUnsignedLong(length);
       }
       var field = new ByteArrayOutputStream();

@@ -2,6 +2,7 @@ package io.conclave.ctl.grpc;
 
 import io.conclave.client.ClusterClient;
 import io.conclave.client.ClusterClient.Credentials;
+import io.conclave.ctl.connection.CallOptions;
 import io.conclave.ctl.connection.ConnectionSettings;
 import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
@@ -74,14 +75,9 @@ public final class Client implements AutoCloseable {
 
   /** Creates a client. It connects at its first call. */
   public Client(List<String> endpoints, ConnectionSettings settings) throws Failure {
-    this(endpoints, settings, CallOptions.NONE);
-  }
 
-  /** Creates a client whose calls have a given token or limits. */
-  public Client(List<String> endpoints, ConnectionSettings settings, CallOptions options)
-      throws Failure {
     this.settings = settings;
-    this.options = options;
+    this.options = settings.options();
     this.tokenOrNull = options.token().isEmpty() ? null : options.token();
     for (String endpoint : endpoints) {
       try {
@@ -110,7 +106,7 @@ public final class Client implements AutoCloseable {
 
   /** Returns a new client that begins at the same endpoint. The caller closes it. */
   public Client withTls(Optional<SSLContext> tls) throws Failure {
-    var copy = new Client(endpoints(), settings.withTls(tls), options);
+    var copy = new Client(endpoints(), settings.withTls(tls));
     copy.current = current;
     return copy;
   }
@@ -120,8 +116,22 @@ public final class Client implements AutoCloseable {
    * their number. The caller closes it.
    */
   public Client startingAt(int index) throws Failure {
-    var copy = new Client(endpoints(), settings, options);
+    var copy = new Client(endpoints(), settings);
     copy.current = index % addresses.size();
+    copy.tokenOrNull = tokenOrNull;
+    return copy;
+  }
+
+  /**
+   * Returns a new client with the same login, which refuses larger responses. The caller closes it.
+   */
+  public Client receivingAtMost(long bytes) throws Failure {
+    long given = options.responseBytesMax();
+    var limited =
+        new CallOptions(
+            options.token(), options.requestBytesMax(), given > 0 ? Math.min(given, bytes) : bytes);
+    var copy = new Client(endpoints(), settings.withOptions(limited));
+    copy.current = current;
     copy.tokenOrNull = tokenOrNull;
     return copy;
   }
@@ -146,7 +156,7 @@ public final class Client implements AutoCloseable {
 
   /** Returns a new client with the same settings for one endpoint. The caller closes it. */
   public Client at(String endpoint) throws Failure {
-    var one = new Client(List.of(endpoint), settings, options);
+    var one = new Client(List.of(endpoint), settings);
     boolean hasSecret = settings.credentials().isPresent() || !options.token().isEmpty();
     if (hasSecret && !maySendSecrets(one.addresses.getFirst())) {
       throw new CallFailure(Code.UNAVAILABLE, NO_SECRETS_WITHOUT_TLS);
@@ -169,6 +179,19 @@ public final class Client implements AutoCloseable {
       }
     }
     return false;
+  }
+
+  /** Returns whether a member responds to gRPC at the first endpoint. */
+  public boolean reachesMemberByGrpc() {
+    try {
+      long deadlineNanos = System.nanoTime() + settings.commandTimeout().toNanos();
+      probe(
+          Connection.open(addresses.getFirst(), settings, settings.commandTimeout()),
+          deadlineNanos);
+      return true;
+    } catch (IOException noGrpc) {
+      return false;
+    }
   }
 
   /** Records the first protocol in which a member responds at the address. */

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.conclave.base.Bytes;
 import io.conclave.client.DnsCache;
+import io.conclave.client.UnixSocket;
 import io.conclave.ctl.connection.ConnectionSettings;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Rpc;

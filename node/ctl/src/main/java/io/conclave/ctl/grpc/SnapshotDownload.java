@@ -6,10 +6,9 @@ import io.conclave.net.grpc.MaintenanceService;
 import io.conclave.net.grpc.SnapshotRequest;
 import io.conclave.net.grpc.SnapshotResponse;
 import io.conclave.persistence.backup.Progress;
-import io.conclave.persistence.disk.DurableFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
+import java.nio.channels.WritableByteChannel;
 import java.security.MessageDigest;
 import java.time.Duration;
 import java.util.Arrays;
@@ -36,7 +35,8 @@ public final class SnapshotDownload {
    *
    * @param timeout returns how long the next message may take
    */
-  public static boolean to(FileChannel file, Client client, Supplier<Duration> timeout, Start start)
+  public static boolean to(
+      WritableByteChannel file, Client client, Supplier<Duration> timeout, Start start)
       throws IOException, CallFailure {
     var download = new SnapshotDownload();
     try (var stream = client.open(MaintenanceService.SNAPSHOT, new SnapshotRequest())) {
@@ -45,7 +45,9 @@ public final class SnapshotDownload {
           start.begin(next.map(first -> first.remainingBytes() + first.blob().length()).orElse(0L));
       for (; next.isPresent(); next = stream.next(timeout.get())) {
         Bytes blob = next.get().blob();
-        DurableFiles.writeFully(file, blob.asBuffer());
+        for (ByteBuffer rest = blob.asBuffer(); rest.hasRemaining(); ) {
+          file.write(rest);
+        }
         download.hash(blob);
         progress.add(blob.length());
       }

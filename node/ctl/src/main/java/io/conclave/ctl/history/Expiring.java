@@ -1,5 +1,6 @@
 package io.conclave.ctl.history;
 
+import io.conclave.go.TypedDuration;
 import java.time.Duration;
 
 /** Decides how an undo treats keys that had a v2 TTL, or a lease that has ended. */
@@ -28,7 +29,7 @@ public sealed interface Expiring {
     String problem = "--expiring takes skip, permanent, or a TTL of at least 1s, such as 10m";
     Duration ttl;
     try {
-      ttl = Moment.duration(text);
+      ttl = TypedDuration.parse(text);
     } catch (IllegalArgumentException malformed) {
       throw new IllegalArgumentException(problem, malformed);
     }

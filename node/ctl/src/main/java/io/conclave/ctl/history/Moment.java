@@ -2,7 +2,6 @@ package io.conclave.ctl.history;
 
 import io.conclave.ctl.time.LocalZone;
 import io.conclave.ctl.time.TypedTime;
-import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
@@ -42,11 +41,6 @@ public sealed interface Moment {
               .formatted(format(time.first(), zone), format(now, zone)));
     }
     return new Time(isEnd ? time.last() : time.first());
-  }
-
-  /** Parses a duration in Go's syntax, which may begin with days, as in {@code 1d12h}. */
-  static Duration duration(String text) {
-    return TypedTime.duration(text);
   }
 
   /** Formats a time as RFC 3339 with milliseconds, which {@link #parse} accepts. */

@@ -24,12 +24,7 @@ final class PrefixCounts {
 
   /** Returns the rows. Those that lose the most current values come first. */
   static List<PrefixCounts> of(List<Step> sorted) {
-    Bytes first = sorted.getFirst().key;
-    int differsAt = first.asBuffer().mismatch(sorted.getLast().key.asBuffer());
-    int shared = differsAt < 0 ? first.length() : differsAt;
-    while (shared > 0 && first.at(shared - 1) != '/') {
-      shared--;
-    }
+    int shared = sharedDirectory(sorted.getFirst().key, sorted.getLast().key).length();
     Map<Bytes, PrefixCounts> rows = new TreeMap<>();
     for (Step step : sorted) {
       rows.computeIfAbsent(prefixOf(step.key, shared), PrefixCounts::new).add(step.write());
@@ -37,6 +32,16 @@ final class PrefixCounts {
     return rows.values().stream()
         .sorted(Comparator.comparingInt(row -> -(row.deletes + row.reverts)))
         .toList();
+  }
+
+  /** Returns the longest prefix of both keys that ends with a slash, or else no bytes. */
+  static Bytes sharedDirectory(Bytes first, Bytes last) {
+    int differsAt = first.asBuffer().mismatch(last.asBuffer());
+    int shared = differsAt < 0 ? first.length() : differsAt;
+    while (shared > 0 && first.at(shared - 1) != '/') {
+      shared--;
+    }
+    return first.slice(0, shared);
   }
 
   private static Bytes prefixOf(Bytes key, int shared) {

@@ -44,7 +44,7 @@ final class RunningClients {
     return step.lease != 0 && !step.expiring ? State.RELEASED : State.PENDING;
   }
 
-  private static boolean isLock(Step step) {
+  static boolean isLock(Step step) {
     if (step.lease != 0 || step.expiring) {
       return KubernetesKeys.isLease(step.key) || LockNames.lockOf(step.key, step.lease).isPresent();
     }

@@ -14,6 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -134,10 +135,25 @@ final class SavedKeys implements Closeable {
       }
     }
     keys.clear();
+    requireUnchanged();
+    return extent;
+  }
+
+  /** Visits the saved keys in their order, each with whether it had a v2 TTL or was below one. */
+  void forEach(BiConsumer<KeyValue, Boolean> visitor) throws StoreFailure, IOException {
+    for (Bytes key : keys.keySet().stream().sorted().toList()) {
+      Change change = changeFrom(key, keys.get(key));
+      change
+          .prevKv()
+          .ifPresent(old -> visitor.accept(old, change.prevHasTtl() || snapshot.isBelowTtl(key)));
+    }
+    requireUnchanged();
+  }
+
+  private void requireUnchanged() throws StoreFailure {
     if (StoreFailure.reading(snapshot::hasChanged)) {
       throw new StoreFailure("the database changed while it was read; use a file of snapshot save");
     }
-    return extent;
   }
 
   private static boolean isSame(KeyValue one, KeyValue other) {

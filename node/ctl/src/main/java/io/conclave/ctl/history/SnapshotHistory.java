@@ -23,13 +23,17 @@ final class SnapshotHistory implements History {
 
   SnapshotHistory(Store store, Path file, Scope scope, Consumer<String> remarks)
       throws StoreFailure {
-    if (!StoreFailure.reading(() -> BoltFile.hasMagic(file))) {
-      throw new StoreFailure(TerminalText.line(file + whyNoSnapshot(file)));
-    }
+    requireSnapshot(file);
     store.requireAllReadable("--snapshot");
     this.store = store;
     this.file = file;
     this.saved = SavedKeys.read(file, scope, remarks);
+  }
+
+  static void requireSnapshot(Path file) throws StoreFailure {
+    if (!StoreFailure.reading(() -> BoltFile.hasMagic(file))) {
+      throw new StoreFailure(TerminalText.line(file + whyNoSnapshot(file)));
+    }
   }
 
   private static String whyNoSnapshot(Path file) {

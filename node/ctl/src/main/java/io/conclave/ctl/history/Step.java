@@ -2,14 +2,14 @@ package io.conclave.ctl.history;
 
 import io.conclave.base.Bytes;
 
-/** One key of a plan: its state before the mistake, its state now, and its progress. */
+/** One key of a plan: its wanted state, its state now, and its progress. */
 final class Step {
   /** At most this many bytes of a transaction are tags, lengths and numbers of one step. */
   private static final int FRAMING_BYTES_MAX = 56;
 
   final Bytes key;
 
-  /** The value to restore, or null if the key did not exist before the mistake. */
+  /** The value to write, or null if the key is to be deleted. */
   ValueSpool.Handle valueOrNull;
 
   /** The lease to attach, or 0. */
@@ -22,6 +22,7 @@ final class Step {
   long modRevision;
 
   long currentLease;
+  int currentBytes;
   boolean hasCurrentTtl;
   boolean hasSameValue;
 
@@ -63,6 +64,7 @@ final class Step {
     TERMINATING(
         "Kubernetes was already deleting it; begin at an earlier revision, or name its key"),
     DENIED("you may not write it"),
+    KEY_TOO_LONG("its name is longer than the member allows"),
     TOO_LARGE("it exceeds the member's --max-request-bytes");
 
     final String reason;
@@ -92,6 +94,14 @@ final class Step {
     return modRevision != 0;
   }
 
+  int valueBytes() {
+    return isDelete() ? 0 : valueOrNull.length();
+  }
+
+  boolean grows() {
+    return !exists() || valueBytes() > currentBytes;
+  }
+
   Write write() {
     if (isDelete()) {
       return Write.DELETE;
@@ -101,6 +111,6 @@ final class Step {
 
   /** Returns an upper bound of the bytes that the comparison and the write add to a request. */
   int requestBytes() {
-    return 2 * key.length() + (isDelete() ? 0 : valueOrNull.length()) + FRAMING_BYTES_MAX;
+    return 2 * key.length() + valueBytes() + FRAMING_BYTES_MAX;
   }
 }

@@ -34,7 +34,10 @@ import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The cluster that {@code history} and {@code undo} work on, with the source of its past. */
+/**
+ * The cluster that {@code history}, {@code undo}, {@code dump} and {@code load} work on, with the
+ * source of its past.
+ */
 public final class Store implements Closeable {
 
   private static final int KEYS_PER_RESPONSE = 10_000;
@@ -43,6 +46,7 @@ public final class Store implements Closeable {
   private final Optional<Client> client;
   private final Consumer<String> times;
   private @Nullable History live;
+  private @Nullable Boolean isEtcd;
 
   /** An archive or a snapshot that takes the place of the cluster's own history. */
   private @Nullable History saved;
@@ -116,23 +120,24 @@ public final class Store implements Closeable {
 
   /** Returns the history that the cluster itself keeps. */
   History live() throws StoreFailure {
-    if (live == null) {
-      try {
-        if (client.isPresent() && !Source.isConclave(client.get())) {
-          requireAllReadable("etcd");
-          live = new EtcdHistory(this, client.get());
-        } else {
-          live = new ConclaveHistory(this);
-        }
-      } catch (CallFailure failure) {
-        throw new StoreFailure(failure);
-      }
+    if (live == null && isEtcd()) {
+      requireAllReadable("etcd");
+      live = new EtcdHistory(this, client());
+    } else if (live == null) {
+      live = new ConclaveHistory(this);
     }
     return live;
   }
 
   boolean isEtcd() throws StoreFailure {
-    return live() instanceof EtcdHistory;
+    if (isEtcd == null) {
+      try {
+        isEtcd = client.isPresent() && !Source.isConclave(client.get());
+      } catch (CallFailure failure) {
+        throw new StoreFailure(failure);
+      }
+    }
+    return isEtcd;
   }
 
   Client client() {
@@ -201,11 +206,15 @@ public final class Store implements Closeable {
 
   /** Refuses a user from whom the cluster would hide changes that the source shows. */
   void requireAllReadable(String source) throws StoreFailure {
-    if (!isPermitted(KvService.RANGE, rangeOf(KeyRange.ALL).countOnly(true))) {
+    if (!mayReadAll()) {
       throw new StoreFailure(
           "permission denied: with %s, you must be allowed to read all keys; add --user root"
               .formatted(source));
     }
+  }
+
+  boolean mayReadAll() throws StoreFailure {
+    return isPermitted(KvService.RANGE, rangeOf(KeyRange.ALL).countOnly(true));
   }
 
   TxnResponse txn(TxnRequest request) throws StoreFailure {

@@ -70,6 +70,12 @@ public final class StoreFailure extends Exception {
     return is(EtcdError.REQUEST_TOO_LARGE);
   }
 
+  boolean isKeyTooLong() {
+    return getCause() instanceof CallFailure call
+        && call.code() == Code.INVALID_ARGUMENT
+        && call.description().startsWith("the key has ");
+  }
+
   boolean hasTooManyOperations() {
     return is(EtcdError.TOO_MANY_OPERATIONS);
   }

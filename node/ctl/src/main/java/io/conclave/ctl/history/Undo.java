@@ -12,18 +12,13 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.atomic.AtomicBoolean;
 
 /** Puts keys back as they were: makes a plan, shows it, asks, and carries it out. */
 public final class Undo {
 
-  private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(5);
-
   private final Store store;
   private final Request request;
   private final Console console;
-  private long lastProgress;
 
   /** Whether the plan is carried out. */
   public enum Consent {
@@ -83,7 +78,7 @@ public final class Undo {
   public void run() throws StoreFailure, IOException {
     try (ValueSpool values = new ValueSpool()) {
       UndoPlan plan = plan(values);
-      UndoReport report = new UndoReport(store, plan, request, console.out());
+      UndoReport report = new UndoReport(plan, request, console.out());
       report.printPlan();
       if (!store.mayRead(request.scope)) {
         if (plan.steps.isEmpty()) {
@@ -96,7 +91,7 @@ public final class Undo {
       if (!plan.steps.isEmpty()) {
         explainTarget(plan, report);
       }
-      List<Step> planned = plan.matching(Step::isPending);
+      List<Step> planned = plan.inOrderOfWrites();
       if (plan.steps.isEmpty()) {
         explainEmpty(plan, report);
       } else if (request.consent == Consent.DRY_RUN) {
@@ -217,33 +212,10 @@ public final class Undo {
   }
 
   private void carryOut(UndoPlan plan, List<Step> planned, UndoReport report) throws StoreFailure {
-    // On Ctrl-C or SIGTERM, the process ends only after the current transaction and the report.
-    AtomicBoolean interrupted = new AtomicBoolean();
-    Semaphore reported = new Semaphore(0);
-    Thread hook =
-        new Thread(
-            () -> {
-              interrupted.set(true);
-              reported.acquireUninterruptibly();
-            });
-    Runtime.getRuntime().addShutdownHook(hook);
-    UndoRun run = new UndoRun(store, plan, request.has(Switch.SKIP_CHANGED));
-    Optional<String> stop;
-    try {
-      console.out().flush();
-      lastProgress = System.nanoTime();
-      stop =
-          run.run(request.patience, interrupted::get, done -> showProgress(done, planned.size()));
-      report.printResult(planned, run);
-      console.out().flush();
-    } finally {
-      reported.release();
-      try {
-        Runtime.getRuntime().removeShutdownHook(hook);
-      } catch (IllegalStateException shuttingDown) {
-        // The hook is running, and the JVM exits with the status of the signal.
-      }
-    }
+
+    Optional<String> stop =
+        new UndoRun(store, plan, request.has(Switch.SKIP_CHANGED))
+            .runAndReport(request.patience, console, report);
     if (stop.isPresent()) {
       throw new StoreFailure("the undo stopped: " + stop.get());
     }
@@ -254,13 +226,6 @@ public final class Undo {
       throw new StoreFailure(
           "the keys with conflicts were not written; correct them yourself, or add"
               + " --overwrite-conflicts");
-    }
-  }
-
-  private void showProgress(long written, int total) {
-    if (System.nanoTime() - lastProgress >= PROGRESS_INTERVAL.toNanos()) {
-      lastProgress = System.nanoTime();
-      console.err().printf("%d of %d keys are written%n", written, total);
     }
   }
 }

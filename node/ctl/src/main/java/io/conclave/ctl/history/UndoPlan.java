@@ -3,7 +3,6 @@ package io.conclave.ctl.history;
 import io.conclave.base.Bytes;
 import io.conclave.ctl.history.Step.State;
 import io.conclave.display.DecodedValue;
-import io.conclave.keyspace.key.KeyRange;
 import io.conclave.net.grpc.Change;
 import io.conclave.net.grpc.KeyValue;
 import java.io.IOException;
@@ -11,69 +10,45 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.Predicate;
 
 /**
  * The writes that revert a mistake. The first selected change of a key has its old state, and the
  * last of all its changes has its current state. So the work depends on the number of changes, and
  * not on the number of keys in the prefix.
  */
-final class UndoPlan {
-  /** The heap of a step and its entry in the map, without the key. */
-  private static final int STEP_BYTES = 238;
-
-  /** Keys that the user may not write are found by bisection, with at most this many requests. */
-  private static final int PERMISSION_PROBES_MAX = 2000;
+final class UndoPlan extends Plan {
 
   final Scope scope;
   final History source;
   final Mistake mistake;
-  final Expiring expiring;
-  final ValueSpool values;
 
-  /** The keys that differ from their state before the mistake. */
-  final SortedMap<Bytes, Step> steps = new TreeMap<>();
-
-  /** The revision that the plan is based on. */
-  long revision;
-
-  TxnLimits limits = TxnLimits.BATCH;
-  private boolean knowsLimits;
-  boolean isAtomic = true;
   boolean hasV2Changes;
 
   /** The parts of the scope in which no change was selected. */
   final List<Scope.Part> unmatched;
 
-  private final Store store;
-  private long heapBytesLeft = Runtime.getRuntime().maxMemory() / 2;
   private long directoryTtlsFrom;
-  private int probesLeft = PERMISSION_PROBES_MAX;
 
   private UndoPlan(Store store, Undo.Request request, ValueSpool values) throws StoreFailure {
-    this.store = store;
+    super(store, values, request.expiring());
     this.scope = request.scope();
     this.source = store.past();
     source.requireSupported(request.filter());
     this.mistake = Mistake.resolve(request.filter(), scope, store);
-    this.expiring = request.expiring();
-    this.values = values;
+
     this.unmatched = new ArrayList<>(scope.parts);
   }
 
   static UndoPlan make(Store store, Undo.Request request, ValueSpool values)
       throws StoreFailure, IOException {
     UndoPlan plan = new UndoPlan(store, request, values);
-    History.Extent extent = plan.source.changesSince(plan.mistake, plan.scope, plan::add);
+    History.Extent extent = plan.source.changesSince(plan.mistake, plan.scope, plan::follow);
     plan.revision = extent.current();
     // A snapshot has the directories themselves.
     plan.directoryTtlsFrom =
         plan.source instanceof SnapshotHistory ? 0 : extent.directoryTtlsFrom();
-    plan.knowsLimits = extent.limits().isPresent();
-    plan.limits = extent.limits().orElse(TxnLimits.BATCH);
+
     plan.steps.values().removeIf(plan::isUnchanged);
     plan.leaveOutDenied(plan.matching(Step::isPending));
     plan.findEndedLeases();
@@ -86,12 +61,13 @@ final class UndoPlan {
           .forEach(step -> step.state = State.CONFLICT);
     }
     plan.leaveOutTerminating();
-    plan.fitIntoTransactions();
+    plan.fitIntoTransactions(extent.limits());
     return plan;
   }
 
-  List<Step> matching(Predicate<Step> wanted) {
-    return steps.values().stream().filter(wanted).toList();
+  @Override
+  Scope scope() {
+    return scope;
   }
 
   /** Whether a step writes a permanent key that may have been in a v2 directory with a TTL. */
@@ -105,14 +81,13 @@ final class UndoPlan {
         && !KubernetesKeys.ALL.contains(step.key);
   }
 
-  private boolean add(Change change) throws StoreFailure, IOException {
+  private boolean follow(Change change) throws StoreFailure, IOException {
     Step step = steps.get(change.key());
     if (step == null) {
       if (!mistake.includes(change) || !scope.contains(change.key())) {
         return true;
       }
       step = firstChange(change);
-      steps.put(step.key, step);
       unmatched.removeIf(part -> part.contains(change.key()));
     } else if (!mistake.includes(change)) {
       step.conflictAt = change.revision();
@@ -130,28 +105,21 @@ final class UndoPlan {
     }
     step.modRevision = now.map(KeyValue::modRevision).orElse(0L);
     step.currentLease = now.map(KeyValue::lease).orElse(0L);
+    step.currentBytes = now.map(kv -> kv.value().length()).orElse(0);
     step.hasCurrentTtl = change.hasTtl();
-    step.hasSameValue = now.isPresent() ? hasOldValue(step, now.get()) : step.isDelete();
+    step.hasSameValue = now.isPresent() ? hasPlannedValue(step, now.get()) : step.isDelete();
     // Short-lived keys must not fill the heap. With a filter, a later change could be a conflict.
     if (mistake.filter().selectsAllFromStart()
         && step.isPending()
         && step.isDelete()
         && !step.exists()) {
-      steps.remove(step.key);
-      heapBytesLeft += heapBytes(step);
+      remove(step);
     }
     return true;
   }
 
   private Step firstChange(Change change) throws StoreFailure, IOException {
-    Step step = new Step(change.key());
-    heapBytesLeft -= heapBytes(step);
-    if (heapBytesLeft < 0) {
-      throw new StoreFailure(
-          ("the plan has more than %d keys, which do not fit into the memory; undo longer prefixes"
-                  + " one by one, or raise the heap, as with JAVA_OPTS=-Xmx4g")
-              .formatted(steps.size()));
-    }
+    Step step = add(change.key(), "undo longer prefixes one by one");
     Optional<KeyValue> before = change.prevKv();
     if (before.isPresent()) {
       step.valueOrNull = values.add(before.get().value());
@@ -164,17 +132,6 @@ final class UndoPlan {
     return step;
   }
 
-  private static int heapBytes(Step step) {
-    return STEP_BYTES + step.key.length();
-  }
-
-  boolean hasOldValue(Step step, KeyValue kv) throws IOException {
-    Bytes value = kv.value();
-    return !step.isDelete()
-        && step.valueOrNull.length() == value.length()
-        && values.read(step.valueOrNull).equals(value);
-  }
-
   private boolean isUnchanged(Step step) {
     if (!step.isPending() || !step.hasSameValue) {
       return false;
@@ -184,35 +141,6 @@ final class UndoPlan {
     }
     // A client that has registered the same value again keeps its own TTL or lease.
     return step.hasCurrentTtl || step.currentLease != 0 || expiring instanceof Expiring.Permanent;
-  }
-
-  private void leaveOutDenied(List<Step> sorted) throws StoreFailure {
-    if (sorted.isEmpty() || store.mayWrite(span(sorted))) {
-      return;
-    }
-    if (sorted.size() == 1) {
-      sorted.getFirst().state = State.DENIED;
-      return;
-    }
-    probesLeft -= 2;
-    if (probesLeft < 0) {
-      throw new StoreFailure(
-          "permission denied: your write permissions cover the changed keys only in many small"
-              + " parts, or not at all; name a prefix that you may write, or use another user");
-    }
-    leaveOutDenied(sorted.subList(0, sorted.size() / 2));
-    leaveOutDenied(sorted.subList(sorted.size() / 2, sorted.size()));
-  }
-
-  private KeyRange span(List<Step> sorted) {
-    Bytes first = sorted.getFirst().key;
-    if (sorted.size() == 1) {
-      return KeyRange.of(first);
-    }
-    Bytes last = sorted.getLast().key;
-    return sorted.size() == steps.size()
-        ? scope.keys()
-        : Scope.span(KeyRange.of(first), KeyRange.of(last));
   }
 
   private void findEndedLeases() throws StoreFailure {
@@ -268,22 +196,5 @@ final class UndoPlan {
                 .formatted(TerminalText.of(name)));
       }
     }
-  }
-
-  private void fitIntoTransactions() throws StoreFailure {
-    TxnLimits pending = sizeOf(matching(Step::isPending));
-    if (!knowsLimits && pending.operations() > 0) {
-      limits = EtcdLimits.probe(store, pending);
-    }
-    matching(step -> step.isPending() && step.requestBytes() > limits.bytes())
-        .forEach(step -> step.state = State.TOO_LARGE);
-    TxnLimits rest = sizeOf(matching(Step::isPending));
-    isAtomic = rest.min(limits).equals(rest);
-    limits = isAtomic ? limits : limits.min(TxnLimits.BATCH);
-  }
-
-  private static TxnLimits sizeOf(List<Step> steps) {
-    long bytes = steps.stream().mapToLong(Step::requestBytes).sum();
-    return new TxnLimits(steps.size(), (int) Math.min(bytes, Integer.MAX_VALUE));
   }
 }

@@ -1,36 +1,23 @@
 package io.conclave.ctl.history;
 
 import static io.conclave.ctl.history.TerminalText.count;
-import static java.util.function.Predicate.not;
 
-import io.conclave.base.Bytes;
 import io.conclave.ctl.history.Step.State;
 import io.conclave.ctl.history.Step.Write;
-import io.conclave.ctl.history.Undo.Switch;
-import io.conclave.display.ValueDiff;
-import io.conclave.net.grpc.KeyValue;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.util.List;
 import java.util.Locale;
-import java.util.LongSummaryStatistics;
-import java.util.Set;
-import java.util.function.Function;
 
 /** Prints the plan of an undo and its result. */
-final class UndoReport {
-  private static final int LISTED_KEYS_MAX = 20;
-
-  private final Store store;
+final class UndoReport extends PlanReport {
   private final UndoPlan plan;
   private final Undo.Request request;
-  private final PrintStream out;
 
-  UndoReport(Store store, UndoPlan plan, Undo.Request request, PrintStream out) {
-    this.store = store;
+  UndoReport(UndoPlan plan, Undo.Request request, PrintStream out) {
+    super(plan, request.switches(), request.program(), out);
     this.plan = plan;
     this.request = request;
-    this.out = out;
   }
 
   void printPlan() throws StoreFailure, IOException {
@@ -55,7 +42,7 @@ final class UndoReport {
               + " directory. If your clients register in directories with a TTL, select none of"
               + " their keys, which could become permanent:%n",
           count(doubtful.size(), "key"));
-      list(doubtful, UndoReport::key);
+      list(doubtful, PlanReport::key);
     }
     if (pending.stream().anyMatch(step -> KubernetesKeys.ALL.contains(step.key))) {
       out.println(
@@ -83,14 +70,7 @@ final class UndoReport {
         pending(Write.RESTORE).size(),
         pending(Write.REVERT).size(),
         pending(Write.DELETE).size(),
-        plan.isAtomic
-            ? "This is one atomic transaction."
-            : "This is not atomic: it takes several transactions of up to %s."
-                .formatted(count(plan.limits.operations(), "key")));
-  }
-
-  private List<Step> pending(Write write) {
-    return plan.matching(step -> step.isPending() && step.write() == write);
+        atomicity());
   }
 
   private void printOmissions() throws StoreFailure, IOException {
@@ -152,96 +132,10 @@ final class UndoReport {
     return " (%s%s)".formatted(count(step.valueOrNull.length(), "byte"), life);
   }
 
-  /**
-   * @param planned the steps that were pending before the run
-   */
-  void printResult(List<Step> planned, UndoRun run) {
-    List<Step> unknown = run.hasLostResponse ? run.unsettled : List.of();
-    List<Step> known = planned.stream().filter(not(Set.copyOf(unknown)::contains)).toList();
-    List<Step> open = known.stream().filter(Step::isPending).toList();
-    List<Step> omitted =
-        known.stream().filter(step -> !step.isPending() && step.state != State.DONE).toList();
-    boolean mayHaveWritten = run.written > 0 || run.hasLostResponse;
-    if (run.written == planned.size()) {
-      out.printf("Put %s back to %s.%n", count(run.written, "key"), plan.mistake.goal());
-    } else if (mayHaveWritten) {
-      out.printf(
-          "Put %d of %d keys back to %s.%n", run.written, planned.size(), plan.mistake.goal());
-    } else {
-      out.println("Nothing was written.");
-    }
-    if (!omitted.isEmpty()) {
-      out.printf("The plan no longer holds for %s:%n", count(omitted.size(), "key"));
-      listWithReasons(omitted);
-    }
-    if (!unknown.isEmpty()) {
-      out.printf(
-          "It is unknown whether the transaction from %s to %s (%s) was applied.%n",
-          key(unknown.getFirst()), key(unknown.getLast()), count(unknown.size(), "key"));
-    } else if (run.hasLostResponse && !omitted.isEmpty()) {
-      out.println("A response was lost, so these keys may have been restored before they changed.");
-    }
-    if (mayHaveWritten && !open.isEmpty()) {
-      out.printf(
-          "Not written: %s of the plan, from %s on.%n",
-          count(open.size(), "key"), key(open.getFirst()));
-    }
-    if (run.newLease != 0) {
-      out.printf("The keys that were to expire have the new lease %016x.%n", run.newLease);
-    }
-    if (run.hasHistoryGap && run.written > 0) {
-      out.println(
-          "The history was compacted meanwhile. No value was overwritten, but a key that was"
-              + " created and deleted again in the compacted part may have been restored.");
-    }
-    if (mayHaveWritten && (!open.isEmpty() || !unknown.isEmpty())) {
-      out.println("To continue: " + command(sameFlags()));
-    }
-    if (mayHaveWritten) {
-      printReversal(planned, run);
-    }
-  }
-
   private String sameFlags() {
     StringBuilder flags = new StringBuilder(expiringFlag());
     request.switches().stream().sorted().forEach(given -> flags.append(given.flag()).append(' '));
     return flags + plan.source.flagsOf(plan.mistake);
-  }
-
-  /**
-   * Prints a command that selects the writes of the run. A target would also revert what other
-   * clients write to the rest of the scope.
-   */
-  private void printReversal(List<Step> planned, UndoRun run) {
-    LongSummaryStatistics written =
-        planned.stream()
-            .mapToLong(step -> step.writtenAt)
-            .filter(at -> at != 0)
-            .summaryStatistics();
-    if (run.hasLostResponse) {
-      written.accept(run.revisionBefore + 1);
-      written.accept(Math.max(run.settledAt, run.revisionBefore + 1));
-    }
-    String target = "--to " + run.revisionBefore;
-    String flags =
-        run.hasLostResponse && !run.unsettled.isEmpty()
-            ? target
-            : Mistake.revisionFlag(written.getMin(), written.getMax());
-    boolean isOneTransaction = !run.hasLostResponse && written.getMin() == written.getMax();
-    if (run.mayHaveOtherWrites() && !isOneTransaction) {
-      if (run.newLease != 0) {
-        out.printf(
-            "To delete the keys of the new lease: %s lease revoke %016x%n",
-            request.program(), run.newLease);
-      }
-      out.println(
-          "The next command may also select writes of other clients. Check its plan before you"
-              + " leave out --dry-run.");
-      flags += " --dry-run";
-    } else if (run.newLease != 0 || request.has(Switch.INCLUDE_LEASED)) {
-      flags = Switch.INCLUDE_LEASED.flag() + " " + flags;
-    }
-    out.println("To undo this undo: " + command(flags));
   }
 
   private String expiringFlag() {
@@ -252,54 +146,23 @@ final class UndoReport {
     };
   }
 
-  /** Returns a command for the same keys. */
+  @Override
+  String summary(String keys) {
+    return "Put %s back to %s.".formatted(keys, plan.mistake.goal());
+  }
+
+  @Override
+  String continuation() {
+    return "To continue: " + command(sameFlags());
+  }
+
+  @Override
+  String name() {
+    return "undo";
+  }
+
+  @Override
   String command(String flags) {
     return request.program() + " undo " + plan.scope.arguments(plan.source.withSource(flags));
-  }
-
-  private void listWithReasons(List<Step> steps) {
-    for (State state : State.values()) {
-      list(
-          steps.stream().filter(step -> step.state == state).toList(),
-          step -> key(step) + ": " + state.reason);
-    }
-  }
-
-  /** With {@code --diff}, adds the difference from each current value to the planned one. */
-  private void listWithValues(List<Step> steps, Function<Step, String> line)
-      throws StoreFailure, IOException {
-    for (Step step : shown(steps)) {
-      out.println("  " + line.apply(step));
-      if (request.has(Switch.DIFF)) {
-        Bytes current =
-            store.get(step.key).stream().findFirst().map(KeyValue::value).orElse(Bytes.EMPTY);
-        Bytes planned = step.isDelete() ? Bytes.EMPTY : plan.values.read(step.valueOrNull);
-        ValueDiff.between(current, planned)
-            .forEach(each -> out.println("    " + TerminalText.line(each)));
-      }
-    }
-    countRest(steps);
-  }
-
-  private <T> void list(List<T> items, Function<T, String> line) {
-    shown(items).forEach(item -> out.println("  " + line.apply(item)));
-    countRest(items);
-  }
-
-  private <T> List<T> shown(List<T> items) {
-    return request.has(Switch.LIST_ALL)
-        ? items
-        : items.subList(0, Math.min(items.size(), LISTED_KEYS_MAX));
-  }
-
-  private void countRest(List<?> items) {
-    int rest = items.size() - shown(items).size();
-    if (rest > 0) {
-      out.printf("  ... and %d more; --list-all shows them%n", rest);
-    }
-  }
-
-  private static String key(Step step) {
-    return TerminalText.of(step.key);
   }
 }

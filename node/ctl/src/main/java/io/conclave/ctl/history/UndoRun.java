@@ -1,6 +1,7 @@
 package io.conclave.ctl.history;
 
 import io.conclave.ctl.history.Step.State;
+import io.conclave.ctl.process.Console;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.net.grpc.Change;
 import io.conclave.net.grpc.ChangeListRequest;
@@ -18,12 +19,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 
 /**
- * Carries out a plan, in key order.
+ * Carries out a plan, beginning with the writes that free space.
  *
  * <p>Each write compares the key's mod revision with that in the plan. This also makes it safe to
  * repeat a transaction whose response was lost. A comparison cannot see that a key was created and
@@ -34,10 +37,17 @@ import java.util.function.LongConsumer;
  * leaves such keys alone and finishes the others, since a compaction may prevent a second attempt.
  */
 final class UndoRun {
+  /** The reason for a stop before the first write. */
+  static final String OUTDATED =
+      "the plan is out of date; run the command again for a new plan, or add --skip-changed to"
+          + " restore the other keys";
+
   private static final Duration RETRY_DELAY = Duration.ofMillis(200);
 
+  private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(5);
+
   private final Store store;
-  private final UndoPlan plan;
+  private final Plan plan;
   private final List<Step> steps;
   private final boolean skipsChanged;
 
@@ -61,6 +71,7 @@ final class UndoRun {
   /** The lease for keys that were to expire, or 0. */
   long newLease;
 
+  private long shownNanos;
   private TxnLimits limits;
   private int next;
   private boolean isOutdated;
@@ -77,13 +88,53 @@ final class UndoRun {
   /**
    * @param skipsChanged whether to begin even if keys have changed since the plan was made
    */
-  UndoRun(Store store, UndoPlan plan, boolean skipsChanged) {
+  UndoRun(Store store, Plan plan, boolean skipsChanged) {
     this.store = store;
     this.plan = plan;
-    this.steps = plan.matching(Step::isPending);
+    this.steps = plan.inOrderOfWrites();
     this.skipsChanged = skipsChanged;
     this.limits = plan.limits;
     this.checked = plan.revision;
+  }
+
+  /**
+   * Runs, and prints the progress and the result. On Ctrl-C or SIGTERM, the process ends only after
+   * the current transaction and the report.
+   *
+   * @return the reason if the run stopped before its end
+   */
+  Optional<String> runAndReport(Duration patience, Console console, PlanReport report) {
+    AtomicBoolean interrupted = new AtomicBoolean();
+    Semaphore reported = new Semaphore(0);
+    Thread hook =
+        new Thread(
+            () -> {
+              interrupted.set(true);
+              reported.acquireUninterruptibly();
+            });
+    Runtime.getRuntime().addShutdownHook(hook);
+    try {
+      console.out().flush();
+      shownNanos = System.nanoTime();
+      Optional<String> stop = run(patience, interrupted::get, done -> showProgress(done, console));
+      report.printResult(steps, this);
+      console.out().flush();
+      return stop;
+    } finally {
+      reported.release();
+      try {
+        Runtime.getRuntime().removeShutdownHook(hook);
+      } catch (IllegalStateException shuttingDown) {
+        // The hook is running, and the JVM exits with the status of the signal.
+      }
+    }
+  }
+
+  private void showProgress(long done, Console console) {
+    if (System.nanoTime() - shownNanos >= PROGRESS_INTERVAL.toNanos()) {
+      shownNanos = System.nanoTime();
+      console.err().printf("%d of %d keys are written%n", done, steps.size());
+    }
   }
 
   /**
@@ -98,9 +149,7 @@ final class UndoRun {
         checkHistory();
         settle();
         if (isOutdated && written == 0 && !skipsChanged) {
-          return Optional.of(
-              "the plan is out of date; run the command again for a new plan,"
-                  + " or add --skip-changed to restore the other keys");
+          return Optional.of(OUTDATED);
         }
         List<Step> batch = nextBatch();
         if (batch.isEmpty()) {
@@ -131,9 +180,13 @@ final class UndoRun {
   }
 
   private void checkHistory() throws StoreFailure, IOException {
+    if (mustCheck && !plan.readsHistory(revisionBefore != 0)) {
+      sawOtherWrite |= revisionBefore != 0;
+      mustCheck = false;
+    }
     long from = checked + 1;
     while (mustCheck) {
-      ChangeListRequest request = Store.changesOf(plan.scope.keys()).minRevision(from);
+      ChangeListRequest request = Store.changesOf(plan.scope().keys()).minRevision(from);
       try {
         checked = store.live().changes(request, this::notice).current();
         mustCheck = false;
@@ -142,7 +195,7 @@ final class UndoRun {
           throw failure;
         }
         hasHistoryGap = true;
-        from = store.live().extent(plan.scope.keys()).first();
+        from = store.live().extent(plan.scope().keys()).first();
       }
     }
   }
@@ -150,7 +203,7 @@ final class UndoRun {
   private boolean notice(Change change) {
     Step step = plan.steps.get(change.key());
     boolean isOwn = step != null && step.writtenAt == change.revision();
-    sawOtherWrite |= revisionBefore != 0 && !isOwn && plan.scope.contains(change.key());
+    sawOtherWrite |= revisionBefore != 0 && !isOwn && plan.scope().contains(change.key());
     if (step != null && step.isPending()) {
       leaveOut(step, State.CHANGED);
     } else if (step != null && change.revision() < step.writtenAt) {
@@ -197,7 +250,7 @@ final class UndoRun {
     List<KeyValue> kvs = store.get(step.key);
     return kvs.isEmpty()
         ? step.isDelete()
-        : plan.hasOldValue(step, kvs.getFirst()) && kvs.getFirst().lease() == leaseOf(step);
+        : plan.hasPlannedValue(step, kvs.getFirst()) && kvs.getFirst().lease() == leaseOf(step);
   }
 
   private List<Step> nextBatch() {
@@ -225,7 +278,10 @@ final class UndoRun {
         && batch.stream().anyMatch(step -> step.expiring)) {
       newLease = store.grantLease(seconds);
     }
-    revisionBefore = revisionBefore == 0 ? checked : revisionBefore;
+    if (revisionBefore == 0) {
+      revisionBefore = checked;
+      expectedRevision = store.isEtcd() ? checked + 1 : 0;
+    }
     TxnResponse response;
     try {
       response = store.txn(transaction(batch));

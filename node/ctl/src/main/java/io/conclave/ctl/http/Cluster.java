@@ -80,10 +80,10 @@ public final class Cluster {
   private Cluster(Arguments arguments, Console console, ErrorFormat errorFormat) throws Failure {
 
     this.given = arguments.is(Option.NO_SYNC);
-    this.endpoints = new EndpointOrder(ConnectionOptions.endpoints(arguments, console));
+    var options = new ConnectionOptions(arguments, console);
+    this.endpoints = new EndpointOrder(options.endpoints());
     boolean secured = endpoints.inOrder().stream().anyMatch(endpoint -> endpoint.url().isHttps());
-    this.transport =
-        new Transport(ConnectionOptions.settings(arguments, console), errorFormat, secured);
+    this.transport = new Transport(options.settings(secured), errorFormat, secured);
   }
 
   /**
@@ -239,6 +239,28 @@ public final class Cluster {
         endpoints.inOrder().stream().map(Endpoint::toString).toList(), transport.settings);
   }
 
+  /** Returns the cause and the remedy if an endpoint that has failed with HTTP/1.1 serves gRPC. */
+  public Optional<String> onlyGrpcAt(String url) {
+    try (var probe = new Client(List.of(url), transport.settings.forProbe())) {
+      return probe.reachesMemberByGrpc() && !servesHttp(url)
+          ? Optional.of(
+              url
+                  + " passes on only gRPC, but this command needs HTTP/1.1: name a member, one of"
+                  + " its --listen-client-http-urls, or a proxy that also forwards HTTP.")
+          : Optional.empty();
+    } catch (Failure invalid) {
+      return Optional.empty();
+    }
+  }
+
+  private boolean servesHttp(String url) throws Failure {
+    try {
+      return sendTo(url, Request.get("/version")).body().utf8().contains("\"etcdserver\"");
+    } catch (IOException failed) {
+      return false;
+    }
+  }
+
   /** Returns whether the endpoints are the default ones. */
   public boolean usesDefaults() {
     return list(",").equals(ConnectionOptions.DEFAULT_ENDPOINTS);
@@ -246,7 +268,9 @@ public final class Cluster {
 
   /** Sends a request to one URL only, and returns the response whatever its status. */
   public Response sendTo(String url, Request request) throws IOException, Failure {
-    return transport.client(Endpoint.parse(url), transport.settings.dialTimeout()).send(request);
+    return transport
+        .client(Endpoint.parse(url), transport.settings.dialTimeout())
+        .send(transport.prepared(Endpoint.parse(url), request));
   }
 
   /**
@@ -257,7 +281,9 @@ public final class Cluster {
     Duration timeout =
         Collections.max(
             List.of(transport.settings.dialTimeout(), transport.settings.commandTimeout()));
-    return transport.client(Endpoint.parse(url), timeout).send(request);
+    return transport
+        .client(Endpoint.parse(url), timeout)
+        .send(transport.prepared(Endpoint.parse(url), request));
   }
 
   /**

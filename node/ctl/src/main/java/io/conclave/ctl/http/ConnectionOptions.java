@@ -1,23 +1,27 @@
 package io.conclave.ctl.http;
 
 import io.conclave.client.ClusterClient.Credentials;
-import io.conclave.client.ServiceRecords;
+import io.conclave.ctl.connection.CallOptions;
+import io.conclave.ctl.connection.ConnectionFlags;
 import io.conclave.ctl.connection.ConnectionSettings;
 import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.syntax.Arguments;
+import io.conclave.ctl.syntax.Command;
 import io.conclave.ctl.syntax.Option;
+import io.conclave.go.GoText;
+import io.conclave.go.TypedDuration;
 import io.conclave.net.http.MemberUrl;
-import io.conclave.net.tls.TlsFiles;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import javax.net.ssl.SSLContext;
+import java.util.Set;
 
 /**
- * Reads the endpoints, certificates and credentials of a command from its options and variables.
+ * Fills the {@link ConnectionFlags} of a command that picocli does not parse, from its options and
+ * the variables of both versions of etcdctl, and with the defaults of etcdctl 2.
  */
 public final class ConnectionOptions {
   static final String DEFAULT_ENDPOINTS = "http://127.0.0.1:2379,http://127.0.0.1:4001";
@@ -26,88 +30,136 @@ public final class ConnectionOptions {
   private static final Duration TOTAL_TIMEOUT = Duration.ofSeconds(5);
   private static final Duration KEEP_ALIVE = Duration.ofSeconds(10);
 
-  private ConnectionOptions() {}
+  private static final Set<Command> DIAGNOSING =
+      Set.of(
+          Command.DOCTOR,
+          Command.TOP,
+          Command.CLIENT_LIST,
+          Command.OVERRULED_LIST,
+          Command.OVERRULED_GIVE_UP);
 
-  static ConnectionSettings settings(Arguments arguments, Console console) throws Failure {
-    return new ConnectionSettings(
-        tls(arguments, console),
-        false,
-        credentials(arguments, console),
-        arguments.duration(Option.TIMEOUT, TIMEOUT),
-        arguments.duration(Option.TOTAL_TIMEOUT, TOTAL_TIMEOUT),
-        KEEP_ALIVE,
-        KEEP_ALIVE,
-        arguments.is(Option.DEBUG) ? Optional.of(console.err()) : Optional.empty());
+  private final Arguments arguments;
+  private final Console console;
+  private final ConnectionFlags flags = new ConnectionFlags();
+
+  /**
+   * Whether the variables of etcdctl 3 win over those of etcdctl 2, and turn on TLS for an endpoint
+   * without a scheme. Otherwise they may have been set for another cluster.
+   */
+  private final boolean prefersV3;
+
+  public ConnectionOptions(Arguments arguments, Console console) throws Failure {
+    this.arguments = arguments;
+    this.console = console;
+    String api = console.variable("ETCDCTL_API");
+    this.prefersV3 =
+        api.equals("3")
+            || (api.isEmpty() && arguments.command().filter(DIAGNOSING::contains).isPresent());
+    flags.endpoints.add(
+        firstGiven(Option.ENDPOINTS, Option.ENDPOINT, Option.PEERS).orElse(DEFAULT_ENDPOINTS));
+    flags.domain = text(Option.DISCOVERY_SRV, true);
+    flags.serviceName = text(Option.DISCOVERY_SRV_NAME, true);
+    flags.insecureDiscovery = isOn(Option.INSECURE_DISCOVERY, true).orElse(true);
+    // A password works with every server, and a token in these commands only with Conclave.
+    boolean hasUser =
+        !arguments.text(Option.USERNAME).orElse(console.variable("ETCDCTL_USER")).isEmpty();
+    flags.token = text(Option.AUTH_JWT_TOKEN, !hasUser);
+    flags.requestBytesMax = size(Option.MAX_REQUEST_BYTES);
+    flags.responseBytesMax = size(Option.MAX_RECV_BYTES);
+    flags.dialTimeout = duration(Option.TIMEOUT, TIMEOUT);
+    flags.commandTimeout = duration(Option.TOTAL_TIMEOUT, TOTAL_TIMEOUT);
+    flags.keepAliveTime = duration(Option.KEEPALIVE_TIME, KEEP_ALIVE);
+    flags.keepAliveTimeout = duration(Option.KEEPALIVE_TIMEOUT, KEEP_ALIVE);
+    flags.debug = arguments.is(Option.DEBUG);
+    readTls(prefersV3);
+    Optional<String> problem = flags.problem();
+    if (problem.isPresent()) {
+      throw Failure.usage(problem.get());
+    }
   }
 
-  static List<Endpoint> endpoints(Arguments arguments, Console console) throws Failure {
-    String domain = arguments.text(Option.DISCOVERY_SRV, "ETCDCTL_DISCOVERY_SRV", console);
-    if (!domain.isEmpty()) {
-      return endpointsOf(domain);
-    }
-    List<String> candidates =
-        List.of(
-            arguments.text(Option.ENDPOINTS, "ETCDCTL_ENDPOINTS", console),
-            arguments.text(Option.ENDPOINT, "ETCDCTL_ENDPOINT", console),
-            arguments.text(Option.PEERS, "ETCDCTL_PEERS", console),
-            DEFAULT_ENDPOINTS);
-    int first = 0;
-    while (candidates.get(first).isEmpty()) {
-      first++;
-    }
-    String scheme =
-        tlsFiles(arguments, console).stream().allMatch(String::isEmpty) ? "http" : "https";
-    List<Endpoint> endpoints = new ArrayList<>();
-    for (String url : candidates.get(first).split(",")) {
-      if (!url.isBlank()) {
-        endpoints.addAll(Endpoint.parseLenient(url.strip(), scheme));
+  private void readTls(boolean withV3Variables) throws Failure {
+    flags.certificate = text(Option.CERT_FILE, withV3Variables);
+    flags.key = text(Option.KEY_FILE, withV3Variables);
+    flags.authority = text(Option.CA_FILE, withV3Variables);
+    flags.skipVerify = isOn(Option.INSECURE_SKIP_TLS_VERIFY, withV3Variables).orElse(false);
+    flags.insecureTransport = isOn(Option.INSECURE_TRANSPORT, withV3Variables).orElse(true);
+  }
+
+  private Optional<String> firstGiven(Option... options) throws Failure {
+    for (Option option : options) {
+      if (!text(option, true).isEmpty()) {
+        return Optional.of(text(option, true));
       }
     }
+    return Optional.empty();
+  }
+
+  /** Returns the value of an option, or else of one of its variables, or else an empty string. */
+  private String text(Option option, boolean withV3Variable) throws Failure {
+    String given = arguments.text(option).orElse("");
+    List<String> variables =
+        List.of(option.v2Variable(), withV3Variable ? option.v3Variable() : "");
+    for (String variable : prefersV3 ? variables.reversed() : variables) {
+      if (given.isEmpty() && !console.variable(variable).isEmpty()) {
+        given = console.variable(variable);
+        option.check(variable, given);
+      }
+    }
+    return given;
+  }
+
+  private Optional<Boolean> isOn(Option option, boolean withV3Variable) throws Failure {
+    return GoText.bool(text(option, withV3Variable));
+  }
+
+  private long size(Option option) throws Failure {
+    String text = text(option, true);
+    return text.isEmpty() ? 0 : CallOptions.parseSize(text);
+  }
+
+  private Duration duration(Option option, Duration otherwise) throws Failure {
+    String text = text(option, true);
+    return text.isEmpty() ? otherwise : TypedDuration.parse(text);
+  }
+
+  List<Endpoint> endpoints() throws Failure {
+    List<Endpoint> endpoints = new ArrayList<>();
+    if (!flags.domain.isEmpty()) {
+      try {
+        for (MemberUrl url : flags.discoveredEndpoints(console)) {
+          endpoints.add(new Endpoint(url, ""));
+        }
+      } catch (IOException unknown) {
+        throw new Failure(Failure.REFUSED, unknown.getMessage());
+      }
+      return endpoints;
+    }
+    for (String url : flags.listedEndpoints()) {
+      endpoints.addAll(Endpoint.parseLenient(url, flags.asksForTls() ? "https" : "http"));
+    }
     if (endpoints.isEmpty()) {
-      throw Failure.usage("no endpoint in '" + candidates.get(first) + "'");
+      throw Failure.usage("no endpoint in '" + flags.endpoints.getFirst() + "'");
     }
     return endpoints;
   }
 
-  private static List<Endpoint> endpointsOf(String domain) throws Failure {
-    List<Endpoint> endpoints = new ArrayList<>();
+  /**
+   * Reads the certificates, and prompts for a missing password.
+   *
+   * @param usesTls whether any of the {@link #endpoints} does
+   */
+  ConnectionSettings settings(boolean usesTls) throws Failure {
+    readTls(prefersV3 || usesTls);
     try {
-      for (MemberUrl url : ServiceRecords.urls("client", "", domain)) {
-        endpoints.add(new Endpoint(url, ""));
-      }
-    } catch (IOException unknown) {
-      throw new Failure(Failure.REFUSED, unknown.getMessage());
-    }
-    if (endpoints.isEmpty()) {
-      String text = "DNS has no endpoint for " + domain + " (SRV of _etcd-client._tcp)";
-      throw new Failure(Failure.REFUSED, text);
-    }
-    return endpoints;
-  }
-
-  /** Builds a TLS context only if files are given. Otherwise the JVM's default CAs apply. */
-  static Optional<SSLContext> tls(Arguments arguments, Console console) throws Failure {
-    List<String> files = tlsFiles(arguments, console);
-    if (files.stream().allMatch(String::isEmpty)) {
-      return Optional.empty();
-    }
-    try {
-      return Optional.of(TlsFiles.of(files.get(0), files.get(1), files.get(2)).read().context());
+      return flags.settings(flags.readTls(), credentials(), console);
     } catch (IOException unusable) {
       throw new Failure(Failure.REFUSED, unusable.getMessage());
     }
   }
 
-  /** Returns the paths of certificate, key and CA, with empty strings for those not given. */
-  private static List<String> tlsFiles(Arguments arguments, Console console) {
-    return List.of(
-        arguments.text(Option.CERT_FILE, "ETCDCTL_CERT_FILE", console),
-        arguments.text(Option.KEY_FILE, "ETCDCTL_KEY_FILE", console),
-        arguments.text(Option.CA_FILE, "ETCDCTL_CA_FILE", console));
-  }
-
   /** Returns the user that the variables of etcdctl 3 name, if they include the password. */
-  private static Optional<Credentials> v3Credentials(Console console) {
+  private Optional<Credentials> credentialsOfVariables() {
     String user = console.variable("ETCDCTL_USER");
     String password = console.variable("ETCDCTL_PASSWORD");
     List<String> parts = password.isEmpty() ? List.of(user.split(":", 2)) : List.of(user, password);
@@ -120,16 +172,21 @@ public final class ConnectionOptions {
    * Parses {@code --username} or else {@code ETCDCTL_USER}, and prompts for a missing password. The
    * password is stored in the arguments, so that a command prompts only once.
    */
-  public static Optional<Credentials> credentials(Arguments arguments, Console console)
-      throws Failure {
+  public Optional<Credentials> credentials() throws Failure {
     Optional<String> option = arguments.text(Option.USERNAME);
     String user = option.orElse(console.variable("ETCDCTL_USER"));
-    if (user.isEmpty()) {
+    if (user.isEmpty() || !flags.token.isEmpty()) {
       return Optional.empty();
     }
+    String password = text(Option.PASSWORD, prefersV3);
+    if (!password.isEmpty() && user.indexOf(':') < 0) {
+      return Optional.of(new Credentials(user, password));
+    }
     // A variable causes a prompt only at a terminal, because piped input may be a key's value.
-    if (option.isEmpty() && (v3Credentials(console).isPresent() || !Console.terminal())) {
-      return v3Credentials(console);
+    if (option.isEmpty()
+        && !prefersV3
+        && (credentialsOfVariables().isPresent() || !Console.terminal())) {
+      return credentialsOfVariables();
     }
     if (user.indexOf(':') < 0) {
       user += ":" + new MissingPassword(user, arguments, console).find();

@@ -3,6 +3,7 @@ package io.conclave.ctl.http;
 import io.conclave.ctl.process.Failure;
 import io.conclave.net.http.MemberUrl;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * A base URL at which a member, or a proxy in front of it, serves clients.
@@ -21,6 +22,10 @@ record Endpoint(MemberUrl url, String path) {
    * @param scheme the scheme to use if the text has none
    */
   static List<Endpoint> parseLenient(String text, String scheme) throws Failure {
+    if (isUnix(text)) {
+      return List.of(
+          parse(scheme.equals("https") ? text.replaceFirst("(?i)^unix:", "unixs:") : text));
+    }
     int slashes = text.indexOf("//");
     boolean hasScheme = slashes > 0 && text.charAt(slashes - 1) == ':';
     String rest = slashes == 0 || hasScheme ? text.substring(slashes + 2) : text;
@@ -40,8 +45,12 @@ record Endpoint(MemberUrl url, String path) {
 
   /** Parses a URL. It may have a path, and a missing port defaults to that of the scheme. */
   static Endpoint parse(String text) throws Failure {
-    if (text.matches("(?i)unixs?:/.*")) {
-      throw refused(true, text, "this client does not connect to Unix sockets: use a TCP URL");
+    if (isUnix(text)) {
+      Optional<String> problem = MemberUrl.problemOfClientList(text);
+      if (problem.isPresent()) {
+        throw refused(true, text, problem.get());
+      }
+      return new Endpoint(MemberUrl.parse(List.of(text)).getFirst(), "");
     }
     int slashes = text.indexOf("://");
     if (slashes < 0) {
@@ -66,6 +75,11 @@ record Endpoint(MemberUrl url, String path) {
       throw refused(problem.get().startsWith("URL scheme"), text, problem.get());
     }
     return new Endpoint(MemberUrl.parse(url).getFirst(), path);
+  }
+
+  /** A host may be named unix, so {@code unix:2379} is no socket. */
+  private static boolean isUnix(String text) {
+    return MemberUrl.isUnix(text) && !text.matches("(?i)unixs?:\\d+(/.*)?");
   }
 
   /**

@@ -1,7 +1,6 @@
 package io.conclave.ctl.http;
 
 import io.conclave.client.ClusterClient;
-import io.conclave.client.ClusterClient.Credentials;
 import io.conclave.client.ClusterClient.NoResponse;
 import io.conclave.client.ClusterClient.Request;
 import io.conclave.client.ClusterClient.Response;
@@ -12,7 +11,9 @@ import io.conclave.ctl.http.Cluster.ErrorFormat;
 import io.conclave.ctl.process.Failure;
 import io.conclave.net.http.MemberUrl;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /** Sends a request to one endpoint, within the total timeout of the command. */
@@ -77,11 +78,12 @@ final class Transport {
         at = Endpoint.parse(path < 0 ? location : location.substring(0, path));
       }
       String target = path < 0 ? "/" : location.substring(path);
-      asked = new Request(asked.method(), target, asked.headers(), asked.body());
+      asked =
+          prepared(at, new Request(request.method(), target, request.headers(), request.body()));
     }
   }
 
-  private Request at(Endpoint endpoint, Request request, boolean shown) {
+  private Request at(Endpoint endpoint, Request request, boolean shown) throws Failure {
     String target = endpoint.path() + request.target();
     if (settings.debug().isPresent() && shown) {
       String body = request.body().utf8().replace("\\", "\\\\").replace("\"", "\\\"");
@@ -92,7 +94,23 @@ final class Transport {
           .get()
           .println("cURL Command: " + curl + (hasBody ? " -d \"" + body + "\"" : ""));
     }
-    return new Request(request.method(), target, request.headers(), request.body());
+    return prepared(
+        endpoint, new Request(request.method(), target, request.headers(), request.body()));
+  }
+
+  /** Checks the size of a request, and adds the user's token. */
+  Request prepared(Endpoint endpoint, Request request) throws Failure {
+    Optional<String> refusal = settings.options().requestRefusal(request.body().length());
+    if (refusal.isPresent()) {
+      throw errorFormat.failure(refusal.get());
+    }
+    String token = settings.options().token();
+    if (token.isEmpty() || !maySendSecrets(List.of(endpoint.url()))) {
+      return request;
+    }
+    Map<String, String> headers = new HashMap<>(request.headers());
+    headers.putIfAbsent("Authorization", "Bearer " + token);
+    return new Request(request.method(), request.target(), headers, request.body());
   }
 
   ClusterClient client(Endpoint endpoint, Duration requestTimeout) {
@@ -100,24 +118,20 @@ final class Transport {
   }
 
   ClusterClient client(List<MemberUrl> urls, Duration connectTimeout, Duration requestTimeout) {
+    long limit = settings.options().responseBytesMax();
     return new ClusterClient(
         urls,
         new Settings(
             connectTimeout,
             requestTimeout,
-            RESPONSE_BYTES_MAX,
+            (int) (limit > 0 ? Math.min(limit, RESPONSE_BYTES_MAX) : RESPONSE_BYTES_MAX),
             settings.tls(),
-            credentialsFor(urls)));
+            maySendSecrets(urls) ? settings.credentials() : Optional.empty()));
   }
 
-  /**
-   * Returns the credentials for these URLs. If any given endpoint is https, none are sent without
-   * TLS.
-   */
-  private Optional<Credentials> credentialsFor(List<MemberUrl> urls) {
-    return secured && !urls.stream().allMatch(MemberUrl::isHttps)
-        ? Optional.empty()
-        : settings.credentials();
+  /** If any given endpoint is https, no password or token is sent without TLS. */
+  private boolean maySendSecrets(List<MemberUrl> urls) {
+    return !secured || urls.stream().allMatch(MemberUrl::isHttps);
   }
 
   /** Returns the timeout for the next endpoint, or fails if the total timeout has expired. */

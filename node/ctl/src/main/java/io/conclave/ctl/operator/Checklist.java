@@ -1,5 +1,6 @@
 package io.conclave.ctl.operator;
 
+import io.conclave.base.ByteSize;
 import io.conclave.base.Bytes;
 import io.conclave.cluster.MemberStatus.Figure;
 import io.conclave.ctl.connection.Json;
@@ -120,9 +121,7 @@ final class Checklist {
                 one.current(limit).stream()
                     .mapToObj(
                         bytes ->
-                            (bytes > 0 ? Top.size(one.current(limit)) : "off")
-                                + " on "
-                                + one.title()));
+                            (bytes > 0 ? ByteSize.format(bytes) : "off") + " on " + one.title()));
   }
 
   private static boolean fillsDiskFirst(MemberReport member) {

@@ -1,7 +1,5 @@
 package io.conclave.ctl.operator;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.conclave.base.Bytes;
 import io.conclave.cluster.ClientUse;
 import io.conclave.cluster.ClientUse.Column;
@@ -12,12 +10,8 @@ import io.conclave.ctl.http.Cluster.ErrorFormat;
 import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.syntax.Arguments;
-import io.conclave.ctl.syntax.Option;
 import io.conclave.diagnosis.ClusterClients;
 import io.conclave.net.clients.ClientId;
-import java.io.IOException;
-import java.io.StringWriter;
-import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
@@ -38,7 +32,7 @@ public final class Clients {
   private Clients() {}
 
   public static void run(Arguments arguments, Console console) throws Failure {
-    String format = arguments.text(Option.OUTPUT).orElse("simple");
+    String format = arguments.format();
     if (!List.of("simple", "table", "json").contains(format)) {
       throw Failure.usage("clients prints the formats simple and json, not " + format);
     }
@@ -58,24 +52,11 @@ public final class Clients {
           "no member lists its clients, which needs a version of Conclave after 1.2.0");
     }
     if (format.equals("json")) {
-      console.out().println(json(clients));
+      console.out().println(JsonReport.of(clients::writeTo));
     } else {
       lines(clients.rows(), Integer.MAX_VALUE).forEach(console.out()::println);
       clients.gaps().forEach(gap -> console.out().println("note: " + TerminalText.line(gap)));
     }
-  }
-
-  private static String json(ClusterClients clients) {
-    var text = new StringWriter();
-    try (JsonGenerator json = new JsonFactory().createGenerator(text)) {
-      json.setHighestNonEscapedChar(127); // Some other characters control a terminal.
-      json.writeStartObject();
-      clients.writeTo(json);
-      json.writeEndObject();
-    } catch (IOException impossible) {
-      throw new UncheckedIOException(impossible);
-    }
-    return text.toString();
   }
 
   /**
@@ -126,7 +107,7 @@ public final class Clients {
 
   private static String figure(ClientUse client, Column column) {
     long value = client.get(column);
-    return column.isBytes() ? Top.size(OptionalLong.of(value)) : Long.toString(value);
+    return column.isBytes() ? Top.cell(OptionalLong.of(value)) : Long.toString(value);
   }
 
   private static String title(Column column) {

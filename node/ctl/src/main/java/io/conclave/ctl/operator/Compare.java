@@ -67,7 +67,7 @@ public final class Compare {
   public void run() throws Failure {
     arguments.require(
         2, "compare takes the endpoints of two clusters: compare URL[,URL] URL[,URL]");
-    ConnectionOptions.credentials(arguments, console); // prompts once for both clusters
+    new ConnectionOptions(arguments, console).credentials(); // prompts once for both clusters
     try (var first = connect(0);
         var second = connect(1)) {
       compareAccounts(first, second, "user");

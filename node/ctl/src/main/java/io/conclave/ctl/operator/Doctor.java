@@ -19,6 +19,8 @@ import io.conclave.diagnosis.StorageFindings;
 import io.conclave.member.recovery.Wait;
 import io.conclave.node.flags.BuildVersion;
 import java.io.IOException;
+import java.net.ConnectException;
+import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -74,9 +76,11 @@ public final class Doctor {
 
   private final Console console;
   private final Cluster cluster;
+  private final boolean printsJson;
 
   public Doctor(Arguments arguments, Console console) throws Failure {
     this.console = console;
+    this.printsJson = arguments.format().equals("json");
     this.cluster = Cluster.given(arguments, console, ErrorFormat.IN_DETAIL);
     cluster.removeDeadline();
   }
@@ -98,6 +102,7 @@ public final class Doctor {
     List<Json> listed = awaitsOthers ? List.of() : members(failed);
     List<String> findings = new ArrayList<>();
     List<String> notes = new ArrayList<>();
+    Optional<Diagnosis> verdict = Optional.empty();
     if (listed.isEmpty()) {
       findings = failed.stream().map(endpoint -> endpoint.finding(CHECK_MEMBER)).toList();
     } else {
@@ -117,21 +122,44 @@ public final class Doctor {
           .forEach(findings::add);
       diagnosis = diagnosis.with(waitsOfOtherSide(failed, diagnosis), findings);
       findings = diagnosis.findings();
-      console.out().println(diagnosis.headline());
+      verdict = Optional.of(diagnosis);
       notes.addAll(diagnosis.notes());
       new NetworkFindings(members).roundTrips().ifPresent(notes::add);
       notes.addAll(Checklist.notes(listed, members));
       Rollback.note(members).ifPresent(notes::add);
+      notes.addAll(Reports.ignoredFlags(members, cluster));
       notes.addAll(Reports.conventions(members, cluster));
       notes.addAll(
           UpgradeCheck.notes(
               members, BuildVersion.conclave(), member -> Reports.etcdVersion(member, cluster)));
     }
-    findings.forEach(finding -> console.out().println(TerminalText.line(finding)));
-    notes.forEach(note -> console.out().println("note: " + TerminalText.line(note)));
+    print(verdict, findings, notes);
     if (!findings.isEmpty()) {
       throw new Failure(Failure.UNHEALTHY, "");
     }
+  }
+
+  /**
+   * @param verdict empty if no member was reached
+   */
+  private void print(Optional<Diagnosis> verdict, List<String> findings, List<String> notes) {
+    if (printsJson) {
+      console
+          .out()
+          .println(
+              JsonReport.of(
+                  json -> {
+                    json.writeStringField(
+                        "state", verdict.map(Diagnosis::stateName).orElse("unknown"));
+                    json.writeStringField("headline", verdict.map(Diagnosis::headline).orElse(""));
+                    JsonReport.writeStrings(json, "findings", findings);
+                    JsonReport.writeStrings(json, "notes", notes);
+                  }));
+      return;
+    }
+    verdict.ifPresent(diagnosis -> console.out().println(diagnosis.headline()));
+    findings.forEach(finding -> console.out().println(TerminalText.line(finding)));
+    notes.forEach(note -> console.out().println("note: " + TerminalText.line(note)));
   }
 
   /** The member list comes from one side of a dispute, which may not know the other's URLs. */
@@ -183,13 +211,21 @@ public final class Doctor {
         if (!version.headers().containsKey(Wait.HEADER)
             && !version.body().utf8().contains(Diagnosis.AWAITS_PROMOTION)
             && !version.body().utf8().contains("\"etcdserver\"")) {
-          String problem = TlsAdvice.of(url, version).orElseGet(() -> unusable(url, version));
+          String problem =
+              TlsAdvice.of(url, version)
+                  .or(() -> cluster.onlyGrpcAt(url))
+                  .orElseGet(() -> unusable(url, version));
           failed.add(new FailedEndpoint(url, problem, false));
         } else if (isEtcd(url, version)) {
           failed.add(new FailedEndpoint(url, etcdProblem(url, version), false));
         }
       } catch (IOException failure) {
-        Optional<String> advice = TlsAdvice.of(url, failure);
+        boolean isReached =
+            !(failure.getCause() instanceof ConnectException
+                || failure.getCause() instanceof UnknownHostException);
+        Optional<String> advice =
+            (isReached ? cluster.onlyGrpcAt(url) : Optional.<String>empty())
+                .or(() -> TlsAdvice.of(url, failure));
         String why = String.valueOf(failure.getMessage()).replace(url + ": ", "");
         String problem = advice.orElse("%s does not respond (%s)".formatted(url, why));
         unreachable.merge(

@@ -9,7 +9,6 @@ import io.conclave.ctl.http.Cluster;
 import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.syntax.Arguments;
-import io.conclave.ctl.syntax.Option;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -36,7 +35,7 @@ public final class Overruled {
   private static void run(String method, String result, Arguments arguments, Console console)
       throws Failure {
     arguments.require(0, arguments.topic() + " takes no arguments");
-    String format = arguments.text(Option.OUTPUT).orElse("simple");
+    String format = arguments.format();
     if (!List.of("simple", "json").contains(format)) {
       throw Failure.usage("overruled prints the formats simple and json, not " + format);
     }

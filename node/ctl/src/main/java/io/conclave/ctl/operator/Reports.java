@@ -17,6 +17,7 @@ import io.conclave.diagnosis.MemberReport;
 import io.conclave.diagnosis.MemberReport.Contact;
 import io.conclave.member.peer.Fitness;
 import io.conclave.member.recovery.Wait;
+import io.conclave.net.http.MemberUrl;
 import io.conclave.raft.core.MemberId;
 import java.io.IOException;
 import java.time.Duration;
@@ -64,7 +65,7 @@ final class Reports {
   /** Asks all members in parallel, so that the timeouts of unresponsive members do not add up. */
   static Survey ofAll(Cluster cluster) throws Failure {
     Queue<String> refusals = new ConcurrentLinkedQueue<>();
-    List<Json> members = MemberCommands.members(cluster);
+    List<Json> members = members(cluster);
     Reply[] replies = new Reply[members.size()];
     List<Thread> threads = new ArrayList<>();
     for (int i = 0; i < replies.length; i++) {
@@ -98,6 +99,15 @@ final class Reports {
         named.isEmpty() ? refusals.stream().findFirst() : Optional.empty());
   }
 
+  private static List<Json> members(Cluster cluster) throws Failure {
+    try {
+      return MemberCommands.members(cluster);
+    } catch (Failure failure) {
+      Optional<String> advice = cluster.onlyGrpcAt(cluster.preferredUrl());
+      throw advice.isPresent() ? cluster.failure(advice.get()) : failure;
+    }
+  }
+
   /**
    * Asks the endpoint that has listed the members. A cluster whose advertised URLs are unusable
    * from this machine would otherwise appear to have lost its quorum.
@@ -126,6 +136,10 @@ final class Reports {
         int status = response.status();
         if (status == 200 || status == 404) {
           Json body = status == 200 ? Json.parse(response.body()) : Json.NONE;
+          if (MemberUrl.isUnix(url) && !body.at("self").text().equals(id)) {
+            problems.add(url + " belongs to another member on this machine");
+            continue;
+          }
           return new Reply(
               id,
               name,
@@ -156,6 +170,20 @@ final class Reports {
             self ->
                 Wait.fromBits(figures(self.at("status")).getOrDefault(Figure.WAITS, 0L)).stream())
         .toList();
+  }
+
+  /** Returns a note for each member that ignores the invalid values of flags. */
+  static List<String> ignoredFlags(List<MemberReport> members, Cluster cluster) {
+    List<String> notes = new ArrayList<>();
+    for (MemberReport member : members) {
+      if (member.contact().responded() && member.current(Figure.IGNORED_FLAGS).isPresent()) {
+        List<String> flags =
+            jsonAt(member.contact().url(), Diagnosis.PATH, cluster).at("ignoredFlags").texts();
+        notes.add(
+            member.title() + " ignores the value of --" + String.join(" and --", flags) + ".");
+      }
+    }
+    return notes;
   }
 
   /** Returns a note for each group of members that follow the same conventions for one reason. */

@@ -1,5 +1,6 @@
 package io.conclave.ctl.operator;
 
+import io.conclave.base.ByteSize;
 import io.conclave.cluster.MemberStatus;
 import io.conclave.cluster.MemberStatus.Figure;
 import io.conclave.ctl.history.TerminalText;
@@ -31,7 +32,7 @@ public final class Top {
   private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(2);
   private static final int WIDTH = 80;
   private static final int CLIENTS_MAX = 8;
-  private static final String FORMAT = "%-12s %-9s %5s %6s %7s %7s %6s %6s %6s %4s%n";
+  private static final String FORMAT = "%-12s %-9s %5s %6s %7s %7s %6s %7s %7s %4s%n";
   private static final String CLEAR = "\033[H\033[J";
   private static final String BOLD = "\033[1m";
   private static final String RED = "\033[31m";
@@ -192,8 +193,8 @@ public final class Top {
         rate(member, Figure.WRITES),
         average(member, Figure.PROPOSAL_MICROS, Figure.PROPOSALS),
         average(member, Figure.SYNC_MICROS, Figure.SYNCS),
-        size(member.lastKnown(Figure.DISK_FREE)),
-        size(member.lastKnown(Figure.MEMORY)),
+        cell(member.lastKnown(Figure.DISK_FREE)),
+        cell(member.lastKnown(Figure.MEMORY)),
         member.status().map(known -> age(known.age())).orElse("-"));
   }
 
@@ -231,17 +232,13 @@ public final class Top {
     return events == 0 ? "-" : String.format(Locale.ROOT, "%.1fms", millis / events);
   }
 
-  static String size(OptionalLong bytes) {
-    if (bytes.isEmpty()) {
-      return "-";
-    }
-    double megabytes = (double) bytes.getAsLong() / (1 << 20);
-    if (megabytes < 1) {
-      return Math.ceilDiv(bytes.getAsLong(), 1024) + "K";
-    }
-    return megabytes < 10_000
-        ? String.format(Locale.ROOT, "%.0fM", megabytes)
-        : String.format(Locale.ROOT, "%.0fG", megabytes / 1024);
+  private static String size(OptionalLong bytes) {
+    return bytes.isEmpty() ? "-" : ByteSize.format(bytes.getAsLong());
+  }
+
+  /** Formats a size as one word, because scripts split rows at spaces. */
+  static String cell(OptionalLong bytes) {
+    return size(bytes).replace(" ", "");
   }
 
   private static String age(Duration age) {

@@ -4,6 +4,7 @@ import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.process.Words;
 import io.conclave.go.GoText;
+import io.conclave.go.TypedDuration;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -33,6 +34,37 @@ public record Arguments(
 
   public static Arguments parse(List<String> words) throws Failure {
     return new Reader(words).read();
+  }
+
+  /**
+   * Returns whether a valid command line has a spelling that etcdctl 3 has, and etcdctl 2 lacks.
+   */
+  public static boolean hasSpellingOfV3(List<String> words) throws Failure {
+    var reader = new Reader(words);
+    reader.read();
+    return reader.hasSpellingOfV3;
+  }
+
+  /** Returns the format of the output. */
+  public String format() {
+    return text(Option.WRITE_OUT).or(() -> text(Option.OUTPUT)).orElse("simple");
+  }
+
+  /**
+   * Refuses a format that the command lacks. As in etcdctl 2, {@code --output} is not checked,
+   * except that a report is never printed as text instead of JSON.
+   */
+  public void checkFormat() throws Failure {
+    Command chosen = command.orElseThrow();
+    boolean isReport =
+        chosen.isForOperators() && chosen != Command.BACKUP && chosen != Command.REVERT_MOVE;
+    boolean isChecked =
+        options.containsKey(Option.WRITE_OUT) || (isReport && format().equals("json"));
+    if (isChecked && !chosen.formats().contains(format())) {
+      throw Failure.usage(
+          "%s has no format '%s': it prints %s"
+              .formatted(topic, format(), String.join(" or ", chosen.formats())));
+    }
   }
 
   /** Returns a copy in which {@code --endpoints} is replaced by the given endpoints. */
@@ -89,7 +121,7 @@ public record Arguments(
   }
 
   public Duration duration(Option option, Duration otherwise) {
-    return text(option).map(GoText::duration).orElse(otherwise);
+    return text(option).map(TypedDuration::parse).orElse(otherwise);
   }
 
   private static final class Reader {
@@ -99,6 +131,7 @@ public record Arguments(
     private String topic = "";
     private Optional<Command> command = Optional.empty();
     private int next;
+    private boolean hasSpellingOfV3;
 
     private Reader(List<String> words) {
       this.words = words;
@@ -173,7 +206,8 @@ public record Arguments(
         }
         value = words.get(next++);
       }
-      option.check(value);
+      option.check(option.dashed(), value);
+      hasSpellingOfV3 |= !option.isNamedInV2(name);
       options.computeIfAbsent(option, first -> new ArrayList<>()).add(value);
       if (topic.isEmpty() && (option == Option.HELP || option == Option.VERSION)) {
         next = words.size();

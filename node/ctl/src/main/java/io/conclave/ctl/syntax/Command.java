@@ -1,6 +1,7 @@
 package io.conclave.ctl.syntax;
 
 import static io.conclave.ctl.syntax.Option.AFTER_INDEX;
+import static io.conclave.ctl.syntax.Option.AUTH_JWT_TOKEN;
 import static io.conclave.ctl.syntax.Option.BACKUP_DIR;
 import static io.conclave.ctl.syntax.Option.BACKUP_WAL_DIR;
 import static io.conclave.ctl.syntax.Option.BUMP_REVISION;
@@ -12,6 +13,7 @@ import static io.conclave.ctl.syntax.Option.DATA_DIR;
 import static io.conclave.ctl.syntax.Option.DEBUG;
 import static io.conclave.ctl.syntax.Option.DIR;
 import static io.conclave.ctl.syntax.Option.DISCOVERY_SRV;
+import static io.conclave.ctl.syntax.Option.DISCOVERY_SRV_NAME;
 import static io.conclave.ctl.syntax.Option.DROP_V2_DATA;
 import static io.conclave.ctl.syntax.Option.DROP_V3_DATA;
 import static io.conclave.ctl.syntax.Option.ENDPOINT;
@@ -21,12 +23,20 @@ import static io.conclave.ctl.syntax.Option.FOREVER;
 import static io.conclave.ctl.syntax.Option.FOR_ETCD;
 import static io.conclave.ctl.syntax.Option.HELP;
 import static io.conclave.ctl.syntax.Option.HIDDEN;
+import static io.conclave.ctl.syntax.Option.INSECURE_DISCOVERY;
+import static io.conclave.ctl.syntax.Option.INSECURE_SKIP_TLS_VERIFY;
+import static io.conclave.ctl.syntax.Option.INSECURE_TRANSPORT;
 import static io.conclave.ctl.syntax.Option.IN_ORDER;
 import static io.conclave.ctl.syntax.Option.KEEP;
+import static io.conclave.ctl.syntax.Option.KEEPALIVE_TIME;
+import static io.conclave.ctl.syntax.Option.KEEPALIVE_TIMEOUT;
 import static io.conclave.ctl.syntax.Option.KEY_FILE;
+import static io.conclave.ctl.syntax.Option.MAX_RECV_BYTES;
+import static io.conclave.ctl.syntax.Option.MAX_REQUEST_BYTES;
 import static io.conclave.ctl.syntax.Option.NO_SYNC;
 import static io.conclave.ctl.syntax.Option.ON_CONFLICT;
 import static io.conclave.ctl.syntax.Option.OUTPUT;
+import static io.conclave.ctl.syntax.Option.PASSWORD;
 import static io.conclave.ctl.syntax.Option.PATH;
 import static io.conclave.ctl.syntax.Option.PEERS;
 import static io.conclave.ctl.syntax.Option.QUORUM;
@@ -48,6 +58,7 @@ import static io.conclave.ctl.syntax.Option.WAL_DIR;
 import static io.conclave.ctl.syntax.Option.WITH_INDEX;
 import static io.conclave.ctl.syntax.Option.WITH_VALUE;
 import static io.conclave.ctl.syntax.Option.WRITE;
+import static io.conclave.ctl.syntax.Option.WRITE_OUT;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -146,12 +157,23 @@ public enum Command {
           DISCOVERY_SRV,
           NO_SYNC,
           OUTPUT,
+          WRITE_OUT,
           CERT_FILE,
           KEY_FILE,
           CA_FILE,
           USERNAME,
           TIMEOUT,
           TOTAL_TIMEOUT,
+          PASSWORD,
+          AUTH_JWT_TOKEN,
+          INSECURE_SKIP_TLS_VERIFY,
+          INSECURE_TRANSPORT,
+          INSECURE_DISCOVERY,
+          DISCOVERY_SRV_NAME,
+          MAX_REQUEST_BYTES,
+          MAX_RECV_BYTES,
+          KEEPALIVE_TIME,
+          KEEPALIVE_TIMEOUT,
           DEBUG,
           HELP);
 
@@ -176,13 +198,40 @@ public enum Command {
     return arguments;
   }
 
-  String help() {
+  public String help() {
     return help;
   }
 
   /** Returns the command's own options, which it accepts in addition to {@link #GLOBAL}. */
   public List<Option> options() {
     return options;
+  }
+
+  /** Returns the formats in which the command prints. */
+  List<String> formats() {
+    return switch (this) {
+      case GET, SET, MK, UPDATE, RM, WATCH -> List.of("simple", "extended", "json");
+      case CLIENT_LIST -> List.of("simple", "table", "json");
+      case DOCTOR, OVERRULED_LIST, OVERRULED_GIVE_UP -> List.of("simple", "json");
+      default -> List.of("simple");
+    };
+  }
+
+  /** Whether this is one of Conclave's own commands for the operators of a cluster. */
+  public boolean isForOperators() {
+    return switch (this) {
+      case DOCTOR,
+          TOP,
+          CLIENT_LIST,
+          OVERRULED_LIST,
+          OVERRULED_GIVE_UP,
+          DEBUG_REPORT,
+          COMPARE,
+          BACKUP,
+          REVERT_MOVE ->
+          true;
+      default -> false;
+    };
   }
 
   /** Returns the first word of a two-word command, or an empty string for a one-word command. */

@@ -87,9 +87,11 @@ public final class Help {
       text.append('\n');
     }
     if (topic.isEmpty()) {
-      text.append("history and sizes, with any ETCDCTL_API:\n");
+      text.append("history, files and sizes, with any ETCDCTL_API:\n");
       row(text, "history KEY", "list who changed a key, and when");
       row(text, "undo KEY --to REVISION", "put a key or a prefix back as it was");
+      row(text, "dump PREFIX", "print the keys of a prefix as YAML or JSON");
+      row(text, "load FILE", "write the keys of such a file that differ");
       row(text, "archive run DIR", "keep every revision in a directory");
       row(text, "du [PREFIX]", "show what fills the store");
       row(text, "quota set PREFIX SIZE", "limit the size of a prefix");

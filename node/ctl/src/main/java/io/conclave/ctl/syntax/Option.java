@@ -1,7 +1,10 @@
 package io.conclave.ctl.syntax;
 
+import io.conclave.ctl.connection.CallOptions;
 import io.conclave.ctl.process.Failure;
 import io.conclave.go.GoText;
+import io.conclave.go.TypedDuration;
+import java.util.Locale;
 
 /**
  * The command-line options of {@code conclavectl}. An option has the same meaning in every command
@@ -12,6 +15,12 @@ public enum Option {
   NO_SYNC(
       "no-sync", Kind.SWITCH, "", "use only the given endpoints, not those that members publish"),
   OUTPUT("output", "o", Kind.TEXT, "FORMAT", "simple, extended or json"),
+  WRITE_OUT(
+      "write-out",
+      "w",
+      Kind.TEXT,
+      "FORMAT",
+      "like --output, but refuses a format that the command lacks"),
   ENDPOINTS("endpoints", Kind.TEXT, "URL,...", "client URLs of the members [$ETCDCTL_ENDPOINTS]"),
   ENDPOINT("endpoint", Kind.TEXT, "URL,...", "older name of --endpoints [$ETCDCTL_ENDPOINT]"),
   PEERS("peers", "C", Kind.TEXT, "URL,...", "oldest name of --endpoints [$ETCDCTL_PEERS]"),
@@ -38,6 +47,34 @@ public enum Option {
       Kind.DURATION,
       "TIME",
       "timeout for all endpoints together, except for watches (5s)"),
+  PASSWORD("password", Kind.TEXT, "PASSWORD", "the password of --username"),
+  AUTH_JWT_TOKEN(
+      "auth-jwt-token", Kind.TEXT, "TOKEN", "token to authenticate with; overrides --username"),
+  INSECURE_SKIP_TLS_VERIFY(
+      "insecure-skip-tls-verify", Kind.SWITCH, "", "accept any server certificate; for tests only"),
+  INSECURE_TRANSPORT(
+      "insecure-transport",
+      Kind.SWITCH,
+      "",
+      "use no TLS for host:port unless a certificate is given (true)"),
+  INSECURE_DISCOVERY(
+      "insecure-discovery", Kind.SWITCH, "", "accept SRV records of endpoints without TLS (true)"),
+  DISCOVERY_SRV_NAME(
+      "discovery-srv-name", Kind.TEXT, "NAME", "suffix of the service name in the SRV records"),
+  MAX_REQUEST_BYTES(
+      "max-request-bytes", Kind.SIZE, "BYTES", "largest request to send; 0 for any size (0)"),
+  MAX_RECV_BYTES(
+      "max-recv-bytes",
+      Kind.SIZE,
+      "BYTES",
+      "largest response to receive, except for streams; 0 for any size (0)"),
+  KEEPALIVE_TIME(
+      "keepalive-time",
+      Kind.DURATION,
+      "TIME",
+      "silence after which a gRPC connection is pinged (10s)"),
+  KEEPALIVE_TIMEOUT(
+      "keepalive-timeout", Kind.DURATION, "TIME", "timeout for the response to a ping (10s)"),
 
   SORT("sort", Kind.SWITCH, "", "sort by key"),
   QUORUM("quorum", Kind.SWITCH, "", "read through a quorum, not from one member's local state"),
@@ -118,6 +155,7 @@ public enum Option {
     SWITCH("true or false"),
     TEXT("a text"),
     NUMBER("a whole number"),
+    SIZE("a whole number, or a size such as 2MiB"),
     DURATION("a time such as 500ms, 3s or 1m");
 
     private final String meaning;
@@ -132,7 +170,8 @@ public enum Option {
           case SWITCH -> GoText.bool(value).orElseThrow(IllegalArgumentException::new);
           case TEXT -> {}
           case NUMBER -> GoText.number(value);
-          case DURATION -> GoText.duration(value);
+          case SIZE -> CallOptions.parseSize(value);
+          case DURATION -> TypedDuration.parse(value);
         }
         return true;
       } catch (IllegalArgumentException notOne) {
@@ -160,7 +199,52 @@ public enum Option {
   }
 
   public boolean isNamed(String name) {
-    return name.equals(word) || !letter.isEmpty() && name.equals(letter);
+    return isNamedInV2(name)
+        || !name.isEmpty() && (name.equals(v3Word()) || name.equals(v3Letter()));
+  }
+
+  /** Whether etcdctl 2 has the option under this name, or it is one of Conclave's own. */
+  boolean isNamedInV2(String name) {
+    return !isOnlyOfV3() && (name.equals(word) || !letter.isEmpty() && name.equals(letter));
+  }
+
+  private boolean isOnlyOfV3() {
+    return this == WRITE_OUT || compareTo(PASSWORD) >= 0 && compareTo(KEEPALIVE_TIMEOUT) <= 0;
+  }
+
+  /** Returns the long name of a global option in etcdctl 3, or an empty string. */
+  private String v3Word() {
+    return switch (this) {
+      case CA_FILE -> "cacert";
+      case CERT_FILE -> "cert";
+      case KEY_FILE -> "key";
+      case USERNAME -> "user";
+      case TIMEOUT -> "dial-timeout";
+      case TOTAL_TIMEOUT -> "command-timeout";
+      default -> isOnlyOfV3() ? word : "";
+    };
+  }
+
+  private String v3Letter() {
+    return this == DISCOVERY_SRV ? "d" : isOnlyOfV3() ? letter : "";
+  }
+
+  /** Returns the variable of this option in etcdctl 2, or an empty string. */
+  public String v2Variable() {
+    return switch (this) {
+      case ENDPOINTS, ENDPOINT, PEERS, DISCOVERY_SRV, CERT_FILE, KEY_FILE, CA_FILE ->
+          variable(word);
+      default -> "";
+    };
+  }
+
+  /** Returns the variable that only etcdctl 3 has for this option, or an empty string. */
+  public String v3Variable() {
+    return v3Word().isEmpty() ? "" : variable(v3Word());
+  }
+
+  private static String variable(String name) {
+    return "ETCDCTL_" + name.toUpperCase(Locale.ROOT).replace('-', '_');
   }
 
   public boolean isSwitch() {
@@ -181,17 +265,22 @@ public enum Option {
   String usage() {
     return dashed()
         + (placeholder.isEmpty() ? "" : " " + placeholder)
-        + (letter.isEmpty() ? "" : ", -" + letter);
+        + (letter.isEmpty() ? "" : ", -" + letter)
+        + (v3Word().isEmpty() || isOnlyOfV3() ? "" : ", --" + v3Word());
   }
 
   String help() {
     return help;
   }
 
-  /** Fails with a usage error if the value is not valid for this option. */
-  void check(String value) throws Failure {
+  /**
+   * Fails with a usage error if the value is not valid for this option.
+   *
+   * @param name the option or variable that has the value
+   */
+  public void check(String name, String value) throws Failure {
     if (!kind.accepts(value)) {
-      throw Failure.usage(dashed() + " takes " + kind.meaning + ", not '" + value + "'");
+      throw Failure.usage(name + " takes " + kind.meaning + ", not '" + value + "'");
     }
   }
 }

@@ -1,6 +1,6 @@
 package io.conclave.ctl.time;
 
-import io.conclave.go.GoText;
+import io.conclave.go.TypedDuration;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
@@ -56,16 +56,6 @@ public record TypedTime(Instant first, Instant last) {
     }
   }
 
-  /** Parses a duration in Go's syntax, which may begin with days, as in {@code 1d12h}. */
-  public static Duration duration(String text) {
-    Matcher days = Pattern.compile("(\\d{1,6})d(.*)").matcher(text);
-    if (!days.matches()) {
-      return GoText.duration(text);
-    }
-    Duration rest = days.group(2).isEmpty() ? Duration.ZERO : GoText.duration(days.group(2));
-    return rest.plusDays(Long.parseLong(days.group(1)));
-  }
-
   private static Optional<Duration> age(String text) {
     if (text.equalsIgnoreCase("now")) {
       return Optional.of(Duration.ZERO);
@@ -75,11 +65,9 @@ public record TypedTime(Instant first, Instant last) {
             .matcher(text.replaceAll("(?i)^-| ?ago$", "").replaceFirst("(?i)^an? ", "1 "))
             .replaceAll(unit -> unit.group(1).substring(0, 1).toLowerCase(Locale.ROOT))
             .replaceAll("(?<=\\d) (?=[a-z])|(?<=[a-z]) (?=\\d)", "");
-    if (age.matches("\\d{1,5}w")) {
-      return Optional.of(duration(age.replace('w', 'd')).multipliedBy(7));
-    }
+
     try {
-      return age.matches("\\d.*[a-z]") ? Optional.of(duration(age)) : Optional.empty();
+      return age.matches("\\d.*[a-z]") ? Optional.of(TypedDuration.parse(age)) : Optional.empty();
     } catch (IllegalArgumentException malformed) {
       return Optional.empty();
     }

@@ -10,7 +10,9 @@ import io.conclave.ctl.syntax.Command;
 import io.conclave.ctl.syntax.Option;
 import io.conclave.ctl.v3.Root;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
@@ -20,25 +22,6 @@ import java.util.Set;
  * those that both accept if the server does not serve v2.
  */
 public final class ApiChoice {
-  /** The global flags of v3 that take a value, apart from those that v2 has too. */
-  private static final Set<String> V3_FLAGS_WITH_VALUE =
-      Set.of(
-          "cacert",
-          "cert",
-          "key",
-          "user",
-          "password",
-          "auth-jwt-token",
-          "max-request-bytes",
-          "max-recv-bytes",
-          "w",
-          "write-out",
-          "d",
-          "discovery-srv-name",
-          "command-timeout",
-          "dial-timeout",
-          "keepalive-time",
-          "keepalive-timeout");
 
   private static final List<String> V3_TLS_VARIABLES =
       List.of("ETCDCTL_CACERT", "ETCDCTL_CERT", "ETCDCTL_INSECURE_SKIP_TLS_VERIFY");
@@ -102,7 +85,9 @@ public final class ApiChoice {
     anonymous.options().put(Option.USERNAME, List.of("")); // overrides ETCDCTL_USER too
     Cluster cluster =
         Cluster.given(
-            anonymous, console, isAboutKeys ? ErrorFormat.IN_DETAIL : ErrorFormat.IN_SHORT);
+            anonymous,
+            withoutTlsOfV3(console),
+            isAboutKeys ? ErrorFormat.IN_DETAIL : ErrorFormat.IN_SHORT);
     Optional<Boolean> lacksV2 = cluster.lacksV2();
     // etcd 3's guides add the role root, which v2 always refuses.
     boolean addsRoot =
@@ -113,6 +98,14 @@ public final class ApiChoice {
     }
     return lacksV2.orElseGet(
         () -> V3_TLS_VARIABLES.stream().anyMatch(name -> !console.variable(name).isEmpty()));
+  }
+
+  /** A server that only the variables of v3 can reach gets the v3 command. */
+  private static Console withoutTlsOfV3(Console console) {
+    Map<String, String> others = new HashMap<>(console.variables());
+    V3_TLS_VARIABLES.forEach(others::remove);
+    others.remove("ETCDCTL_KEY");
+    return new Console(console.in(), console.out(), console.err(), others, console.isEtcd37());
   }
 
   public static boolean isV3(List<String> words, Console console) throws Failure {
@@ -134,22 +127,9 @@ public final class ApiChoice {
     };
   }
 
-  /** Parses a command line that is not one of v3. */
-  public static Arguments parseV2(List<String> words, Console console) throws Failure {
-    List<String> names = names(words);
-    if (names.isEmpty() || console.variable("ETCDCTL_API").equals("2")) {
-      return Arguments.parse(words);
-    }
-    return Arguments.parse(
-        Root.COMMANDS.contains(names.getFirst())
-            ? V3Spellings.withTimeouts(words, console)
-            : V3Spellings.translate(words, names.getFirst(), console));
-  }
-
   private static boolean isOnlyValidInV3(List<String> words, List<String> names) {
     try {
-      Arguments.parse(words);
-      return false;
+      return Arguments.hasSpellingOfV3(words) && Root.accepts(words);
     } catch (Failure notV2) {
       boolean isGroup = Command.named(names.getFirst()).isEmpty() && names.size() > 1;
       return isGroup && Command.named(String.join(" ", names)).isEmpty()
@@ -172,13 +152,13 @@ public final class ApiChoice {
     return names;
   }
 
-  /** Returns whether a v2 option or a global v3 flag of this name takes a value. */
-  static boolean takesValue(String flag) {
+  /** Returns whether an option of this name takes a value. */
+  private static boolean takesValue(String flag) {
     for (Option option : Option.values()) {
       if (option.isNamed(flag)) {
         return !option.isSwitch();
       }
     }
-    return V3_FLAGS_WITH_VALUE.contains(flag);
+    return false;
   }
 }

@@ -55,10 +55,10 @@ public final class KeyCommands {
       if (found.isDirectory()) {
         throw new Failure(Failure.REFUSED, found.key() + ": is a directory");
       }
-      found.print(console, format(arguments));
+      found.print(console, arguments.format());
     } catch (Failure missed) {
       MissedKey.read(missed, key(), arguments.is(Option.QUORUM), cluster, console)
-          .print(console, format(arguments));
+          .print(console, arguments.format());
     }
   }
 
@@ -141,7 +141,7 @@ public final class KeyCommands {
   private void show(KeyRequestBuilder change, boolean repeatable) throws Failure {
     KeyEvent event = send(change.build(), repeatable);
     if (!event.isDirectory()) {
-      event.print(console, format(arguments));
+      event.print(console, arguments.format());
     }
   }
 
@@ -180,10 +180,6 @@ public final class KeyCommands {
     Unauthorized(Failure plain) {
       super(plain.status(), plain.getMessage());
     }
-  }
-
-  static String format(Arguments arguments) {
-    return arguments.text(Option.OUTPUT).orElse("simple");
   }
 
   public static KeyEvent event(Response response) throws Failure {

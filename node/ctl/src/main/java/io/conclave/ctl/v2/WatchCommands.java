@@ -60,7 +60,7 @@ public final class WatchCommands {
         if (recursive) {
           console.line(Bytes.utf8("[" + event.action() + "] " + event.key()));
         }
-        event.print(console, KeyCommands.format(arguments));
+        event.print(console, arguments.format());
         done = !arguments.is(Option.FOREVER) || console.out().checkError();
       }
     }

@@ -30,7 +30,9 @@ import io.conclave.ctl.v3.etcd.UserGroup;
 import io.conclave.ctl.v3.etcd.WatchCommand;
 import io.conclave.ctl.v3.own.ArchiveGroup;
 import io.conclave.ctl.v3.own.DuCommand;
+import io.conclave.ctl.v3.own.DumpCommand;
 import io.conclave.ctl.v3.own.HistoryCommand;
+import io.conclave.ctl.v3.own.LoadCommand;
 import io.conclave.ctl.v3.own.QuotaGroup;
 import io.conclave.ctl.v3.own.UndoCommand;
 import java.util.ArrayList;
@@ -48,8 +50,7 @@ import picocli.CommandLine.ParseResult;
     description =
         "The commands of etcdctl 3. Each global flag can also be set by a variable, such as"
             + " ETCDCTL_ENDPOINTS.",
-    footer =
-        "%nThe v2 commands, and doctor, top, backup and others: ETCDCTL_API=2 conclavectl help")
+    footer = "%nThe v2 commands: ETCDCTL_API=2 conclavectl help")
 public final class Root implements Program.Online {
   /** The first words of the commands that etcdctl 3 has. */
   public static final List<String> COMMANDS =
@@ -80,7 +81,7 @@ public final class Root implements Program.Online {
 
   /** The commands that only Conclave has. They work with any {@code ETCDCTL_API}. */
   public static final List<String> OWN_COMMANDS =
-      List.of("history", "undo", "du", "quota", "archive");
+      List.of("history", "undo", "dump", "load", "du", "quota", "archive");
 
   @Mixin private final GlobalFlags flags = new GlobalFlags();
   private final Console console;
@@ -125,6 +126,8 @@ public final class Root implements Program.Online {
           // Conclave's own
           case "history" -> new HistoryCommand();
           case "undo" -> new UndoCommand();
+          case "dump" -> new DumpCommand();
+          case "load" -> new LoadCommand();
           case "du" -> new DuCommand();
           case "quota" -> new QuotaGroup();
           case "archive" -> new ArchiveGroup();
@@ -237,9 +240,9 @@ public final class Root implements Program.Online {
   }
 
   @Override
-  public Client client() throws Failure {
+  public Client client(Console prompts) throws Failure {
     if (clientOrNull == null) {
-      clientOrNull = flags.client(console);
+      clientOrNull = flags.client(prompts);
     }
     return clientOrNull;
   }

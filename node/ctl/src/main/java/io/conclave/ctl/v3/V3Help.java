@@ -1,6 +1,8 @@
 package io.conclave.ctl.v3;
 
+import io.conclave.ctl.syntax.Command;
 import java.util.List;
+import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Help.Ansi;
 import picocli.CommandLine.Help.Column;
@@ -49,6 +51,13 @@ final class V3Help {
               }
             });
     section(text, isGroup ? "commands:" : "arguments:", rows);
+    if (command.userObject() instanceof Root) {
+      TextTable own = table();
+      Stream.of(Command.values())
+          .filter(Command::isForOperators)
+          .forEach(one -> own.addRowValues(one.words(), one.help()));
+      section(text, "commands for operators:", own);
+    }
     TextTable options = table();
     for (OptionSpec option : command.options()) {
       if (!option.hidden() && !option.inherited()) {

@@ -2,6 +2,7 @@ package io.conclave.ctl.http;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.client.ClusterClient.Credentials;
 import io.conclave.ctl.process.Console;
@@ -10,12 +11,14 @@ import io.conclave.ctl.syntax.Arguments;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.PrintStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -25,6 +28,27 @@ final class ConnectionOptionsTest {
 
   ConnectionOptionsTest() throws IOException {
     silent = new ServerSocket(0, 10, InetAddress.getLoopbackAddress());
+  }
+
+  @Test
+  void theVariablesOfV3ApplyButTurnOnTlsOnlyIfV3IsPreferred() throws Failure {
+    var variables =
+        Map.of(
+            "ETCDCTL_COMMAND_TIMEOUT",
+            "60s",
+            "ETCDCTL_INSECURE_SKIP_TLS_VERIFY",
+            "true",
+            "ETCDCTL_ENDPOINTS",
+            "h:1");
+    var console = new Console(InputStream.nullInputStream(), System.out, System.err, variables);
+    var list = new ConnectionOptions(Arguments.parse(List.of("member", "list")), console);
+    assertEquals("[http://h:1]", list.endpoints().toString());
+    assertEquals(60, list.settings(false).commandTimeout().toSeconds());
+    assertTrue(list.settings(true).tls().isPresent());
+    var doctor =
+        new ConnectionOptions(Arguments.parse(List.of("doctor", "--total-timeout=9s")), console);
+    assertEquals("[https://h:1]", doctor.endpoints().toString());
+    assertEquals(9, doctor.settings(true).commandTimeout().toSeconds());
   }
 
   @ParameterizedTest
@@ -67,7 +91,7 @@ final class ConnectionOptionsTest {
     for (int connection = 0; connection < 2; connection++) {
       assertEquals(
           new Credentials("root", chosen),
-          ConnectionOptions.credentials(arguments, console).orElseThrow());
+          new ConnectionOptions(arguments, console).credentials().orElseThrow());
     }
     assertEquals(unread, console.rest().utf8());
     assertEquals(chosen.equals("piped") ? "Password:" : "", printed.toString(UTF_8).strip());

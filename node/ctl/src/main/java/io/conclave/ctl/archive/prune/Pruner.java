@@ -6,8 +6,8 @@ import io.conclave.ctl.archive.format.FileName;
 import io.conclave.ctl.archive.format.Inventory;
 import io.conclave.ctl.archive.format.TimelineId;
 import io.conclave.ctl.archive.store.DirectoryStore;
-import io.conclave.ctl.time.TypedTime;
 import io.conclave.etcd.v3.SnapshotRecords;
+import io.conclave.go.TypedDuration;
 import io.conclave.persistence.disk.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -155,7 +155,7 @@ public final class Pruner {
   /** Parses a time such as 30d into whole seconds; empty if it is malformed or out of range. */
   public static Optional<Duration> period(String text) {
     try {
-      return Optional.of(TypedTime.duration(text))
+      return Optional.of(TypedDuration.parse(text))
           .filter(time -> time.toSeconds() >= 1 && time.compareTo(PERIOD_MAX) <= 0)
           .map(time -> Duration.ofSeconds(time.toSeconds()));
     } catch (IllegalArgumentException | ArithmeticException malformed) {

@@ -18,6 +18,9 @@ public interface Program {
 
     GlobalFlags flags();
 
-    Client client() throws Failure;
+    /**
+     * Returns the one client of the command. The first call may ask {@code prompts} for a password.
+     */
+    Client client(Console prompts) throws Failure;
   }
 }

@@ -4,6 +4,7 @@ import io.conclave.base.Bytes;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.process.Words;
 import io.conclave.go.GoText;
+import io.conclave.go.TypedDuration;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,7 +36,7 @@ public final class Syntax {
         .setUsageHelpLongOptionsMaxWidth(32)
         .registerConverter(Bytes.class, Words::bytes)
         .registerConverter(
-            Duration.class, converter(GoText::duration, "a time such as 500ms, 3s or 1m"))
+            Duration.class, converter(TypedDuration::parse, "a time such as 500ms, 3s or 1m"))
         .registerConverter(Long.class, number)
         .registerConverter(long.class, number)
         .registerConverter(Boolean.class, bool)

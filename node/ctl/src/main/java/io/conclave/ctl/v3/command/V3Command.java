@@ -31,7 +31,16 @@ public abstract class V3Command {
 
   /** Returns the client for the global flags. The first use may prompt for a password. */
   public final Client client() throws Failure {
-    return root().client();
+    return root().client(console());
+  }
+
+  /**
+   * Like {@link #client}, for a command whose standard output is a file, which no prompt may spoil.
+   */
+  public final Client clientPromptingOnStderr() throws Failure {
+    Console own = console();
+    return root()
+        .client(new Console(own.in(), own.err(), own.err(), own.variables(), own.isEtcd37()));
   }
 
   /** Returns the printer for {@code --write-out} and {@code --hex}. */

@@ -8,7 +8,8 @@ import io.conclave.ctl.v3.command.AdminCommand;
 import io.conclave.ctl.v3.command.Exit;
 import io.conclave.persistence.backup.Progress;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
+import java.nio.channels.Channels;
+import java.nio.channels.WritableByteChannel;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -22,18 +23,26 @@ import picocli.CommandLine.Parameters;
  */
 @Command(name = "save", description = "save the keys, leases, users and roles of one endpoint")
 final class SnapshotSave extends AdminCommand {
-  @Parameters(paramLabel = "FILE", hideParamSyntax = true, description = "replaced if it exists")
+  @Parameters(
+      paramLabel = "FILE",
+      hideParamSyntax = true,
+      description = "replaced if it exists; - is the standard output")
   List<String> arguments = new ArrayList<>();
 
   @Override
   public void run() throws Failure {
     String name = only(arguments, "snapshot save expects one argument");
-    List<String> endpoints = client().endpoints();
+    boolean streams = name.equals("-") || name.equals("/dev/stdout");
+    List<String> endpoints = (streams ? clientPromptingOnStderr() : client()).endpoints();
     if (endpoints.size() != 1) {
       throw Exit.INTERRUPTED.because(
           "snapshot must be requested to one selected node, not multiple ["
               + String.join(" ", endpoints)
               + "]");
+    }
+    if (streams) {
+      stream();
+      return;
     }
     try (var part = PartFile.open(Path.of(name), "snapshot save", Exit.INTERRUPTED)) {
       download(part.channel());
@@ -45,8 +54,22 @@ final class SnapshotSave extends AdminCommand {
     printLines("Snapshot saved at " + name);
   }
 
+  /** A stream that fails lacks its SHA-256, so a restore refuses it. */
+  private void stream() throws Failure {
+    if (System.console() != null) {
+      throw Exit.BAD_ARGUMENTS.because(
+          "a snapshot is not text: send the output to a file or a pipe");
+    }
+    try {
+      download(Channels.newChannel(console().out()));
+    } catch (IOException failed) {
+      throw Exit.INTERRUPTED.because(
+          "could not write the snapshot (" + SnapshotGroup.reason(failed) + ")");
+    }
+  }
+
   /** As in etcdctl, {@code --command-timeout} limits the download only if it is given. */
-  private void download(FileChannel channel) throws IOException, Failure {
+  private void download(WritableByteChannel channel) throws IOException, Failure {
     boolean isLimited =
         spec.root().commandLine().getParseResult().asCommandLineList().stream()
             .anyMatch(level -> level.getParseResult().hasMatchedOption("--command-timeout"));

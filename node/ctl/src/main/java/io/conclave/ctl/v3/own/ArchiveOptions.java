@@ -6,12 +6,15 @@ import io.conclave.ctl.archive.read.FetchedFiles;
 import io.conclave.ctl.archive.read.LocalFiles;
 import io.conclave.ctl.archive.store.StoreOptions;
 import io.conclave.ctl.history.TerminalText;
+import io.conclave.ctl.process.Failure;
+import io.conclave.ctl.v3.command.Exit;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
@@ -42,6 +45,13 @@ final class ArchiveOptions {
     return isUnusable || StoreOptions.isPlainDirectory(location)
         ? new LocalFiles(path)
         : new FetchedFiles(store.open(location));
+  }
+
+  /** Refuses these flags in a command that lacks {@code --archive}. */
+  static void requireArchive(CommandSpec command, @Nullable String archive) throws Failure {
+    if (archive == null && !given(command).isEmpty()) {
+      throw Exit.BAD_ARGUMENTS.because(given(command).getFirst() + " needs --archive");
+    }
   }
 
   /** Returns those of these flags that a command was given, as words for a shell. */

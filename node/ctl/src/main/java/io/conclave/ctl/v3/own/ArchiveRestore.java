@@ -15,6 +15,7 @@ import io.conclave.ctl.v3.command.AdminCommand;
 import io.conclave.ctl.v3.command.Exit;
 import io.conclave.ctl.v3.command.Printer;
 import io.conclave.ctl.v3.etcd.PartFile;
+import io.conclave.go.TypedDuration;
 import io.conclave.keyspace.state.KeySpace;
 import java.io.IOException;
 import java.nio.channels.Channels;
@@ -72,7 +73,7 @@ final class ArchiveRestore extends AdminCommand {
     Duration ttl = unknownTtl();
     Optional<Moment> moment =
         isGiven("--to") && !to.strip().equalsIgnoreCase("now")
-            ? PastCommand.moment("--to", to)
+            ? StoreCommand.moment("--to", to)
             : Optional.empty();
     if (founder.dataDirectory.isPresent() && moment.isEmpty()) {
       throw Exit.BAD_ARGUMENTS.because(
@@ -144,8 +145,7 @@ final class ArchiveRestore extends AdminCommand {
     }
   }
 
-  private static Archive.Position position(Archive archive, Optional<Moment> moment)
-      throws IOException {
+  static Archive.Position position(Archive archive, Optional<Moment> moment) throws IOException {
     if (moment.isPresent()) {
       return switch (moment.get()) {
         case Moment.Revision(long number) -> archive.at(number);
@@ -164,7 +164,7 @@ final class ArchiveRestore extends AdminCommand {
   private Duration unknownTtl() throws Failure {
     String problem = "--unknown-ttl takes whole seconds from 1s to 3650d, such as 90s or 10m";
     try {
-      Duration ttl = Moment.duration(unknownTtl);
+      Duration ttl = TypedDuration.parse(unknownTtl);
       if (ttl.toSeconds() < 1 || ttl.toNanosPart() != 0 || ttl.compareTo(TTL_MAX) > 0) {
         throw Exit.BAD_ARGUMENTS.because(problem);
       }

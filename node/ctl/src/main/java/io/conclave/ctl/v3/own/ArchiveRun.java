@@ -99,6 +99,11 @@ final class ArchiveRun extends AdminCommand {
       throw Exit.BAD_FEATURE.invalid("archive run prints only a log: omit --write-out and --hex");
     }
     Path directory = Path.of(arguments.getFirst());
+    if (StoreOptions.isUrl(arguments.getFirst()) && !Files.isDirectory(directory)) {
+      throw Exit.BAD_ARGUMENTS.invalid(
+          "archive run writes to a local directory: name one, and add --copy-to "
+              + TerminalText.shellWord(Bytes.utf8(arguments.getFirst())));
+    }
     Optional<Duration> givenKeep = optionalPeriod("--keep", keep);
     Optional<Duration> givenInterval = optionalPeriod("--snapshot-interval", snapshotInterval);
     Optional<Duration> givenCopyKeep = optionalPeriod("--copy-keep", copyKeep);

@@ -1,12 +1,12 @@
 package io.conclave.ctl.v3.own;
 
+import io.conclave.base.ByteSize;
 import io.conclave.base.Bytes;
 import io.conclave.ctl.history.TerminalText;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.v3.command.Exit;
 import io.conclave.ctl.v3.command.GoJson;
 import io.conclave.ctl.v3.command.Printer;
-import io.conclave.ctl.v3.command.Table;
 import io.conclave.ctl.v3.command.V3Command;
 import io.conclave.net.grpc.HistoryService;
 import io.conclave.net.grpc.QuotaUse;
@@ -102,7 +102,7 @@ public final class DuCommand extends V3Command {
       printer.line(
           ROW.formatted(
               "-",
-              Table.size(response.leaseBytes()),
+              ByteSize.format(response.leaseBytes()),
               "-",
               "-",
               "(not in the total: " + TerminalText.count(response.leases(), "lease") + ")"));
@@ -185,8 +185,8 @@ public final class DuCommand extends V3Command {
   private String row(ToLongFunction<ToLongFunction<Usage>> figures, String label) {
     return ROW.formatted(
         count(figures.applyAsLong(Usage::keys)),
-        Table.size(figures.applyAsLong(Usage::liveBytes)),
-        liveOnly ? "-" : Table.size(figures.applyAsLong(Usage::historyBytes)),
+        ByteSize.format(figures.applyAsLong(Usage::liveBytes)),
+        liveOnly ? "-" : ByteSize.format(figures.applyAsLong(Usage::historyBytes)),
         liveOnly ? "-" : count(figures.applyAsLong(Usage::recentWrites)),
         label);
   }

@@ -10,13 +10,10 @@ import io.conclave.ctl.history.Store;
 import io.conclave.ctl.history.StoreFailure;
 import io.conclave.ctl.history.TerminalText;
 import io.conclave.ctl.process.Failure;
-import io.conclave.ctl.time.LocalZone;
 import io.conclave.ctl.v3.command.Exit;
-import io.conclave.ctl.v3.command.V3Command;
 import io.conclave.go.GoText;
 import io.conclave.keyspace.history.Origin;
 import java.io.IOException;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -34,8 +31,8 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The arguments and the error handling that {@code history} and {@code undo} share. */
-abstract class PastCommand extends V3Command {
+/** The arguments that {@code history} and {@code undo} share. */
+abstract class PastCommand extends StoreCommand {
   private static final Pattern REVISIONS =
       Pattern.compile("([1-9]\\d{0,17})(?:\\.\\.([1-9]\\d{0,17}))?");
 
@@ -119,32 +116,15 @@ abstract class PastCommand extends V3Command {
   abstract void run(Scope scope) throws Failure, StoreFailure, IOException;
 
   @Override
-  public final void run() throws Failure {
+  final void work() throws Failure, StoreFailure, IOException {
     Scope scope = scope();
-    if (root().flags().hex) {
-      throw Exit.BAD_FEATURE.because(
-          spec.name() + " does not support --hex; it always escapes bytes that are not text");
-    }
-    if (archive == null && !ArchiveOptions.given(spec).isEmpty()) {
-      throw Exit.BAD_ARGUMENTS.because(ArchiveOptions.given(spec).getFirst() + " needs --archive");
-    }
+    ArchiveOptions.requireArchive(spec, archive);
     try {
-      try {
-        run(scope);
-      } finally {
-        if (archiveFiles != null) {
-          archiveFiles.close();
-        }
+      run(scope);
+    } finally {
+      if (archiveFiles != null) {
+        archiveFiles.close();
       }
-    } catch (StoreFailure failure) {
-      throw failure.getCause() instanceof Failure call
-          ? call
-          : Exit.ERROR.because(failure.getMessage());
-    } catch (IOException failure) {
-      throw Exit.IO.because(
-          ("cannot use the standard input or a temporary file, so nothing was written (%s); to use"
-                  + " another directory, set JAVA_OPTS=-Djava.io.tmpdir=DIRECTORY")
-              .formatted(failure.getMessage()));
     }
   }
 
@@ -167,12 +147,6 @@ abstract class PastCommand extends V3Command {
 
   final Store store(Consumer<String> times) throws Failure {
     return new Store(client(), times);
-  }
-
-  /** Prints progress or a warning about the source, in its place among the other lines. */
-  final void remark(String line) {
-    console().out().flush();
-    console().err().println(TerminalText.line(line));
   }
 
   private Scope scope() throws Failure {
@@ -223,22 +197,5 @@ abstract class PastCommand extends V3Command {
     throw Exit.BAD_ARGUMENTS.because(
         "--revision takes one revision or one ascending range, such as 14 or 14..20; for times, use"
             + " --since and --until");
-  }
-
-  final void refuseBoth(String one, String other) throws Failure {
-    if (isGiven(one) && isGiven(other)) {
-      throw Exit.BAD_ARGUMENTS.because(one + " and " + other + " exclude each other; choose one");
-    }
-  }
-
-  static Optional<Moment> moment(String flag, String textOrNull) throws Failure {
-    try {
-      return Optional.ofNullable(textOrNull)
-          .map(
-              text ->
-                  Moment.parse(text, Instant.now(), LocalZone.forInput(), flag.equals("--until")));
-    } catch (IllegalArgumentException invalid) {
-      throw Exit.BAD_ARGUMENTS.because(flag + ": " + invalid.getMessage());
-    }
   }
 }

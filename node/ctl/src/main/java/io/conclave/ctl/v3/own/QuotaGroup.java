@@ -1,26 +1,24 @@
 package io.conclave.ctl.v3.own;
 
+import io.conclave.base.ByteSize;
 import io.conclave.base.Bytes;
 import io.conclave.ctl.history.TerminalText;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.v3.command.AdminCommand;
 import io.conclave.ctl.v3.command.Exit;
 import io.conclave.ctl.v3.command.Printer;
-import io.conclave.ctl.v3.command.Table;
 import io.conclave.keyspace.key.PrefixQuota;
+import io.conclave.net.grpc.HistoryService;
 import io.conclave.net.grpc.QuotaDeleteRequest;
 import io.conclave.net.grpc.QuotaListRequest;
 import io.conclave.net.grpc.QuotaListResponse;
 import io.conclave.net.grpc.QuotaService;
 import io.conclave.net.grpc.QuotaSetRequest;
-import java.math.BigDecimal;
-import java.math.BigInteger;
+import io.conclave.net.grpc.Usage;
+import io.conclave.net.grpc.UsageGetRequest;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -30,22 +28,12 @@ import picocli.CommandLine.Parameters;
     description = "limit the size of prefixes",
     subcommands = {QuotaGroup.SetLimit.class, QuotaGroup.ListAll.class, QuotaGroup.Delete.class})
 public final class QuotaGroup {
-  private static final Pattern SIZE =
-      Pattern.compile("(\\d{1,19}(?:\\.\\d{1,9})?) ?(?:([KMGT])(I)?)?B?");
 
   /** Parses a number of bytes, which may have a decimal or binary unit. */
   static long parseSize(Bytes text) throws Failure {
-    Matcher size = SIZE.matcher(text.utf8().toUpperCase(Locale.ROOT));
-    if (size.matches()) {
-      int power = size.group(2) == null ? 0 : "KMGT".indexOf(size.group(2)) + 1;
-      BigDecimal unit = BigDecimal.valueOf(size.group(3) == null ? 1000 : 1024).pow(power);
-      var number = new BigDecimal(size.group(1));
-      BigInteger bytes = number.multiply(unit).toBigInteger();
-      if ((power > 0 || number.scale() == 0)
-          && bytes.signum() > 0
-          && bytes.bitLength() < Long.SIZE) {
-        return bytes.longValue();
-      }
+    long bytes = ByteSize.parse(text.utf8()).orElse(0);
+    if (bytes > 0) {
+      return bytes;
     }
     throw Exit.BAD_ARGUMENTS.because(
         "invalid size \""
@@ -77,10 +65,31 @@ public final class QuotaGroup {
       }
       Bytes prefix = checkedPrefix(arguments.getFirst());
       long limit = parseSize(arguments.getLast());
-      print(
+      var response =
           client()
-              .call(QuotaService.QUOTA_SET, new QuotaSetRequest().prefix(prefix).limitBytes(limit)),
-          "The quota of %s is now %s.".formatted(TerminalText.of(prefix), Table.size(limit)));
+              .call(QuotaService.QUOTA_SET, new QuotaSetRequest().prefix(prefix).limitBytes(limit));
+      Usage used =
+          client()
+              .call(
+                  HistoryService.USAGE_GET,
+                  new UsageGetRequest().prefix(prefix).limit(1).liveOnly(true))
+              .totalOrEmpty();
+      print(
+          response,
+          "The quota of %s is now %s. The prefix has %s, which take %s."
+              .formatted(
+                  TerminalText.of(prefix),
+                  ByteSize.format(limit),
+                  TerminalText.count(used.keys(), "key"),
+                  ByteSize.format(used.liveBytes())));
+      if (used.keys() == 0 && prefix.utf8().contains("*")) {
+        console().out().flush();
+        console()
+            .err()
+            .println(
+                "Warning: a quota takes no pattern, so * is no wildcard here. Remove this quota"
+                    + " with 'quota del', and set one for each prefix.");
+      }
     }
   }
 

@@ -1,8 +1,8 @@
 package io.conclave.ctl.v3.own;
 
+import io.conclave.base.ByteSize;
 import io.conclave.ctl.history.TerminalText;
 import io.conclave.ctl.v3.command.GoJson;
-import io.conclave.ctl.v3.command.Table;
 import io.conclave.net.grpc.QuotaUse;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -21,8 +21,8 @@ final class QuotaReport {
     for (QuotaUse quota : quotas) {
       lines.add(
           ROW.formatted(
-              Table.size(quota.limitBytes()),
-              Table.size(quota.usedBytes()),
+              ByteSize.format(quota.limitBytes()),
+              ByteSize.format(quota.usedBytes()),
               Math.round(100.0 * quota.usedBytes() / quota.limitBytes()) + " %",
               quota.refusals(),
               TerminalText.of(quota.prefix())));

@@ -1,24 +1,19 @@
 package io.conclave.ctl.v3.own;
 
-import io.conclave.base.Bytes;
 import io.conclave.ctl.history.ChangeFilter;
 import io.conclave.ctl.history.Expiring;
 import io.conclave.ctl.history.NamespaceDeletion;
 import io.conclave.ctl.history.Scope;
 import io.conclave.ctl.history.Store;
 import io.conclave.ctl.history.StoreFailure;
-import io.conclave.ctl.history.TerminalText;
 import io.conclave.ctl.history.Undo;
 import io.conclave.ctl.history.Undo.Consent;
 import io.conclave.ctl.history.Undo.Switch;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.v3.command.Exit;
-import io.conclave.ctl.v3.command.GlobalFlags;
 import io.conclave.ctl.v3.command.Printer;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
@@ -29,7 +24,6 @@ import picocli.CommandLine.Option;
 /** {@code undo}. */
 @Command(name = "undo", description = "revert selected changes of keys, by new writes")
 public final class UndoCommand extends PastCommand {
-  private static final Duration PATIENCE = Duration.ofMinutes(1);
 
   @Option(
       names = "--to",
@@ -153,32 +147,6 @@ public final class UndoCommand extends PastCommand {
       return Expiring.parse(expiring);
     } catch (IllegalArgumentException invalid) {
       throw Exit.BAD_ARGUMENTS.because(invalid.getMessage());
-    }
-  }
-
-  /**
-   * Returns the beginning of a command that reaches the same cluster as the same user. It has the
-   * flags that were typed, but no password. Flags from variables must not be repeated.
-   */
-  private String commandPrefix() {
-    GlobalFlags flags = root().flags();
-    List<String> words = new ArrayList<>(List.of("conclavectl"));
-    repeat("--endpoints", String.join(",", flags.endpoints), words);
-    repeat("--discovery-srv", flags.domain, words);
-    repeat("--discovery-srv-name", flags.serviceName, words);
-    repeat("--cacert", flags.authority, words);
-    repeat("--cert", flags.certificate, words);
-    repeat("--key", flags.key, words);
-    repeat("--user", flags.password.isEmpty() ? flags.user.split(":", 2)[0] : flags.user, words);
-    repeat("--insecure-transport", String.valueOf(flags.insecureTransport), words);
-    repeat("--insecure-skip-tls-verify", String.valueOf(flags.skipVerify), words);
-    return String.join(" ", words);
-  }
-
-  private void repeat(String flag, String value, List<String> words) {
-    List<String> names = List.of(spec.findOption(flag).names());
-    if (root().words().stream().anyMatch(word -> names.contains(word.split("=", 2)[0]))) {
-      words.add(flag + "=" + TerminalText.shellWord(Bytes.utf8(value)));
     }
   }
 }

@@ -1,0 +1,168 @@
+package io.conclave.ctl.keyfile;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.core.io.JsonEOFException;
+import io.conclave.base.Bytes;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Reads the JSON of a dump, or that of a response to a range request. */
+final class JsonKeys {
+  /** This is room for the largest value in base64. */
+  private static final int STRING_CHARS_MAX = 16 << 20;
+
+  private static final JsonFactory JSON =
+      JsonFactory.builder()
+          .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
+          .streamReadConstraints(
+              StreamReadConstraints.builder()
+                  .maxStringLength(STRING_CHARS_MAX)
+                  .maxNameLength(STRING_CHARS_MAX)
+                  .build())
+          .build();
+
+  private final JsonParser json;
+  private final KeyFile.Visitor visitor;
+
+  /**
+   * The fields that are keys in a dump, but not in a response, which may show itself only later.
+   */
+  private final List<Field> doubtful = new ArrayList<>();
+
+  private boolean isResponse;
+  private long firstOwnLine;
+  private boolean hasKvs;
+  private boolean hasValue;
+
+  private record Field(String name, String text, long line) {}
+
+  private JsonKeys(JsonParser json, KeyFile.Visitor visitor) {
+    this.json = json;
+    this.visitor = visitor;
+  }
+
+  static void read(SourceLines lines, KeyFile.Visitor visitor) throws IOException {
+    try (JsonParser json = JSON.createParser(lines)) {
+      while (json.nextToken() != null) {
+        new JsonKeys(json, visitor).readObject();
+      }
+    } catch (JsonEOFException cut) {
+      throw new MalformedKeyFile(lines.line(), "the JSON was cut off: make a new dump");
+    } catch (JsonProcessingException malformed) {
+      throw new MalformedKeyFile(
+          malformed.getLocation() == null ? lines.line() : malformed.getLocation().getLineNr(),
+          "the JSON is malformed or was cut off: " + malformed.getOriginalMessage());
+    }
+  }
+
+  private long line() {
+    return json.currentTokenLocation().getLineNr();
+  }
+
+  private void readObject() throws IOException {
+    require(JsonToken.START_OBJECT);
+    while (json.nextToken() == JsonToken.FIELD_NAME) {
+      String name = json.currentName();
+      long line = line();
+      JsonToken value = json.nextToken();
+      if (name.equals("header") && value == JsonToken.START_OBJECT) {
+        isResponse = true;
+        json.skipChildren();
+      } else if (name.equals("kvs") && value == JsonToken.START_ARRAY) {
+        isResponse = true;
+        while (json.nextToken() != JsonToken.END_ARRAY) {
+          readKeyValue();
+        }
+      } else if ((name.equals("count") || name.equals("more")) && doubtful.size() < 2) {
+        doubtful.add(new Field(name, scalar(), line));
+      } else {
+        firstOwnLine = firstOwnLine == 0 ? line : firstOwnLine;
+        add(new Field(name, scalar(), line));
+      }
+    }
+    if (isResponse) {
+      endResponse();
+    } else {
+      for (Field field : doubtful) {
+        add(field);
+      }
+    }
+  }
+
+  private void endResponse() throws MalformedKeyFile {
+    if (firstOwnLine != 0) {
+      throw new MalformedKeyFile(
+          firstOwnLine,
+          "'etcdctl get -w json' has no such field, and in a dump, header and kvs must be text");
+    }
+    if (hasKvs && !hasValue) {
+      throw new MalformedKeyFile(
+          line(),
+          "no key has a value, as with --keys-only: if they are really empty, use conclavectl"
+              + " dump");
+    }
+    if (doubtful.stream()
+        .anyMatch(field -> field.name.equals("more") && field.text.equals("true"))) {
+      visitor.partial();
+    }
+  }
+
+  private void readKeyValue() throws IOException {
+    require(JsonToken.START_OBJECT);
+    long line = line();
+    Bytes key = Bytes.EMPTY;
+    Bytes value = Bytes.EMPTY;
+    boolean isLeased = false;
+    while (json.nextToken() == JsonToken.FIELD_NAME) {
+      String name = json.currentName();
+      json.nextToken();
+      switch (name) {
+        case "key" -> key = KeyFile.ofBase64(scalar(), line());
+        case "value" -> {
+          value = KeyFile.ofBase64(scalar(), line());
+          hasValue = true;
+        }
+        case "lease" -> isLeased = !scalar().equals("0");
+        default -> json.skipChildren();
+      }
+    }
+    hasKvs = true;
+    if (isLeased) {
+      visitor.leased(key);
+    } else {
+      visitor.entry(key, value, line);
+    }
+  }
+
+  private void require(JsonToken wanted) throws MalformedKeyFile {
+    if (json.currentToken() != wanted) {
+      throw new MalformedKeyFile(line(), "an object must begin here");
+    }
+  }
+
+  /** A number stays the text that was typed. */
+  private String scalar() throws IOException {
+    if (json.currentToken().isStructStart()) {
+      throw KeyFile.nested(line());
+    }
+    if (json.currentToken() == JsonToken.VALUE_NULL) {
+      throw new MalformedKeyFile(line(), "null is no value: write a string, or leave the key out");
+    }
+    return json.getText();
+  }
+
+  private void add(Field field) throws IOException {
+    visitor.entry(bytesOf(field.name, field.line), bytesOf(field.text, field.line), field.line);
+  }
+
+  private static Bytes bytesOf(String text, long line) throws MalformedKeyFile {
+    return text.startsWith(KeyFile.BINARY)
+        ? KeyFile.ofBase64(text.substring(KeyFile.BINARY.length()), line)
+        : KeyFile.ofText(text, line);
+  }
+}
