@@ -33,7 +33,7 @@ public record LogLevels(Map<String, Level> levels) {
       if (level == null) {
         log.ignored(
             "log-package-levels",
-            "log-package-levels:  can't use \"" + item + "\", it is not package=LEVEL");
+            "log-package-levels: can't use \"" + item + "\", it is not package=LEVEL");
       } else {
         levels.put(item.substring(0, equals).strip(), level);
       }
