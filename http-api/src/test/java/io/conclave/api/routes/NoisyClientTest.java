@@ -12,6 +12,7 @@ import io.conclave.net.grpc.AuthEnableRequest;
 import io.conclave.net.grpc.AuthService;
 import io.conclave.net.grpc.AuthUserAddRequest;
 import io.conclave.net.grpc.AuthUserChangePasswordRequest;
+import io.conclave.net.grpc.AuthUserDeleteRequest;
 import io.conclave.net.grpc.AuthUserGrantRoleRequest;
 import io.conclave.net.grpc.AuthenticateRequest;
 import io.conclave.net.grpc.KvService;
@@ -144,6 +145,10 @@ final class NoisyClientTest {
     root.call(
         AuthService.USER_CHANGE_PASSWORD,
         new AuthUserChangePasswordRequest().name("noisy").password("new"));
+    root.call(KvService.PUT, new PutRequest().key(KEY));
+    assertEquals(1, stream.next().events().size(), "a new password ends no watch");
+
+    root.call(AuthService.USER_DELETE, new AuthUserDeleteRequest().name("noisy"));
     assertTrue(stream.next().canceled());
     assertEquals(0, noisy().watches());
     client.close();

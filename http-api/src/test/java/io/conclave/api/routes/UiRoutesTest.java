@@ -20,7 +20,7 @@ final class UiRoutesTest {
     try (TestServer server = TestServer.start("conclave.http.v3 = off")) {
       int port = server.clientPort();
       assertEquals(
-          "/ui", WireConnection.ask(port, "GET", "/", "Accept: text/html,*/*").header("Location"));
+          "ui", WireConnection.ask(port, "GET", "/", "Accept: text/html,*/*").header("Location"));
       assertEquals(404, WireConnection.ask(port, "GET", "/", "Accept: */*").status());
       for (String name : UiFiles.NAMES) {
         assertEquals(200, WireConnection.ask(port, "GET", "/ui/" + name).status(), name);

@@ -69,7 +69,8 @@ final class FlagTableTest {
       value = {
         "backend-batch-limit | nonsense | not set, warnings: 0",
         "quota-backend-bytes | -1 | -1, warnings: 0",
-        "quota-backend-bytes | 8GB | not set, warnings: 1",
+        "quota-backend-bytes | 8GB | 8000000000, warnings: 0",
+        "quota-backend-bytes | plenty | not set, warnings: 1",
         "auto-compaction-mode | hourly | not set, warnings: 1",
         "unsafe-no-fsync | true | not set, warnings: 1",
         "log-level | nonsense | not set, warnings: 1",
@@ -77,7 +78,7 @@ final class FlagTableTest {
         "experimental-max-learners | 2 | 2, warnings: 0",
         "enable-v2 | nonsense | refused",
         "enable-v2 | '' | not set, warnings: 0",
-        "auth-token-ttl | 5m | not set, warnings: 1",
+        "auth-token-ttl | 5m | 300, warnings: 0",
         "discovery-endpoints | a:2379 | refused",
         "experimental-set-member-localaddr | false | not set, warnings: 0",
       })

@@ -19,7 +19,8 @@ final class StorageFlagsTest {
     "periodic, 1h30m, Periodic[millis=5400000]",
     "periodic, 999999999999, Periodic[millis=3153600000000]",
     "periodic, 0, Unlimited[]",
-    "periodic, 3d, Unlimited[]",
+    "periodic, 3d, Periodic[millis=259200000]",
+    "periodic, 3 moons, Unlimited[]",
     "periodic, -5m, Unlimited[]",
     "revision, 1000, Revisions[count=1000]",
     "revision, 5m, Unlimited[]"

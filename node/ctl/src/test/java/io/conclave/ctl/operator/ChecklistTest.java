@@ -49,8 +49,8 @@ final class ChecklistTest {
     "https://b.test:2380, http://b.test:2380, members connect without TLS to http://b.test:2380",
     "https://b.test:2379, http://b.test:2379, clients connect without TLS to http://b.test:2379",
     "Enabled\": 1, Enabled\": 0, authentication is off",
-    "500, 3145728, 'the memory limit for keys is 1K on a, 3M on b'",
-    "2001, -1, 'the quota is 2K on a, off on b'",
+    "500, 3145728, 'the memory limit for keys is 3.0 MiB on b, 510 B on a'",
+    "2001, -1, 'the quota is 2.0 KiB on a, off on b'",
     "1064, 1063, the quota allows more data than fits the free disk space of b",
   })
   void eachUnmetPointGetsOneNote(String good, String bad, String expected) throws IOException {
