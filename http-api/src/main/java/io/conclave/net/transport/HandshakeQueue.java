@@ -41,7 +41,7 @@ public final class HandshakeQueue extends ChannelDuplexHandler {
 
   /** Adds {@code tls} at the front of a connection's pipeline, behind a handler of this class. */
   public static void secure(Channel connection, SslHandler tls) {
-    connection.pipeline().addFirst(tls);
+    connection.pipeline().addFirst(HeapRecords.in(tls));
     EventLoops.handshakes(connection)
         .ifPresent(queue -> connection.pipeline().addFirst(new HandshakeQueue(queue, tls)));
   }
