@@ -4,6 +4,7 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.function.Function;
 
@@ -15,13 +16,32 @@ public final class BinaryReader {
   private static final VarHandle LONG =
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
-  private final Bytes bytes;
+  /** The input, or null if that is a buffer which its owner will use again. */
+  private final Bytes bytesOrNull;
+
   private final byte[] array;
+  private final int start;
+  private final int end;
   private int at;
 
   public BinaryReader(Bytes bytes) {
-    this.bytes = bytes;
-    this.array = bytes.unsafeArray();
+    this(bytes, bytes.backingArray(), bytes.start(), bytes.length());
+  }
+
+  private BinaryReader(Bytes bytesOrNull, byte[] array, int start, int length) {
+    this.bytesOrNull = bytesOrNull;
+    this.array = array;
+    this.start = start;
+    this.end = start + length;
+    this.at = start;
+  }
+
+  /**
+   * Reads the beginning of a buffer. Every result is a copy, so the buffer may be reused
+   * afterwards.
+   */
+  public static BinaryReader copyingFrom(byte[] buffer, int length) {
+    return new BinaryReader(null, buffer, 0, length);
   }
 
   /** Reads an unsigned byte, 0 to 255. */
@@ -33,7 +53,7 @@ public final class BinaryReader {
   public boolean readBoolean() {
     int value = readByte();
     if (value > 1) {
-      throw new MalformedData("byte " + (at - 1) + " is not a boolean: " + value);
+      throw new MalformedData("byte " + (at - start - 1) + " is not a boolean: " + value);
     }
     return value == 1;
   }
@@ -51,7 +71,7 @@ public final class BinaryReader {
         return value;
       }
     }
-    throw new MalformedData("number of more than 64 bits before byte " + at);
+    throw new MalformedData("number of more than 64 bits before byte " + (at - start));
   }
 
   public long readSignedVarint() {
@@ -63,7 +83,7 @@ public final class BinaryReader {
   public long readNatural() {
     long value = readVarint();
     if (value < 0) {
-      throw new MalformedData("number out of range before byte " + at);
+      throw new MalformedData("number out of range before byte " + (at - start));
     }
     return value;
   }
@@ -76,7 +96,7 @@ public final class BinaryReader {
   public int readCount(int bytesEachMin) {
     long count = readVarint();
     if (count < 0 || count > remaining() / bytesEachMin) {
-      throw new MalformedData("invalid count before byte " + at);
+      throw new MalformedData("invalid count before byte " + (at - start));
     }
     return (int) count;
   }
@@ -112,7 +132,17 @@ public final class BinaryReader {
       throw new MalformedData("the data ends within a value of " + length + " bytes");
     }
     at += length;
-    return bytes.slice(at - length, at);
+    return Bytes.adopt(Arrays.copyOfRange(array, at - length, at));
+  }
+
+  /** Like {@link #readBytes()}, but may {@linkplain Bytes#share share} the input's array. */
+  public Bytes readPayload() {
+    int length = readCount(1);
+    if (bytesOrNull == null) {
+      return readBytes(length);
+    }
+    at += length;
+    return bytesOrNull.share(at - start - length, at - start);
   }
 
   /** Skips what {@link #readBytes()} would read. */
@@ -130,7 +160,7 @@ public final class BinaryReader {
   }
 
   public int remaining() {
-    return array.length - at;
+    return end - at;
   }
 
   /** Checks that the whole input has been read. */
@@ -142,7 +172,7 @@ public final class BinaryReader {
 
   private void demand(int more) {
     if (remaining() < more) {
-      throw new MalformedData("the data is truncated after " + array.length + " bytes");
+      throw new MalformedData("the data is truncated after " + (end - start) + " bytes");
     }
   }
 }

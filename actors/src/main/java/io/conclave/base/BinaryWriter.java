@@ -113,7 +113,7 @@ public final class BinaryWriter {
       return this;
     }
     reserve(bytes.length());
-    System.arraycopy(bytes.unsafeArray(), 0, array, length, bytes.length());
+    bytes.copyTo(0, array, length, bytes.length());
     length += bytes.length();
     return this;
   }

@@ -5,6 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
+import java.util.zip.Checksum;
 
 /**
  * An immutable sequence of bytes with value equality, ordered by unsigned byte value.
@@ -12,19 +14,37 @@ import java.util.List;
  * <p>The whole project passes binary data in this type, so that no thread can change what another
  * one reads. Only code that fills or drains an I/O buffer touches the array, through {@link #adopt}
  * and {@link #unsafeArray}, which state the caller's obligations.
+ *
+ * <p>An instance may be a <em>view</em> of a part of another one's array, so that a large value is
+ * not copied. A view keeps that whole array alive, and only {@link #share} and {@link #view} make
+ * one.
  */
 public final class Bytes implements Value, Comparable<Bytes> {
-  public static final Bytes EMPTY = new Bytes(new byte[0]);
+  public static final Bytes EMPTY = new Bytes(new byte[0], null);
+
+  /** Shorter parts are copied, which costs less than a view would waste. */
+  private static final int SHARED_BYTES_MIN = 1 << 10;
+
+  /** The array of a shared part is larger than the part by at most this fraction of it. */
+  private static final int WASTE_DIVISOR = 4;
 
   private final byte[] array;
 
-  private Bytes(byte[] array) {
+  /**
+   * Null unless this is a view. Two ints here would enlarge every key and small value by 8 bytes.
+   */
+  private final Part partOrNull;
+
+  private record Part(int start, int length) {}
+
+  private Bytes(byte[] array, Part partOrNull) {
     this.array = array;
+    this.partOrNull = partOrNull;
   }
 
   /** Takes over {@code array} without a copy; the caller must never change it again. */
   public static Bytes adopt(byte[] array) {
-    return array.length == 0 ? EMPTY : new Bytes(array);
+    return array.length == 0 ? EMPTY : new Bytes(array, null);
   }
 
   /** Copies {@code array}. */
@@ -56,16 +76,21 @@ public final class Bytes implements Value, Comparable<Bytes> {
 
   @Override
   public int length() {
+    return partOrNull == null ? array.length : partOrNull.length;
+  }
+
+  /** Returns the size of the array that this keeps alive, which is what a cache must count. */
+  public int retainedBytes() {
     return array.length;
   }
 
   public boolean isEmpty() {
-    return array.length == 0;
+    return length() == 0;
   }
 
   /** The byte at {@code offset}; throws {@link IndexOutOfBoundsException} outside the sequence. */
   public byte at(int offset) {
-    return array[offset];
+    return array[start() + Objects.checkIndex(offset, length())];
   }
 
   /** A copy of the bytes from {@code from} (inclusive) to {@code to} (exclusive). */
@@ -73,18 +98,41 @@ public final class Bytes implements Value, Comparable<Bytes> {
     if (from == 0 && to == array.length) {
       return this;
     }
-    return adopt(Arrays.copyOfRange(array, from, to));
+    Objects.checkFromToIndex(from, to, length());
+    return adopt(Arrays.copyOfRange(array, start() + from, start() + to));
+  }
+
+  /**
+   * Like {@link #slice}, but returns a view if the part is large and fills most of the array. So
+   * the result keeps at most a quarter more than its length alive, however long it is held.
+   */
+  public Bytes share(int from, int to) {
+    int count = to - from;
+    return count >= SHARED_BYTES_MIN && array.length - count <= count / WASTE_DIVISOR
+        ? view(from, to)
+        : slice(from, to);
+  }
+
+  /**
+   * Returns a part without a copy. The caller must count the whole array for as long as it holds
+   * that.
+   */
+  public Bytes view(int from, int to) {
+    Objects.checkFromToIndex(from, to, length());
+    return new Bytes(array, new Part(start() + from, to - from));
   }
 
   public boolean startsWith(Bytes prefix) {
-    return array.length >= prefix.array.length
-        && Arrays.equals(array, 0, prefix.array.length, prefix.array, 0, prefix.array.length);
+    return length() >= prefix.length()
+        && Arrays.equals(
+            array, start(), start() + prefix.length(), prefix.array, prefix.start(), prefix.end());
   }
 
   /** These bytes followed by {@code tail}. */
   public Bytes concat(Bytes tail) {
-    byte[] joined = Arrays.copyOf(array, array.length + tail.array.length);
-    System.arraycopy(tail.array, 0, joined, array.length, tail.array.length);
+    byte[] joined = new byte[length() + tail.length()];
+    copyTo(0, joined, 0, length());
+    tail.copyTo(0, joined, length(), tail.length());
     return adopt(joined);
   }
 
@@ -92,7 +140,7 @@ public final class Bytes implements Value, Comparable<Bytes> {
   public Bytes prefixEnd() {
     for (int last = length() - 1; last >= 0; last--) {
       if (at(last) != (byte) 0xFF) {
-        byte[] end = Arrays.copyOf(unsafeArray(), last + 1);
+        byte[] end = Arrays.copyOfRange(array, start(), start() + last + 1);
         end[last]++;
         return adopt(end);
       }
@@ -107,7 +155,7 @@ public final class Bytes implements Value, Comparable<Bytes> {
     }
     int length = 0;
     for (Bytes part : parts) {
-      length = Math.addExact(length, part.array.length);
+      length = Math.addExact(length, part.length());
     }
     ByteBuffer joined = ByteBuffer.allocate(length);
     parts.forEach(part -> part.writeTo(joined));
@@ -116,12 +164,22 @@ public final class Bytes implements Value, Comparable<Bytes> {
 
   /** A read-only view for decoding. */
   public ByteBuffer asBuffer() {
-    return ByteBuffer.wrap(array).asReadOnlyBuffer();
+    return unsafeBuffer().asReadOnlyBuffer();
   }
 
   /** Appends all bytes to {@code buffer}. */
   public void writeTo(ByteBuffer buffer) {
-    buffer.put(array);
+    buffer.put(array, start(), length());
+  }
+
+  /** Copies {@code count} bytes, beginning with that at {@code from}. */
+  public void copyTo(int from, byte[] target, int at, int count) {
+    System.arraycopy(
+        array, start() + Objects.checkFromIndexSize(from, count, length()), target, at, count);
+  }
+
+  public void addTo(Checksum checksum) {
+    checksum.update(array, start(), length());
   }
 
   /**
@@ -129,39 +187,60 @@ public final class Bytes implements Value, Comparable<Bytes> {
    * JSON.
    */
   public String utf8() {
-    return new String(array, UTF_8);
+    return new String(array, start(), length(), UTF_8);
   }
 
   /** Returns a copy of the bytes. */
   public byte[] toArray() {
-    return array.clone();
+    return Arrays.copyOfRange(array, start(), end());
   }
 
-  /** Returns the backing array, for I/O without a copy. The caller must not modify it. */
+  /** Returns the backing array, or for a view a copy. The caller must not modify it. */
   public byte[] unsafeArray() {
+    return length() == array.length ? array : toArray();
+  }
+
+  /**
+   * Returns a buffer over the backing array, for I/O without a copy. The caller must not modify it.
+   */
+  public ByteBuffer unsafeBuffer() {
+    return length() == array.length
+        ? ByteBuffer.wrap(array)
+        : ByteBuffer.wrap(array, start(), length()).slice();
+  }
+
+  byte[] backingArray() {
     return array;
+  }
+
+  int start() {
+    return partOrNull == null ? 0 : partOrNull.start;
+  }
+
+  private int end() {
+    return start() + length();
   }
 
   @Override
   public int compareTo(Bytes other) {
-    return Arrays.compareUnsigned(array, other.array);
+    return Arrays.compareUnsigned(array, start(), end(), other.array, other.start(), other.end());
   }
 
   @Override
   public boolean equals(Object other) {
     return other instanceof Bytes that
-        ? Arrays.equals(array, that.array)
+        ? Arrays.equals(array, start(), end(), that.array, that.start(), that.end())
         : other instanceof Value stored && stored.equals(this);
   }
 
   @Override
   public int hashCode() {
-    return Arrays.hashCode(array);
+    return Arrays.hashCode(unsafeArray());
   }
 
   /** Shows only the length, so that stored values don't end up in logs. */
   @Override
   public String toString() {
-    return "Bytes[" + array.length + "]";
+    return "Bytes[" + length() + "]";
   }
 }

@@ -464,7 +464,7 @@ public final class CommandCodec {
     private static NodeFields read(BinaryReader in, int possible) {
       int flags = readFlags(in, possible);
       KeyPath key = readKey(in);
-      Bytes value = in.readBytes();
+      Bytes value = in.readPayload();
       return new NodeFields(
           flags, key, value, has(flags, TTL) ? new Ttl.Seconds(in.readVarint()) : Ttl.PERMANENT);
     }

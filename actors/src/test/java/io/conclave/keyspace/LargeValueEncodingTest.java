@@ -52,6 +52,21 @@ final class LargeValueEncodingTest {
   }
 
   @Test
+  void onlyAValueThatFillsItsEntryKeepsThatAlive() {
+    var small = new KeyOperation.Put(random(1_500), random(2_000), false, false, false);
+    var large = new KeyOperation.Put(random(9), random(1 << 20), false, false, false);
+    Bytes entry =
+        CommandCodec.encode(
+            new Command.Operate(new KeyOperation.Txn(List.of(), List.of(small, large), List.of())));
+    var txn = (KeyOperation.Txn) ((Command.Operate) CommandCodec.decode(entry)).operation();
+    var survivor = (KeyOperation.Put) txn.success().getFirst();
+    assertEquals(1_500, survivor.key().retainedBytes());
+    assertEquals(2_000, survivor.value().retainedBytes());
+    assertEquals(
+        entry.length(), ((KeyOperation.Put) txn.success().getLast()).value().retainedBytes());
+  }
+
+  @Test
   void aSnapshotNumbersEachValueOnceByItsIdentity() {
     List<Bytes> values = Stream.generate(() -> Bytes.adopt(new byte[1_024])).limit(3_000).toList();
     List<Value> passed = new ArrayList<>();

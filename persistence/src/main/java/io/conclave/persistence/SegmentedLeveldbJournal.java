@@ -11,6 +11,7 @@ import io.conclave.persistence.disk.DiskReserve;
 import io.conclave.persistence.disk.DurableFiles;
 import io.conclave.persistence.disk.NoSpace;
 import io.conclave.persistence.disk.PersistenceSettings;
+import io.conclave.persistence.journal.EventParts;
 import io.conclave.persistence.journal.LeveldbSegment.Event;
 import io.conclave.persistence.journal.SegmentedLog;
 import io.conclave.persistence.snapshot.HeapRoom;
@@ -321,11 +322,11 @@ public class SegmentedLeveldbJournal extends AsyncWriteJournal {
     for (AtomicWrite write : messages) {
       requireOurs(write.persistenceId());
       for (PersistentRepr repr : CollectionConverters.asJava(write.payload())) {
+        Object payload =
+            repr.payload() instanceof byte[] whole ? EventParts.of(whole) : repr.payload();
         require(
-            repr.payload() instanceof byte[],
-            "an event must be bytes, not %s",
-            repr.payload().getClass());
-        events.add(new Event(repr.sequenceNr(), (byte[]) repr.payload()));
+            payload instanceof EventParts, "an event must be bytes, not %s", payload.getClass());
+        events.add(new Event(repr.sequenceNr(), (EventParts) payload));
       }
     }
     return events;
@@ -360,7 +361,7 @@ public class SegmentedLeveldbJournal extends AsyncWriteJournal {
   private record WaitingWrite(
       List<Event> events, CompletableFuture<Iterable<Optional<Exception>>> done) {
     private long bytes() {
-      return ShortLists.sum(events, event -> event.payload().length);
+      return ShortLists.sum(events, event -> event.payload().length());
     }
   }
 }

@@ -85,7 +85,11 @@ public final class PeerEnvelopeCodec {
 
   /** Throws {@link MalformedData} for anything that {@link #encode} did not make. */
   public static PeerEnvelope decode(Bytes bytes) {
-    BinaryReader in = new BinaryReader(bytes);
+    return decode(new BinaryReader(bytes));
+  }
+
+  /** Reads an envelope that ends with the input. */
+  public static PeerEnvelope decode(BinaryReader in) {
     int version = in.readByte();
     if (version != VERSION) {
       throw new MalformedData(

@@ -50,18 +50,26 @@ public final class EntryCodec {
   private EntryCodec() {}
 
   public static Bytes encode(JournalEvent event) {
+    return Bytes.join(encodeInParts(event));
+  }
+
+  /**
+   * Like {@link #encode(JournalEvent)}, but large commands are parts of their own, and are not
+   * copied.
+   */
+  public static List<Bytes> encodeInParts(JournalEvent event) {
     return switch (event) {
       case JournalEvent.Appended appended -> encodeAppended(appended);
       case JournalEvent.HardStateSaved(HardState hardState) -> {
         BinaryWriter out = begin(KIND_HARD_STATE_SAVED, 32);
         write(out, hardState);
-        yield out.finish();
+        yield out.finishParts();
       }
       case JournalEvent.Restored(HardState hardState, SnapshotMeta snapshot) -> {
         BinaryWriter out = begin(KIND_RESTORED, 288);
         write(out, hardState);
         write(out, snapshot);
-        yield out.finish();
+        yield out.finishParts();
       }
     };
   }
@@ -118,7 +126,7 @@ public final class EntryCodec {
         readPosition(in), MembershipCodec.read(in), in.readLong(), readStamp(in));
   }
 
-  private static Bytes encodeAppended(JournalEvent.Appended appended) {
+  private static List<Bytes> encodeAppended(JournalEvent.Appended appended) {
     long hint = 64;
     for (LogEntry entry : appended.entries()) {
       hint +=
@@ -133,7 +141,7 @@ public final class EntryCodec {
     for (LogEntry entry : appended.entries()) {
       write(out, entry);
     }
-    return out.finish();
+    return out.finishParts();
   }
 
   private static JournalEvent.Appended readAppended(BinaryReader in) {
@@ -182,7 +190,7 @@ public final class EntryCodec {
     LogEntry.Payload payload =
         switch (kind) {
           case PAYLOAD_EMPTY -> new LogEntry.Payload.Empty();
-          case PAYLOAD_COMMAND -> new LogEntry.Payload.Command(in.readBytes());
+          case PAYLOAD_COMMAND -> new LogEntry.Payload.Command(in.readPayload());
           case PAYLOAD_BOOTSTRAP -> new LogEntry.Payload.Bootstrap(MembershipCodec.read(in));
           case PAYLOAD_RECONFIGURE ->
               new LogEntry.Payload.Reconfigure(

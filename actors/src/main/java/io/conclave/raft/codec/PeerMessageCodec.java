@@ -233,7 +233,7 @@ public final class PeerMessageCodec {
         term,
         in.readList(
             REQUEST_ID_BYTES_MIN + 1,
-            from -> new Proposal(EntryCodec.readRequestId(from), from.readBytes())));
+            from -> new Proposal(EntryCodec.readRequestId(from), from.readPayload())));
   }
 
   private static void write(BinaryWriter out, ForwardRefused refused) {

@@ -216,9 +216,9 @@ final class GrpcResponseWriter {
     begun = true;
     unsentBytes += length;
     reservation.ifPresent(held -> held.awaitReader(this::resetStream));
-    Bytes encoded = Protobuf.encode(message);
+
     ShortFrames frames = connection.shortFrames();
-    boolean isShort = frames.fits(stream, encoded);
+    boolean isShort = frames.fits(stream, length);
     countMessage();
     countSentBytes(length);
     if (isLast && isShort) {
@@ -228,8 +228,12 @@ final class GrpcResponseWriter {
     ChannelFuture written =
         isShort
             ? frames.write(
-                context, stream, head, encoded, isLast ? Optional.of(SUCCESS) : Optional.empty())
-            : queue(head, encoded, reservation);
+                context,
+                stream,
+                head,
+                Protobuf.encode(message),
+                isLast ? Optional.of(SUCCESS) : Optional.empty())
+            : queue(head, framed(message, length), reservation);
     written.addListener(
         sent -> {
           reservation.ifPresent(Reservation::release);
@@ -320,11 +324,25 @@ final class GrpcResponseWriter {
     }
   }
 
+  /**
+   * Returns a message with its prefix. It is encoded into a pooled buffer if it will probably leave
+   * at once. One that waits for its client would keep the pool's whole chunk alive.
+   */
+  private ByteBuf framed(Message message, int length) {
+    if (message.encoded != null
+        || length > PIECE_BYTES_MAX
+        || !connection.shortFrames().isUnhindered(stream, length)) {
+      return Unpooled.wrappedBuffer(prefix(length), Protobuf.encode(message).unsafeArray());
+    }
+    ByteBuf data = context.alloc().heapBuffer(PREFIX_BYTES + length).writeByte(0).writeInt(length);
+    Protobuf.encode(message, data.array(), data.arrayOffset() + PREFIX_BYTES);
+    return data.writerIndex(PREFIX_BYTES + length);
+  }
+
   /** Queues a message in Netty, which sends it as the client's flow control window allows. */
   private ChannelFuture queue(
-      Optional<Http2Headers> head, Bytes message, Optional<Reservation> reservation) {
+      Optional<Http2Headers> head, ByteBuf data, Optional<Reservation> reservation) {
     head.ifPresent(fields -> write(fields, false));
-    ByteBuf data = Unpooled.wrappedBuffer(prefix(message.length()), message.unsafeArray());
     return write(data, bytes -> reservation.ifPresent(held -> held.recordProgress(bytes)));
   }
 

@@ -5,7 +5,6 @@ import io.conclave.base.Require;
 import io.conclave.base.Value;
 import io.conclave.net.grpc.MessageType.Field;
 import io.conclave.net.grpc.MessageType.Kind;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
@@ -44,6 +43,11 @@ public final class Protobuf {
     return Bytes.adopt(writer.to);
   }
 
+  /** Encodes a message into an array that has room for it from {@code offset} on. */
+  static void encode(Message message, byte[] into, int offset) {
+    new Writer(into, offset).write(message);
+  }
+
   /**
    * Encodes a prefix and a message in pieces of {@code pieceBytes}, of which only one exists at a
    * time.
@@ -60,14 +64,12 @@ public final class Protobuf {
   }
 
   static Message decode(MessageType type, Bytes bytes, ReadLimits limits) throws MalformedMessage {
-    byte[] all = bytes.unsafeArray();
-    return new Reader(all, limits).readInto(type.create(), all.length, 0);
+    return new Reader(bytes, limits).readInto(type.create(), bytes.length(), 0);
   }
 
   /** Decodes a server's response or a stored record, without the limit on the number of fields. */
   public static Message decodeResponse(MessageType type, Bytes bytes) throws MalformedMessage {
-    byte[] all = bytes.unsafeArray();
-    return new Reader(all, ReadLimits.trusted()).readInto(type.create(), all.length, 0);
+    return decode(type, bytes, ReadLimits.trusted());
   }
 
   /** Returns the encoded size. It is needed twice for each message, so it is cached. */
@@ -137,6 +139,12 @@ public final class Protobuf {
       this.later = size - to.length;
     }
 
+    private Writer(byte[] into, int offset) {
+      this.fullPieces = piece -> {};
+      this.to = into;
+      this.at = offset;
+    }
+
     private void flushIfFull() {
       if (at == to.length) {
         Require.require(later > 0, "a message has changed since its size was computed");
@@ -176,7 +184,7 @@ public final class Protobuf {
       for (int copied = 0; copied < bytes.length(); ) {
         flushIfFull();
         int count = Math.min(bytes.length() - copied, to.length - at);
-        System.arraycopy(bytes.unsafeArray(), copied, to, at, count);
+        bytes.copyTo(copied, to, at, count);
         at += count;
         copied += count;
       }
@@ -195,13 +203,15 @@ public final class Protobuf {
   }
 
   private static final class Reader {
+    private final Bytes input;
     private final byte[] from;
     private final ReadLimits limits;
     private int at;
 
-    private Reader(byte[] from, ReadLimits limits) {
+    private Reader(Bytes input, ReadLimits limits) {
+      this.input = input;
       this.limits = limits;
-      this.from = from;
+      this.from = input.unsafeArray();
     }
 
     /** Merges the fields up to {@code end} into the message, as protobuf does for duplicates. */
@@ -248,7 +258,9 @@ public final class Protobuf {
                 : Schema.type(field.type()).create();
         message.read(field, readInto(target, next, depth + 1));
       } else {
-        message.read(field, Bytes.adopt(Arrays.copyOfRange(from, begin, next)));
+        message.read(
+            field,
+            field.name().equals("value") ? input.share(begin, next) : input.slice(begin, next));
       }
     }
 

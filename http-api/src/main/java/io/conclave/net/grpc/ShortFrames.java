@@ -39,14 +39,18 @@ final class ShortFrames {
         (Http2HeadersEncoder) connection.encoder().configuration().headersConfiguration();
   }
 
+  /** Whether a message of this length is short and {@linkplain #isUnhindered unhindered}. */
+  boolean fits(Http2Stream stream, int length) {
+    return GrpcResponseWriter.PREFIX_BYTES + length <= ResponseBudget.SMALL_BYTES
+        && isUnhindered(stream, length);
+  }
+
   /**
-   * Whether a message is short, would overtake no queued data, and fits the client's flow control
-   * windows.
+   * Whether a message would overtake no queued data, and fits the client's flow control windows.
    */
-  boolean fits(Http2Stream stream, Bytes message) {
-    int bytes = GrpcResponseWriter.PREFIX_BYTES + message.length();
-    return bytes <= ResponseBudget.SMALL_BYTES
-        && windows.channelHandlerContext().channel().isWritable()
+  boolean isUnhindered(Http2Stream stream, int length) {
+    int bytes = GrpcResponseWriter.PREFIX_BYTES + length;
+    return windows.channelHandlerContext().channel().isWritable()
         && !windows.hasFlowControlled(stream)
         && bytes <= windows.windowSize(stream)
         && bytes <= windows.windowSize(connection.connection().connectionStream());

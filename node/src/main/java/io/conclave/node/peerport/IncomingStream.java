@@ -1,5 +1,6 @@
 package io.conclave.node.peerport;
 
+import io.conclave.base.BinaryReader;
 import io.conclave.base.Bytes;
 import io.conclave.base.MalformedData;
 import io.conclave.member.peer.PeerEnvelope;
@@ -12,6 +13,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
+import io.netty.util.concurrent.FastThreadLocal;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -26,6 +28,20 @@ import org.slf4j.LoggerFactory;
 final class IncomingStream extends ByteToMessageDecoder {
   private static final Logger LOG = LoggerFactory.getLogger(IncomingStream.class);
   private static final PeerLane[] LANES = PeerLane.values();
+
+  /**
+   * An envelope up to this size passes through a reused array, so that only its commands are
+   * allocated.
+   */
+  private static final int REUSED_BYTES = 128 << 10;
+
+  private static final FastThreadLocal<byte[]> REUSED =
+      new FastThreadLocal<>() {
+        @Override
+        protected byte[] initialValue() {
+          return new byte[REUSED_BYTES];
+        }
+      };
 
   private final PeerConnection connection;
   private final PeerPort.Messages receiver;
@@ -72,25 +88,32 @@ final class IncomingStream extends ByteToMessageDecoder {
       connection.received(false, in.readableBytes());
     } else {
       int lane = in.skipBytes(Integer.BYTES).readByte();
-      byte[] envelope = new byte[length - 1];
-      in.readBytes(envelope);
+      BinaryReader envelope = readEnvelope(in, length - 1);
       connection.received(true, 0);
       if (lane >= 0 && lane < LANES.length) {
-        receive(LANES[lane], Bytes.adopt(envelope));
+        receive(LANES[lane], envelope);
       } else if (lane == MessageStreams.PING && context.channel().isWritable()) {
         context.writeAndFlush(Unpooled.wrappedBuffer(new byte[] {MessageStreams.PONG}));
       }
     }
   }
 
-  private void receive(PeerLane lane, Bytes envelope) {
+  private static BinaryReader readEnvelope(ByteBuf in, int length) {
+    boolean fits = length <= REUSED_BYTES;
+    byte[] array = fits ? REUSED.get() : new byte[length];
+    in.readBytes(array, 0, length);
+    return fits ? BinaryReader.copyingFrom(array, length) : new BinaryReader(Bytes.adopt(array));
+  }
+
+  private void receive(PeerLane lane, BinaryReader envelope) {
+    int length = envelope.remaining();
     try {
       PeerEnvelope decoded = PeerEnvelopeCodec.decode(envelope);
       if (traffic.isEmpty()) {
         traffic = receiver.trafficOf(decoded.origin().boot());
       }
       if (traffic.isPresent()) {
-        traffic.get().receivedBytes().add(envelope.length());
+        traffic.get().receivedBytes().add(length);
       }
       receiver.receive(lane, decoded);
     } catch (MalformedData malformed) {

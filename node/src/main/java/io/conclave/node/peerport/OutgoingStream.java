@@ -248,7 +248,7 @@ final class OutgoingStream {
         ByteBuf frame = channel.alloc().directBuffer(Integer.BYTES + 1 + bytes);
         frame.writeInt(1 + bytes).writeByte(lane.ordinal());
         for (Bytes part : parts) {
-          frame.writeBytes(part.unsafeArray());
+          frame.writeBytes(part.unsafeBuffer());
         }
         frames.add(frame);
         if (loop.inEventLoop()) {

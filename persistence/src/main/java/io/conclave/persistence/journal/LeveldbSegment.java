@@ -21,8 +21,8 @@ import org.iq80.leveldb.WriteOptions;
  * thread-safe.
  */
 public final class LeveldbSegment implements Closeable {
-  /** An event to append. The caller must not modify {@code payload} afterwards. */
-  public record Event(long sequenceNr, byte[] payload) {}
+  /** An event to append. */
+  public record Event(long sequenceNr, EventParts payload) {}
 
   private static final WriteOptions SYNC = new WriteOptions().sync(true);
 

@@ -49,11 +49,11 @@ public final class RecordFormat {
     return ByteBuffer.allocate(Long.BYTES).putLong(sequenceNr).array();
   }
 
-  static byte[] eventValue(long journalId, long sequenceNr, byte[] payload) {
-    byte[] value = Arrays.copyOf(payload, payload.length + CRC_BYTES);
-    int crc = eventCrc(journalId, sequenceNr, ByteBuffer.wrap(payload));
-    ByteBuffer.wrap(value, payload.length, CRC_BYTES).putInt(crc);
-    return value;
+  static byte[] eventValue(long journalId, long sequenceNr, EventParts payload) {
+    int length = payload.length();
+    ByteBuffer value = ByteBuffer.allocate(length + CRC_BYTES);
+    payload.parts().forEach(part -> part.writeTo(value));
+    return value.putInt(eventCrc(journalId, sequenceNr, value.slice(0, length))).array();
   }
 
   /**

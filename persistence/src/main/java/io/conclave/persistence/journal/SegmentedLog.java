@@ -146,7 +146,7 @@ public final class SegmentedLog implements Closeable {
   public void append(List<Event> events, Runnable rolledOver) throws IOException {
     long first = events.getFirst().sequenceNr();
     require(first == last + 1, "event %d does not follow %d", first, last);
-    long bytes = ShortLists.sum(events, event -> event.payload().length);
+    long bytes = ShortLists.sum(events, event -> event.payload().length());
     if (bytes > Sizes.JOURNAL_WRITE_MAX) {
       throw new IOException(bytes + " bytes in one write are more than " + Sizes.JOURNAL_WRITE_MAX);
     }

@@ -10,8 +10,11 @@ import java.util.Deque;
  */
 final class ValueCache {
   private final long bytesMax;
-  private final Deque<StoredValue> oldestFirst = new ArrayDeque<>();
+  private final Deque<Cached> oldestFirst = new ArrayDeque<>();
   private long bytes;
+
+  /** The bytes may be a view, which counts with all that it keeps alive. */
+  private record Cached(StoredValue value, int bytes) {}
 
   ValueCache(long bytesMax) {
     this.bytesMax = bytesMax;
@@ -24,12 +27,12 @@ final class ValueCache {
       return;
     }
     value.cache(content);
-    oldestFirst.add(value);
-    bytes += value.length();
+    oldestFirst.add(new Cached(value, content.retainedBytes()));
+    bytes += content.retainedBytes();
     while (bytes > bytesMax) {
-      StoredValue evicted = oldestFirst.remove();
-      evicted.cache(null);
-      bytes -= evicted.length();
+      Cached evicted = oldestFirst.remove();
+      evicted.value.cache(null);
+      bytes -= evicted.bytes;
     }
   }
 }

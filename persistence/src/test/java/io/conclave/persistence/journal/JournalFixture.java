@@ -62,7 +62,7 @@ public final class JournalFixture {
   static List<Event> batch(long first, int count, int length) {
     List<Event> events = new ArrayList<>();
     for (long sequenceNr = first; sequenceNr < first + count; sequenceNr++) {
-      events.add(new Event(sequenceNr, payload(sequenceNr, length)));
+      events.add(new Event(sequenceNr, EventParts.of(payload(sequenceNr, length))));
     }
     return events;
   }

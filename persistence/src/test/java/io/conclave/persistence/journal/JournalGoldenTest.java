@@ -77,7 +77,7 @@ final class JournalGoldenTest {
     try (var segment = LeveldbSegment.create(directory, engine, HEADER, 1 << 20)) {
       for (int i = 0; i < events.size(); i++) {
         Bytes encoded = EntryCodec.encode(events.get(i));
-        segment.append(List.of(new Event(i + 1, encoded.unsafeArray())));
+        segment.append(List.of(new Event(i + 1, EventParts.of(encoded.unsafeArray()))));
       }
       segment.seal();
       segment.finish();
