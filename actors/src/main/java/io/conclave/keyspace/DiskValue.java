@@ -2,6 +2,8 @@ package io.conclave.keyspace;
 
 import io.conclave.base.Bytes;
 import io.conclave.base.Value;
+import java.util.IdentityHashMap;
+import java.util.List;
 import java.util.zip.CRC32;
 import java.util.zip.CRC32C;
 
@@ -15,15 +17,24 @@ public interface DiskValue extends Value {
   /** Returns the CRC32C in the upper half and the CRC32 in the lower half. */
   static long checksumOf(Bytes bytes) {
     CRC32C upper = new CRC32C();
-    upper.update(bytes.unsafeArray());
+    bytes.addTo(upper);
     CRC32 lower = new CRC32();
-    lower.update(bytes.unsafeArray());
+    bytes.addTo(lower);
     return upper.getValue() << Integer.SIZE | lower.getValue();
   }
 
   /** Returns {@link #checksumOf} the sound bytes. A member's values know it without a read. */
   default long checksum() {
     return checksumOf(read());
+  }
+
+  /**
+   * Reads those of {@code values} that adjoin each other in a file of this value's store, with one
+   * read for each run. The others are left out, and so are those that fail, for which {@link #read}
+   * gives the reason. Together, the results keep no more alive than their own bytes. May block.
+   */
+  default IdentityHashMap<Value, Bytes> readNeighbours(List<Value> values) {
+    return new IdentityHashMap<>();
   }
 
   /**

@@ -1,6 +1,8 @@
 package io.conclave.net.grpc;
 
 import io.conclave.base.Bytes;
+import io.conclave.base.Value;
+import io.conclave.keyspace.DiskValue;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.wire.StreamedBody;
 import io.conclave.net.wire.TransferBudget.Reservation;
@@ -11,6 +13,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.IdentityHashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
@@ -157,15 +160,33 @@ public final class PiecewiseBody implements StreamedBody, ValueLoader {
           bytes += last;
         }
         reserveBatch(bytes);
-        ready.addAll(
-            responses.threads().await(() -> batch.stream().map(this::read).toList(), Pool.VALUES));
+        ready.addAll(responses.threads().await(() -> read(batch), Pool.VALUES));
         batchOrNull.awaitReader(PiecewiseBody.this::evict);
       }
 
-      private T read(T element) {
-        return storedBytes.applyAsLong(element) == 0
-            ? element
-            : withValuesOrNull.apply(element, ValueReads.UNCACHED);
+      /** The first pass only collects the values, so that neighbours can be read together. */
+      private List<T> read(List<T> batch) {
+        List<Value> values = new ArrayList<>(batch.size());
+        with(
+            batch,
+            value -> {
+              values.add(value);
+              return Bytes.EMPTY;
+            });
+        IdentityHashMap<Value, Bytes> neighbours =
+            values.getFirst() instanceof DiskValue first
+                ? first.readNeighbours(values)
+                : new IdentityHashMap<>();
+        return with(
+            batch, value -> neighbours.containsKey(value) ? neighbours.get(value) : value.read());
+      }
+
+      private List<T> with(List<T> batch, ValueReads reads) {
+        return batch.stream()
+            .map(
+                each ->
+                    storedBytes.applyAsLong(each) == 0 ? each : withValuesOrNull.apply(each, reads))
+            .toList();
       }
     };
   }

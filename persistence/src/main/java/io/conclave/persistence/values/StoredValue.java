@@ -4,6 +4,8 @@ import io.conclave.base.Bytes;
 import io.conclave.base.UnreadableValue;
 import io.conclave.base.Value;
 import io.conclave.keyspace.DiskValue;
+import java.util.IdentityHashMap;
+import java.util.List;
 
 /**
  * A value of a {@link ValueLog}. Its bytes stay in the heap until they are written, and may be
@@ -87,6 +89,11 @@ final class StoredValue implements DiskValue {
       }
       throw unreadable;
     }
+  }
+
+  @Override
+  public IdentityHashMap<Value, Bytes> readNeighbours(List<Value> values) {
+    return NeighbourReads.read(values);
   }
 
   @Override

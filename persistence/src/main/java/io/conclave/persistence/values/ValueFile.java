@@ -138,6 +138,15 @@ final class ValueFile {
    * @throws UnreadableValue if it is damaged, or the file was released
    */
   Bytes read(long offset, int length, long checksum) {
+    Bytes bytes = readUnverified(offset, length);
+    if (Handle.checksumOf(bytes) != checksum) {
+      throw unreadable("has a wrong checksum at offset " + offset);
+    }
+    return bytes;
+  }
+
+  /** Like {@link #read}, for a caller that verifies the bytes itself. */
+  Bytes readUnverified(long offset, int length) {
     if (openOrNull == null) {
       throw unreadable("is missing");
     }
@@ -149,11 +158,7 @@ final class ValueFile {
     } catch (IOException failed) {
       throw unreadable("can't be read at offset " + offset + " (" + failed + ")");
     }
-    Bytes bytes = Bytes.adopt(array);
-    if (Handle.checksumOf(bytes) != checksum) {
-      throw unreadable("has a wrong checksum at offset " + offset);
-    }
-    return bytes;
+    return Bytes.adopt(array);
   }
 
   private UnreadableValue unreadable(String found) {

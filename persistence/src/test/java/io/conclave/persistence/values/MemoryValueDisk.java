@@ -13,6 +13,15 @@ final class MemoryValueDisk implements ValueDisk {
   private final Map<Long, MemoryFile> files = new TreeMap<>();
   private Set<Long> durableNumbers = Set.of();
   private boolean failsNextSync;
+  private int reads;
+
+  int reads() {
+    return reads;
+  }
+
+  void flipByte(Handle handle) {
+    files.get(handle.file()).content[(int) handle.offset()] ^= 1;
+  }
 
   /** Makes one sync of a file fail. As in Linux, the next one reports success. */
   void failNextSync() {
@@ -71,6 +80,7 @@ final class MemoryValueDisk implements ValueDisk {
 
     @Override
     public boolean read(byte[] into, long offset) {
+      reads++;
       if (offset + into.length > content.length) {
         return false;
       }

@@ -6,11 +6,15 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.base.Bytes;
+import io.conclave.base.UnreadableValue;
 import io.conclave.base.Value;
+import io.conclave.keyspace.DiskValue;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** The rules for crash safety of ADR 15: when values are durable, and when their files may go. */
@@ -95,6 +99,24 @@ final class ValueLogTest {
     assertEquals(
         new Reclamation<>(List.of("oldest"), Set.of(1L), 0),
         Reclamation.of(List.of(1L, 2L), newestFirst, 0));
+  }
+
+  @Test
+  void neighboursAreReadTogetherInAnyOrderAndVerifiedOneByOne() throws IOException {
+    List<Bytes> contents =
+        IntStream.range(0, 6).mapToObj(n -> SMALL.concat(Bytes.utf8("#" + n))).toList();
+    List<Value> kept = contents.stream().map(bytes -> log.keep(bytes, 1)).toList();
+    disk.flipByte(save(1, kept.toArray(Value[]::new)).get(1));
+    List<Value> listed = Stream.of(3, 0, 5, 2, 1).map(kept::get).toList();
+
+    var read = ((DiskValue) listed.getFirst()).readNeighbours(listed);
+
+    assertEquals(1, disk.reads());
+    assertEquals(3, read.size(), "neither the damaged value, nor the one behind a gap");
+    for (int n : List.of(0, 2, 3)) {
+      assertEquals(contents.get(n), read.get(kept.get(n)));
+    }
+    assertThrows(UnreadableValue.class, kept.get(1)::read);
   }
 
   /** Saves a snapshot of the {@code live} values, and returns their places. */
