@@ -8,16 +8,14 @@ import io.conclave.testkit.wire.GrpcClient;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.DoubleSummaryStatistics;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.IntStream;
 
 /**
  * Writes at a fixed rate beside a running archiver. The lag of a write is the time from its
@@ -63,16 +61,11 @@ final class ArchiverLoad {
   Result run(int rate, int seconds) throws IOException, InterruptedException {
     int writes = rate * seconds;
     long begun = System.nanoTime();
-    AtomicInteger next = new AtomicInteger();
-    Tasks.Task writer =
-        () -> {
-          for (int write; (write = next.getAndIncrement()) < writes; ) {
-            TimeUnit.NANOSECONDS.sleep(
-                begun + TimeUnit.SECONDS.toNanos(write + 1L) / rate - System.nanoTime());
-            waiting.put(put(write), System.nanoTime());
-          }
-        };
-    List<Tasks.Task> tasks = new ArrayList<>(Collections.nCopies(WRITERS, writer));
+    var pace = new Pace(rate, WRITERS);
+    Pace.Request write = number -> waiting.put(put((int) number), System.nanoTime());
+    List<Tasks.Task> tasks = new ArrayList<>();
+    IntStream.range(0, WRITERS)
+        .forEach(writer -> tasks.add(() -> pace.send(writer, number -> number < writes, write)));
     tasks.add(() -> measureLags(writes));
     Tasks.runAll(tasks);
     return new Result(

@@ -66,7 +66,7 @@ final class EverydayRun {
     List<LatencyRecorder> puts = clusters.stream().map(cluster -> new LatencyRecorder()).toList();
     // Each cluster has its own thread, so that a slow one does not lower the rate of the others.
     List<Tasks.Task> clients = new ArrayList<>();
-    long begun = System.nanoTime();
+    var pace = new Pace(clusters.size() * rate, clusters.size());
     long turns = clusters.size() * (length.toMillis() * rate / 1000);
     for (int each = 0; each < clusters.size(); each++) {
       int side = each;
@@ -76,16 +76,15 @@ final class EverydayRun {
             if (compacts && rate > 0) {
               clusters.get(side).compact();
             }
-            for (long turn = side; turn < turns; turn += clusters.size()) {
-              TimeUnit.NANOSECONDS.sleep(
-                  begun + length.toNanos() / turns * turn - System.nanoTime());
-              puts.get(side).record(clusters.get(side).putAndRead());
-            }
+            pace.send(
+                side,
+                turn -> turn < turns,
+                turn -> puts.get(side).record(clusters.get(side).putAndRead()));
           });
     }
     Tasks.runAll(clients);
-    TimeUnit.NANOSECONDS.sleep(begun + length.toNanos() - System.nanoTime());
-    double seconds = (System.nanoTime() - begun) / 1e9;
+    TimeUnit.NANOSECONDS.sleep(length.toNanos() - pace.nanos());
+    double seconds = pace.nanos() / 1e9;
     add(
         phase + ": CPU, % of a core",
         side -> 100 * (processorSeconds(side) - before[side]) / seconds);

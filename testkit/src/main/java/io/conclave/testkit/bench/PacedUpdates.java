@@ -1,13 +1,11 @@
 package io.conclave.testkit.bench;
 
 import java.io.IOException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
 /**
@@ -16,11 +14,11 @@ import java.util.stream.IntStream;
  */
 final class PacedUpdates {
   private static final int WRITERS = 16;
-  private static final long INTERVAL_NANOS = Duration.ofMillis(5).toNanos();
+  private static final int PER_SECOND = 200;
 
   private final KubernetesClient client;
   private final int[] objects;
-  private final long begun = System.nanoTime();
+  private final Pace pace = new Pace(PER_SECOND, WRITERS);
 
   /** The latency of each update by its due time. All times are nanoseconds since the start. */
   private final Map<Long, Long> latencies = new ConcurrentHashMap<>();
@@ -37,7 +35,7 @@ final class PacedUpdates {
 
   /** Returns the time since the start. */
   long nanos() {
-    return System.nanoTime() - begun;
+    return pace.nanos();
   }
 
   /** Sends updates while {@code other} runs, and then those that are overdue. */
@@ -54,11 +52,13 @@ final class PacedUpdates {
 
   private void write(int writer) throws IOException, InterruptedException {
     SplittableRandom random = new SplittableRandom(writer);
-    for (long due = writer * INTERVAL_NANOS; due < end; due += WRITERS * INTERVAL_NANOS) {
-      TimeUnit.NANOSECONDS.sleep(due - nanos());
-      client.update(objects[random.nextInt(objects.length / WRITERS) * WRITERS + writer]);
-      latencies.put(due, nanos() - due);
-    }
+    pace.send(
+        writer,
+        number -> pace.due(number) < end,
+        number -> {
+          client.update(objects[random.nextInt(objects.length / WRITERS) * WRITERS + writer]);
+          latencies.put(pace.due(number), nanos() - pace.due(number));
+        });
   }
 
   /** Returns the latencies of the updates that were due until a value of {@link #nanos}. */
