@@ -84,14 +84,7 @@ final class EverydayBench implements Callable<Integer> {
       List<List<String>> cells = new ArrayList<>();
       new EverydayRun(List.of(ours, theirs), compact, System.err::println)
           .run(minutes, Duration.ofMinutes(1), rate)
-          .forEach(
-              (figure, values) ->
-                  cells.add(
-                      List.of(
-                          figure,
-                          Report.ifKnown("%.1f", values.getFirst()),
-                          Report.ifKnown("%.1f", values.getLast()),
-                          Report.quotient(values.getFirst(), values.getLast()))));
+          .forEach((figure, values) -> cells.add(Report.compared(figure, "%.1f", values)));
       cells.addFirst(List.of("figure", "Conclave", versus, "ratio"));
       System.out.print(options.render(cells));
     }

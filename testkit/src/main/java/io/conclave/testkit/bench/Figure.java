@@ -47,20 +47,18 @@ enum Figure {
 
   /** Returns a table with a column for each server, and the ratio if there are two. */
   static List<List<String>> cells(List<String> servers, List<Map<Figure, Double>> results) {
-    boolean compares = servers.size() == 2;
     List<String> headings = new ArrayList<>(List.of("figure"));
     headings.addAll(servers);
-    if (compares) {
+    if (servers.size() == 2) {
       headings.add("ratio");
     }
     List<List<String>> cells = new ArrayList<>(List.of(headings));
     for (Figure figure : values()) {
-      List<String> row = new ArrayList<>(List.of(figure.label));
-      results.forEach(result -> row.add(Report.ifKnown(figure.layout, result.get(figure))));
-      if (compares) {
-        row.add(Report.quotient(results.getFirst().get(figure), results.getLast().get(figure)));
-      }
-      cells.add(row);
+      cells.add(
+          Report.compared(
+              figure.label,
+              figure.layout,
+              results.stream().map(result -> result.get(figure)).toList()));
     }
     return cells;
   }

@@ -1,5 +1,6 @@
 package io.conclave.testkit.bench;
 
+import io.conclave.testkit.bench.page.Table;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -25,9 +26,7 @@ enum Report {
   MARKDOWN {
     @Override
     String render(List<List<String>> cells, IntPredicate leftAligned) {
-      List<String> rows = new ArrayList<>(cells.stream().map(Report::piped).toList());
-      rows.add(1, piped(cells.getFirst().stream().map(heading -> "---").toList()));
-      return String.join("", rows);
+      return Table.markdown(cells, leftAligned);
     }
   },
   CSV {
@@ -137,6 +136,16 @@ enum Report {
     return quotient(one.median(), other.median());
   }
 
+  /** Returns the cells of a figure: its name, its values, and the ratio if there are two. */
+  static List<String> compared(String figure, String layout, List<Double> values) {
+    List<String> cells = new ArrayList<>(List.of(figure));
+    values.forEach(value -> cells.add(ifKnown(layout, value)));
+    if (values.size() == 2) {
+      cells.add(quotient(values.getFirst(), values.getLast()));
+    }
+    return cells;
+  }
+
   static String quotient(double one, double other) {
     return Double.isFinite(one / other) ? format("%.2f", one / other) : "-";
   }
@@ -179,10 +188,6 @@ enum Report {
       out.append(format(layout, row.get(column)));
     }
     return out.toString();
-  }
-
-  private static String piped(List<String> row) {
-    return "| " + String.join(" | ", row) + " |\n";
   }
 
   private static String format(String layout, Object... arguments) {

@@ -1,5 +1,7 @@
 package io.conclave.testkit.bench;
 
+import io.conclave.testkit.bench.page.Comparison;
+import java.util.Collections;
 import java.util.List;
 
 /** The median and the extremes of one figure over all rounds. */
@@ -14,10 +16,6 @@ record Spread(double median, double min, double max) {
     if (rounds.isEmpty()) {
       throw new IllegalArgumentException("no rounds");
     }
-    List<Double> sorted = rounds.stream().sorted().toList();
-    int half = sorted.size() / 2;
-    double median =
-        sorted.size() % 2 == 1 ? sorted.get(half) : (sorted.get(half - 1) + sorted.get(half)) / 2;
-    return new Spread(median, sorted.getFirst(), sorted.getLast());
+    return new Spread(Comparison.median(rounds), Collections.min(rounds), Collections.max(rounds));
   }
 }

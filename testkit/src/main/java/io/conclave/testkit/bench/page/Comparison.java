@@ -75,7 +75,8 @@ public record Comparison(
         : "–";
   }
 
-  private static double median(List<Double> values) {
+  /** Returns the middle value or the mean of the two middle ones, and NaN if there are none. */
+  public static double median(List<Double> values) {
     List<Double> sorted = values.stream().sorted().toList();
     return sorted.isEmpty()
         ? Double.NaN

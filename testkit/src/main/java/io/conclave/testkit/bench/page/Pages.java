@@ -45,24 +45,24 @@ public record Pages(Path root) {
       replace(PAGE, table.getKey(), table.getValue().markdown());
     }
     List<Chart.Bar> bars = new ArrayList<>();
-    var figures = new StringBuilder(Table.head(List.of("Figure", "Members", "Conclave", "etcd")));
+    List<List<String>> figures = new ArrayList<>();
+    figures.add(List.of("Figure", "Members", "Conclave", "etcd"));
     for (Headline headline : Headline.ALL) {
       Optional<Comparison> row = headline.find(tables);
       row.ifPresent(
           found -> bars.add(new Chart.Bar(headline.label(), headline.members(), found.lead())));
       if (row.isPresent() && !headline.unit().isEmpty()) {
         String unit = " " + headline.unit();
-        figures.append(
-            Table.line(
-                List.of(
-                    headline.label(),
-                    Integer.toString(headline.members()),
-                    Comparison.text(row.get().conclave()) + unit,
-                    Comparison.text(row.get().etcd()) + unit)));
+        figures.add(
+            List.of(
+                headline.label(),
+                Integer.toString(headline.members()),
+                Comparison.text(row.get().conclave()) + unit,
+                Comparison.text(row.get().etcd()) + unit));
       }
     }
     write(CHART, Chart.svg(bars));
-    replace(README, "headlines", figures.toString());
+    replace(README, "headlines", Table.markdown(figures, column -> column == 0));
   }
 
   Map<String, Table> read() throws IOException {

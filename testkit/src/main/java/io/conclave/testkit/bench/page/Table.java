@@ -2,7 +2,9 @@ package io.conclave.testkit.bench.page;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /**
  * The result of one section of the performance page.
@@ -24,7 +26,7 @@ public record Table(Origin origin, String text, List<Comparison> rows) {
       if (hasP99) {
         headings.add("p99 in ms, Conclave / etcd");
       }
-      out.append(head(headings));
+      List<List<String>> lines = new ArrayList<>(List.of(headings));
       for (Comparison row : rows) {
         List<String> cells =
             new ArrayList<>(
@@ -42,20 +44,23 @@ public record Table(Origin origin, String text, List<Comparison> rows) {
                   .map(millis -> Comparison.text(millis, 2))
                   .collect(Collectors.joining(" / ")));
         }
-        out.append(line(cells));
+        lines.add(cells);
       }
-      out.append('\n');
+      out.append(markdown(lines, column -> column == 0)).append('\n');
     }
     return out
         + "<sub>Commit `%s`, %s; %s.</sub>\n"
             .formatted(origin.commit(), origin.date(), origin.machine());
   }
 
-  static String head(List<String> headings) {
-    return line(headings) + "|---|" + "---:|".repeat(headings.size() - 1) + "\n";
-  }
-
-  static String line(List<String> cells) {
-    return "| " + String.join(" | ", cells) + " |\n";
+  /** Renders any table as Markdown. Its first row has the headings. */
+  public static String markdown(List<List<String>> cells, IntPredicate leftAligned) {
+    var out = new StringBuilder();
+    cells.forEach(row -> out.append("| ").append(String.join(" | ", row)).append(" |\n"));
+    String rule =
+        IntStream.range(0, cells.getFirst().size())
+            .mapToObj(column -> leftAligned.test(column) ? "---" : "---:")
+            .collect(Collectors.joining("|", "|", "|\n"));
+    return out.insert(out.indexOf("\n") + 1, rule).toString();
   }
 }
