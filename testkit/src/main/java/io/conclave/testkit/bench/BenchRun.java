@@ -89,7 +89,7 @@ final class BenchRun {
     }
   }
 
-  Report.Line measure(Row row) throws IOException, InterruptedException {
+  private Report.Line measure(Row row) throws IOException, InterruptedException {
     progress.accept(row.workload().label() + ", " + row.connectionsLabel());
     for (Target target : plan.targets()) {
       if (!plan.warmUp().isZero()) {

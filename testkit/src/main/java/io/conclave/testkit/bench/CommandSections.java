@@ -11,26 +11,30 @@ import java.util.regex.Pattern;
 /** The sections of the performance page that run other commands. */
 record CommandSections(Servers servers, Scale scale, Origin origin) {
   private static final int CALLS = 5;
-  private static final int KILLS = 9;
+  private static final int FAULT_ROUNDS = 3;
+  private static final int KILLS = 3;
   private static final Pattern OUTAGE = Pattern.compile("written after (\\d+) ms");
 
   Table commandLine() throws IOException, InterruptedException {
     // One server for all leaves only the differences between the commands.
     String endpoint = "--endpoints=" + servers.start(Side.ETCD, 1).clientUrl();
-    var samples = new Samples();
+    var samples = new Samples(servers.sides(), scale);
     for (String call : List.of("put /key value", "get /key", "endpoint health")) {
-      for (int round = 0; round < scale.count(CALLS); round++) {
-        for (Side side : Side.ALL) {
-          Path program =
-              servers.launcher(side).resolveSibling(side == Side.ETCD ? "etcdctl" : "conclavectl");
-          List<String> command = words(call, endpoint);
-          command.addFirst(program.toString());
-          long begun = System.nanoTime();
-          servers.run("", command);
-          double millis = (System.nanoTime() - begun) / 1e6;
-          samples.cost("`" + call.replaceFirst(" /.*", "") + "`, ms", side, millis);
-        }
-      }
+      samples.inRounds(
+          CALLS,
+          turn -> {
+            Side side = turn.side;
+            Path program =
+                servers
+                    .launcher(side)
+                    .resolveSibling(side == Side.ETCD ? "etcdctl" : "conclavectl");
+            List<String> command = words(call, endpoint);
+            command.addFirst(program.toString());
+            long begun = System.nanoTime();
+            servers.run("", command);
+            double millis = (System.nanoTime() - begun) / 1e6;
+            turn.cost("`" + call.replaceFirst(" /.*", "") + "`, ms", millis);
+          });
     }
     return new Table(
         origin,
@@ -39,31 +43,38 @@ record CommandSections(Servers servers, Scale scale, Origin origin) {
   }
 
   Table failover() throws IOException, InterruptedException {
-    var samples = new Samples();
+    var samples = new Samples(servers.sides(), scale);
     for (String fault : List.of("failover", "freeze")) {
       String figure = fault.equals("freeze") ? "the leader freezes" : "the leader is killed";
-      for (Side side : Side.ALL) {
-        String progress =
-            servers
-                .run(
-                    side == Side.ETCD ? "" : "-Dconclave.launcher=" + servers.launcher(side),
-                    words(
-                        "deploy/bin/conclave-torture --measure",
-                        fault,
-                        "--kills=" + scale.count(KILLS),
-                        side == Side.ETCD ? "--server=etcd" : "--server=conclave"))
-                .errors();
-        List<Double> outages =
-            OUTAGE
-                .matcher(progress)
-                .results()
-                .map(found -> Double.parseDouble(found.group(1)) / 1000)
-                .toList();
-        outages.forEach(seconds -> samples.cost(figure + ": median, s", side, seconds));
-        samples.cost(figure + ": longest, s", side, Spread.of(outages).max());
-      }
+      samples.inRounds(
+          FAULT_ROUNDS,
+          turn -> {
+            Side side = turn.side;
+            String progress =
+                servers
+                    .run(
+                        side == Side.ETCD ? "" : "-Dconclave.launcher=" + servers.launcher(side),
+                        words(
+                            "deploy/bin/conclave-torture --measure",
+                            fault,
+                            "--kills=" + scale.count(KILLS),
+                            side == Side.ETCD ? "--server=etcd" : "--server=conclave"))
+                    .errors();
+            List<Double> outages =
+                OUTAGE
+                    .matcher(progress)
+                    .results()
+                    .map(found -> Double.parseDouble(found.group(1)) / 1000)
+                    .toList();
+            outages.forEach(seconds -> turn.cost(figure + ": median, s", seconds));
+            turn.cost(figure + ": longest, s", Spread.of(outages).max());
+          });
     }
-    return new Table(origin, "Each fault happens " + KILLS + " times.", samples.rows());
+    return new Table(
+        origin,
+        "Each fault happens %d times in each of %d rounds. The longest outage is that of the median round."
+            .formatted(KILLS, FAULT_ROUNDS),
+        samples.rows());
   }
 
   Table snapshots() throws IOException, InterruptedException {

@@ -95,13 +95,11 @@ final class FaultBench implements Callable<Integer> {
                 LaunchCommand.installed(servers.launcher(Side.ETCD))),
             servers.home());
     int row = table.rows().indexOf(HEADLINE_ROW);
-    var headline = new Samples();
-    String figure = "follower's disk: put at that member";
-    headline.cost(figure, Side.CONCLAVE, results.getFirst().get(row).putAtFault());
-    headline.cost(figure, Side.ETCD, results.getLast().get(row).putAtFault());
-    return new Table(
-        new Origin(origin.commit(), origin.date(), origin.machine(), "", origin.etcd()),
-        RowResult.markdown(results),
-        headline.rows());
+    var headline =
+        Samples.once(
+            "follower's disk: put at that member",
+            results.getFirst().get(row).putAtFault(),
+            results.getLast().get(row).putAtFault());
+    return new Table(origin, RowResult.markdown(results), List.of(headline));
   }
 }

@@ -1,6 +1,5 @@
 package io.conclave.testkit.bench;
 
-import io.conclave.persistence.disk.DurableFiles;
 import io.conclave.testkit.bench.page.Origin;
 import io.conclave.testkit.bench.page.Table;
 import io.conclave.testkit.process.MemberProcess;
@@ -14,7 +13,7 @@ import java.util.Optional;
 
 /** The sections of the performance page that store Kubernetes objects, over mutual TLS. */
 record ObjectSections(Servers servers, Scale scale, Origin origin) {
-  private static final int LIST_ROUNDS = 3;
+  private static final int ROUNDS = 3;
 
   private interface Phases {
     Map<Figure, Double> measure(KubernetesRun run) throws IOException, InterruptedException;
@@ -56,22 +55,27 @@ record ObjectSections(Servers servers, Scale scale, Origin origin) {
     // quarter less than the same build in second place.
     measure(Side.ETCD, 100, KubernetesRun::measureWrites);
     measure(Side.CONCLAVE, 600, KubernetesRun::measureWrites);
-    var samples = new Samples();
-    for (Side side : Side.ALL) {
-      Map<Figure, Double> values = measure(side, megabytes, phases);
-      for (Figure figure : figures) {
-        double value = Objects.requireNonNull(values.get(figure));
-        if (figure == Figure.LOAD_RATE || figure == Figure.UPDATE_RATE) {
-          samples.rate(figure.label(), side, value);
-        } else {
-          samples.cost(figure.label(), side, value);
-        }
-      }
-    }
+    var samples = new Samples(servers.sides(), scale);
+    samples.inRounds(
+        ROUNDS,
+        turn -> {
+          Map<Figure, Double> values = measure(turn.side, megabytes, phases);
+          for (Figure figure : figures) {
+            double value = Objects.requireNonNull(values.get(figure));
+            if (figure == Figure.LOAD_RATE || figure == Figure.UPDATE_RATE) {
+              turn.rate(figure.label(), value);
+            } else {
+              turn.cost(figure.label(), value);
+            }
+          }
+        });
     return new Table(
         origin,
         String.format(
-            Locale.ROOT, "The objects have %,d MB, and the updates a fifth of that.", megabytes),
+            Locale.ROOT,
+            "The objects have %,d MB, and the updates a fifth of that. Each server has %d rounds.",
+            megabytes,
+            ROUNDS),
         samples.rows());
   }
 
@@ -88,17 +92,16 @@ record ObjectSections(Servers servers, Scale scale, Origin origin) {
         phases.measure(
             new KubernetesRun(
                 plan, member, side == Side.ETCD, line -> System.err.println(side + ": " + line)));
-    member.kill();
-    DurableFiles.deleteTree(member.dataDirectory());
+    Servers.discard(List.of(member));
     return figures;
   }
 
   Table lists() throws IOException, InterruptedException {
     servers.useTls();
     Map<Side, KubernetesClient> clients = new EnumMap<>(Side.class);
-    var samples = new Samples();
+    var samples = new Samples(servers.sides(), scale);
     try {
-      for (Side side : Side.ALL) {
+      for (Side side : servers.sides()) {
         var objects =
             new KubernetesObjects((int) (scale.megabytes(150) / KubernetesObjects.VALUE_BYTES));
         var client =
@@ -106,24 +109,25 @@ record ObjectSections(Servers servers, Scale scale, Origin origin) {
         clients.put(side, client);
         client.createAll();
       }
-      for (int round = 0; round < LIST_ROUNDS; round++) {
-        for (var client : clients.entrySet()) {
-          var pages = new LatencyRecorder();
-          for (int resource = 0; resource < KubernetesObjects.RESOURCES.size(); resource++) {
-            client.getValue().list(resource, pages);
-          }
-          samples.cost("page of 500 objects, ms", client.getKey(), pages.nanosAt(0.5) / 1e6);
-          System.gc(); // The client must not collect one server's list during that of the next.
-          samples.cost("whole list, ms", client.getKey(), client.getValue().listAtOnce() / 1e6);
-        }
-      }
+      samples.inRounds(
+          ROUNDS,
+          turn -> {
+            KubernetesClient client = Objects.requireNonNull(clients.get(turn.side));
+            var pages = new LatencyRecorder();
+            for (int resource = 0; resource < KubernetesObjects.RESOURCES.size(); resource++) {
+              client.list(resource, pages);
+            }
+            turn.cost("page of 500 objects, ms", pages.nanosAt(0.5) / 1e6);
+            System.gc(); // The client must not collect one server's list during that of the next.
+            turn.cost("whole list, ms", client.listAtOnce() / 1e6);
+          });
     } finally {
       clients.values().forEach(KubernetesClient::close);
     }
     return new Table(
         origin,
         "A new member with 150 MB of objects and no other load is listed in "
-            + LIST_ROUNDS
+            + ROUNDS
             + " rounds. The times include the client's decoding.",
         samples.rows());
   }

@@ -48,7 +48,8 @@ final class PageBench implements Callable<Integer> {
   @Option(
       names = "--previous",
       paramLabel = "LAUNCHER",
-      description = "bin/conclave of the previous release, which is otherwise built once")
+      description =
+          "bin/conclave of the previous release, which is otherwise built once, or 'none'")
   private Optional<Path> previous = Optional.empty();
 
   @Option(
@@ -93,8 +94,10 @@ final class PageBench implements Callable<Integer> {
     if (previous.isEmpty()) {
       System.err.println("The first run builds the previous release, which takes a few minutes.");
     }
-    Path release =
-        previous.isPresent() ? previous.get().toAbsolutePath() : ReleasedBuild.completeLauncher();
+    Optional<Path> release =
+        previous.isEmpty()
+            ? Optional.of(ReleasedBuild.completeLauncher())
+            : previous.filter(path -> !path.toString().equals("none")).map(Path::toAbsolutePath);
     Origin origin;
     try (var servers = new Servers(release, directory.toAbsolutePath())) {
       origin = origin(servers);
@@ -143,7 +146,7 @@ final class PageBench implements Callable<Integer> {
         changes.isEmpty() ? commit : commit + "-dirty",
         LocalDate.now(ZoneOffset.UTC).toString(),
         machine,
-        version(servers, Side.PREVIOUS),
+        servers.sides().contains(Side.PREVIOUS) ? version(servers, Side.PREVIOUS) : "",
         version(servers, Side.ETCD));
   }
 

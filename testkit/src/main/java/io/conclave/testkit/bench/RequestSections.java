@@ -24,36 +24,33 @@ record RequestSections(Servers servers, Scale scale, Origin origin) {
   Table everyday() throws IOException, InterruptedException {
     Map<String, List<Double>> figures;
     try (var ours = new EverydayCluster(servers.prepare(Side.CONCLAVE, 3));
-        var previous = new EverydayCluster(servers.prepare(Side.PREVIOUS, 3));
         var etcd = new EverydayCluster(servers.prepare(Side.ETCD, 3))) {
       figures =
-          new EverydayRun(List.of(ours, previous, etcd), true, System.err::println)
+          new EverydayRun(List.of(ours, etcd), true, System.err::println)
               .run(10, scale.millis(60_000), 50);
     }
-    var samples = new Samples();
+    List<Comparison> rows = new ArrayList<>();
     figures.forEach(
         (figure, values) -> {
           if (figure.matches(
               "start.*|(idle|minute (1|5|10)): (CPU|resident|median).*|minute 10: p99.*")) {
-            Side.ALL.forEach(
-                side -> samples.cost(figure, side, values.get(Side.ALL.indexOf(side))));
+            rows.add(Samples.once(figure, values.getFirst(), values.getLast()));
           }
         });
     return new Table(
-        origin,
-        "Every minute, a compaction drops the history before the last minute.",
-        samples.rows());
+        origin, "Every minute, a compaction drops the history before the last minute.", rows);
   }
 
   Table firstSeconds() throws IOException, InterruptedException {
     putToNewMember(Side.ETCD, 2000); // This compiles the client's code.
-    var samples = new Samples();
-    for (int turn = 0; turn < scale.count(3) * Side.ALL.size(); turn++) {
-      Side side = Side.ALL.get(turn % Side.ALL.size());
-      LoadResult result = putToNewMember(side, 10_000);
-      samples.rate("puts a second", side, result.perSecond());
-      samples.cost("p99 of a put, ms", side, result.steady().nanosAt(0.99) / 1e6);
-    }
+    var samples = new Samples(servers.sides(), scale);
+    samples.inRounds(
+        3,
+        turn -> {
+          LoadResult result = putToNewMember(turn.side, 10_000);
+          turn.rate("puts a second", result.perSecond());
+          turn.cost("p99 of a put, ms", result.steady().nanosAt(0.99) / 1e6);
+        });
     return new Table(
         origin,
         "As soon as a new member is healthy, 64 connections send v2 puts for ten seconds. Each"
@@ -66,7 +63,7 @@ record RequestSections(Servers servers, Scale scale, Origin origin) {
     try (MemberProcess member = servers.start(side, 1)) {
       Target target = Servers.target(side, member);
       LoadResult result =
-          run(List.of(target), List.of(PUTS), millis).load(PUTS, target, scale.millis(millis), 1);
+          run(List.of(target), List.of(PUTS)).load(PUTS, target, scale.millis(millis), 1);
       return result.requireSuccess(side.name());
     }
   }
@@ -115,7 +112,7 @@ record RequestSections(Servers servers, Scale scale, Origin origin) {
 
   private List<Target> start(int members) throws IOException, InterruptedException {
     List<Target> targets = new ArrayList<>();
-    for (Side side : Side.ALL) {
+    for (Side side : servers.sides()) {
       targets.add(Servers.target(side, servers.start(side, members)));
     }
     return targets;
@@ -124,7 +121,7 @@ record RequestSections(Servers servers, Scale scale, Origin origin) {
   /** Warms up with all rows before it measures one, so that no JVM compiles in another's round. */
   private Table compare(List<Target> targets, List<Row> rows, int warmUpMillis, String suffix)
       throws IOException, InterruptedException {
-    BenchRun run = run(targets, rows, ROUND_MILLIS);
+    BenchRun run = run(targets, rows);
     run.createKeys();
     // More connections run the same code, and opening them takes seconds.
     List<Row> warmUp = new ArrayList<>(rows);
@@ -134,10 +131,10 @@ record RequestSections(Servers servers, Scale scale, Origin origin) {
       warmUp.addAll(0, rows(List.of(64, 8, 1), Workload.V3_PUT));
     }
     for (Row row : warmUp) {
-      for (Side side : Side.ALL) {
+      for (Side side : servers.sides()) {
         run.load(
             row,
-            targets.get(Side.ALL.indexOf(side)),
+            targets.get(servers.sides().indexOf(side)),
             scale.millis(side == Side.ETCD ? warmUpMillis / 10 : warmUpMillis),
             1);
       }
@@ -150,41 +147,36 @@ record RequestSections(Servers servers, Scale scale, Origin origin) {
                 ROUNDS,
                 ROUND_MILLIS,
                 warmUp.size() * warmUpMillis / 1000));
-    List<Comparison> results = new ArrayList<>();
+    var samples = new Samples(servers.sides(), scale);
     for (Row row : rows) {
-      List<Summary> sides = run.measure(row).summaries();
-      if (!sides.getFirst().failures().isEmpty()) {
-        throw new IOException(label(row) + ": " + Failure.describe(sides.getFirst().failures()));
-      }
-      for (Summary side : sides) {
-        if (!side.failures().isEmpty()) {
-          text.append(
-              "\nRequests to %s failed in %s: %s."
-                  .formatted(
-                      side.target().label(),
-                      label(row) + suffix,
-                      Failure.describe(side.failures())));
-        }
-      }
-      results.add(
-          new Comparison(
-              label(row) + suffix,
-              true,
-              rates(sides.get(0)),
-              rates(sides.get(1)),
-              rates(sides.get(2)),
-              List.of(sides.get(0).p99().median(), sides.get(2).p99().median())));
+      String figure = label(row) + suffix;
+      System.err.println(figure);
+      samples.inRounds(
+          ROUNDS,
+          turn -> {
+            Target target = targets.get(servers.sides().indexOf(turn.side));
+            LoadResult result = run.load(row, target, scale.millis(ROUND_MILLIS), 2 + turn.round);
+            if (turn.side == Side.CONCLAVE) {
+              result.requireSuccess(figure);
+            } else if (!result.failures().isEmpty()) {
+              text.append(
+                  "\nRequests to %s failed in %s: %s."
+                      .formatted(turn.side.label, figure, Failure.describe(result.failures())));
+            }
+            turn.rate(figure, result.failures().isEmpty() ? result.perSecond() : Double.NaN);
+            turn.p99(figure, result.steady().nanosAt(0.99) / 1e6);
+          });
     }
-    return new Table(origin, text.toString(), results);
+    return new Table(origin, text.toString(), samples.rows());
   }
 
-  private BenchRun run(List<Target> targets, List<Row> rows, int roundMillis) {
+  private BenchRun run(List<Target> targets, List<Row> rows) {
     return new BenchRun(
         new BenchPlan(
             targets,
             rows,
             scale.count(ROUNDS),
-            scale.millis(roundMillis),
+            scale.millis(ROUND_MILLIS),
             Duration.ZERO,
             TIMEOUT,
             scale.count(KEYS),
@@ -193,13 +185,6 @@ record RequestSections(Servers servers, Scale scale, Origin origin) {
             /* threads= */ 1,
             /* seed= */ 1),
         System.err::println);
-  }
-
-  private static List<Double> rates(Summary summary) {
-    Spread rate = summary.perSecond();
-    return summary.failures().isEmpty()
-        ? List.of(rate.min(), rate.median(), rate.max())
-        : List.of();
   }
 
   private static List<Row> rows(List<Integer> connections, Workload... workloads) {

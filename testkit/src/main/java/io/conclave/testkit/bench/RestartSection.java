@@ -1,5 +1,6 @@
 package io.conclave.testkit.bench;
 
+import io.conclave.testkit.bench.Samples.Turn;
 import io.conclave.testkit.bench.page.Origin;
 import io.conclave.testkit.bench.page.Table;
 import io.conclave.testkit.process.MemberProcess;
@@ -15,7 +16,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /** The section of the performance page that starts members, empty and with a million v2 keys. */
 final class RestartSection {
-  private static final int STARTS = 3;
+  private static final int ROUNDS = 3;
   private static final int RESTARTS = 2;
   private static final int DELETES = 3;
   private static final int MIB = 1 << 20;
@@ -25,7 +26,6 @@ final class RestartSection {
   private final Servers servers;
   private final Scale scale;
   private final int keys;
-  private final Samples samples = new Samples();
 
   RestartSection(Servers servers, Scale scale) {
     this.servers = servers;
@@ -34,38 +34,30 @@ final class RestartSection {
   }
 
   Table measure(Origin origin) throws IOException, InterruptedException {
-    for (Side side : Side.ALL) {
-      for (int start = 1; start < scale.count(STARTS); start++) {
-        startEmpty(side).close();
-      }
-      try (MemberProcess member = startEmpty(side)) {
-        load(side, member);
-        sampleMemory("memory after the load, MiB", side, member);
-        samples.cost(
-            "data directory, MiB",
-            side,
-            (double) ServerUsage.diskBytes(member.dataDirectory()) / MIB);
-        for (int restart = 0; restart < scale.count(RESTARTS); restart++) {
-          restart(side, member, restart == 0 ? "restart, s" : "second restart, s");
-        }
-        sampleMemory("memory after the restart, MiB", side, member);
-        for (int part = 0; part < DELETES; part++) {
-          delete(side, member, part);
-        }
-      }
-    }
+    var samples = new Samples(servers.sides(), scale);
+    samples.inRounds(ROUNDS, this::take);
     return new Table(
         origin,
-        "Each server has %d starts, %d restarts, and then %d deletes of 100,000 keys."
-            .formatted(STARTS, RESTARTS, DELETES),
+        "In each of %d rounds, a new member has %d restarts, and then %d deletes of 100,000 keys."
+            .formatted(ROUNDS, RESTARTS, DELETES),
         samples.rows());
   }
 
-  private MemberProcess startEmpty(Side side) throws IOException, InterruptedException {
+  private void take(Turn turn) throws IOException, InterruptedException {
     long begun = System.nanoTime();
-    MemberProcess member = servers.start(side, 1);
-    samples.cost("start of an empty member, s", side, (System.nanoTime() - begun) / 1e9);
-    return member;
+    MemberProcess member = servers.start(turn.side, 1);
+    turn.cost("start of an empty member, s", (System.nanoTime() - begun) / 1e9);
+    load(turn.side, member);
+    sampleMemory("memory after the load, MiB", turn, member);
+    turn.cost("data directory, MiB", (double) ServerUsage.diskBytes(member.dataDirectory()) / MIB);
+    for (int restart = 0; restart < scale.count(RESTARTS); restart++) {
+      restart(turn, member, restart == 0 ? "restart, s" : "second restart, s");
+    }
+    sampleMemory("memory after the restart, MiB", turn, member);
+    for (int part = 0; part < DELETES; part++) {
+      delete(turn, member, part);
+    }
+    Servers.discard(List.of(member));
   }
 
   private void load(Side side, MemberProcess member) throws IOException, InterruptedException {
@@ -96,22 +88,22 @@ final class RestartSection {
         + (1_000_000 + key % 1000);
   }
 
-  private void restart(Side side, MemberProcess member, String figure)
+  private void restart(Turn turn, MemberProcess member, String figure)
       throws IOException, InterruptedException {
     member.terminate();
     long begun = System.nanoTime();
     Servers.start(List.of(member));
     send(member, WireRequest.get(path(keys - 1) + "?quorum=true"));
-    samples.cost(figure, side, (System.nanoTime() - begun) / 1e9);
+    turn.cost(figure, (System.nanoTime() - begun) / 1e9);
   }
 
-  private void sampleMemory(String figure, Side side, MemberProcess member)
+  private void sampleMemory(String figure, Turn turn, MemberProcess member)
       throws IOException, InterruptedException {
     Thread.sleep(scale.millis(2000));
-    samples.cost(figure, side, ServerUsage.of(member.pid()).residentBytes() / MIB);
+    turn.cost(figure, ServerUsage.of(member.pid()).residentBytes() / MIB);
   }
 
-  private void delete(Side side, MemberProcess member, int part)
+  private void delete(Turn turn, MemberProcess member, int part)
       throws IOException, InterruptedException {
     var done = new AtomicBoolean();
     var puts = new LatencyRecorder();
@@ -127,14 +119,14 @@ final class RestartSection {
             Thread.sleep(scale.millis(200));
             var request =
                 WireRequest.form("DELETE", "/v2/keys/part" + part + "?recursive=true", "");
-            samples.cost("large delete, ms", side, send(member, request) / 1e6);
+            turn.cost("large delete, ms", send(member, request) / 1e6);
             Thread.sleep(scale.millis(200));
           } finally {
             done.set(true);
           }
         };
     Tasks.runAll(List.of(writer, deleter));
-    samples.cost("longest put beside a large delete, ms", side, puts.maxNanos() / 1e6);
+    turn.cost("longest put beside a large delete, ms", puts.maxNanos() / 1e6);
   }
 
   /** Sends a request that must succeed, and returns its nanoseconds. */

@@ -20,12 +20,12 @@ final class Servers implements AutoCloseable {
   private static final Duration POLL = Duration.ofMillis(25);
   private static final Duration COMMAND_TIMEOUT = Duration.ofHours(1);
 
-  private final Path previous;
+  private final Optional<Path> previous;
   private final Path home;
   private final List<MemberProcess> members = new ArrayList<>();
   private Optional<Certificates> certificates = Optional.empty();
 
-  Servers(Path previous, Path directory) throws IOException {
+  Servers(Optional<Path> previous, Path directory) throws IOException {
     this.previous = previous;
     this.home = Files.createTempDirectory(directory, "conclave-bench-");
   }
@@ -34,10 +34,14 @@ final class Servers implements AutoCloseable {
     return home;
   }
 
+  List<Side> sides() {
+    return previous.isPresent() ? List.of(Side.values()) : List.of(Side.CONCLAVE, Side.ETCD);
+  }
+
   Path launcher(Side side) throws IOException {
     return switch (side) {
       case CONCLAVE -> LaunchCommand.projectRoot().resolve("deploy/bin/conclave");
-      case PREVIOUS -> previous;
+      case PREVIOUS -> previous.orElseThrow();
       case ETCD -> Path.of("etcd");
     };
   }
@@ -50,12 +54,7 @@ final class Servers implements AutoCloseable {
 
   /** Creates the members of a cluster, without starting them. */
   List<MemberProcess> prepare(Side side, int size) throws IOException {
-    return prepare(side, size, List.of());
-  }
-
-  /** Creates members whose command is preceded by the words of {@code runner}. */
-  List<MemberProcess> prepare(Side side, int size, List<String> runner) throws IOException {
-    LaunchCommand plain = LaunchCommand.installed(launcher(side)).under(runner);
+    LaunchCommand plain = LaunchCommand.installed(launcher(side));
     // A launcher must not inherit the heap of this client.
     var environment =
         side == Side.ETCD ? Map.of("ETCD_ENABLE_V2", "true") : Map.of("JAVA_OPTS", "");
@@ -104,6 +103,14 @@ final class Servers implements AutoCloseable {
         throw new IOException("a server did not start" + member.logTail());
       }
       Thread.sleep(poll);
+    }
+  }
+
+  /** Kills servers and deletes their data, so that the rounds of a section do not fill the disk. */
+  static void discard(List<MemberProcess> cluster) throws IOException {
+    for (MemberProcess member : cluster) {
+      member.close();
+      DurableFiles.deleteTree(member.dataDirectory());
     }
   }
 

@@ -19,40 +19,29 @@ record WriteSections(Servers servers, Scale scale, Origin origin) {
   private static final int LOADED_MEGABYTES = 200;
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
-  private interface Setup {
-    Cluster connect(Side side, List<MemberProcess> members) throws IOException;
-  }
-
   Table transactions() throws IOException, InterruptedException {
     servers.useTls();
-    List<TransactionLoad> loads = new ArrayList<>();
-    try {
-      return compare(
-          3,
-          (side, members) -> {
-            MemberProcess leader = Servers.leader(members);
-            // The leader comes last, so that a follower serves the watch on every side.
-            var load =
-                new TransactionLoad(
-                    members.stream()
-                        .sorted(Comparator.comparing(leader::equals))
-                        .map(member -> Servers.target(side, member))
-                        .toList());
-            loads.add(load);
-            load.connect(CLIENTS);
-            return new Cluster(
-                side,
-                members,
-                List.of(
-                    new Load(CLIENTS + " clients", true, length -> load.run(CLIENTS, length)),
-                    new Load("1 client", true, length -> load.run(1, length))),
-                load::compactIfDue);
-          });
-    } finally {
-      for (TransactionLoad load : loads) {
-        load.close();
-      }
-    }
+    return compare(
+        3,
+        (side, members) -> {
+          MemberProcess leader = Servers.leader(members);
+          // The leader comes last, so that a follower serves the watch on every side.
+          var load =
+              new TransactionLoad(
+                  members.stream()
+                      .sorted(Comparator.comparing(leader::equals))
+                      .map(member -> Servers.target(side, member))
+                      .toList());
+          load.connect(CLIENTS);
+          return new Cluster(
+              side,
+              members,
+              List.of(
+                  new Load(CLIENTS + " clients", true, length -> load.run(CLIENTS, length)),
+                  new Load("1 client", true, length -> load.run(1, length))),
+              load::compactIfDue,
+              load::close);
+        });
   }
 
   Table largePuts() throws IOException, InterruptedException {
@@ -93,41 +82,35 @@ record WriteSections(Servers servers, Scale scale, Origin origin) {
                           .call();
                     }));
           }
-          return new Cluster(side, members, loads, () -> {});
+          return new Cluster(side, members, loads, () -> {}, () -> {});
         });
   }
 
   Table loading() throws IOException, InterruptedException {
     servers.useTls();
     long bytes = scale.megabytes(LOADED_MEGABYTES);
-    List<KubernetesClient> clients = new ArrayList<>();
-    try {
-      return compare(
-          1,
-          (side, members) -> {
-            var objects = new KubernetesObjects((int) (bytes / KubernetesObjects.VALUE_BYTES));
-            var client =
-                new KubernetesClient(
-                    members.getFirst().clientUrl(), objects, KubernetesClient.TIMEOUT);
-            clients.add(client);
-            var load =
-                new Load(
-                    "MB per second",
-                    false,
-                    length -> {
-                      long begun = System.nanoTime();
-                      client.createAll();
-                      return new LoadResult(
-                          bytes * 1e3 / (System.nanoTime() - begun),
-                          new LatencyRecorder(),
-                          new LatencyRecorder(),
-                          Map.of());
-                    });
-            return new Cluster(side, members, List.of(load), () -> empty(client));
-          });
-    } finally {
-      clients.forEach(KubernetesClient::close);
-    }
+    return compare(
+        1,
+        (side, members) -> {
+          var objects = new KubernetesObjects((int) (bytes / KubernetesObjects.VALUE_BYTES));
+          var client =
+              new KubernetesClient(
+                  members.getFirst().clientUrl(), objects, KubernetesClient.TIMEOUT);
+          var load =
+              new Load(
+                  "MB per second",
+                  false,
+                  length -> {
+                    long begun = System.nanoTime();
+                    client.createAll();
+                    return new LoadResult(
+                        bytes * 1e3 / (System.nanoTime() - begun),
+                        new LatencyRecorder(),
+                        new LatencyRecorder(),
+                        Map.of());
+                  });
+          return new Cluster(side, members, List.of(load), () -> empty(client), client::close);
+        });
   }
 
   private static void empty(KubernetesClient client) throws IOException {
@@ -139,13 +122,8 @@ record WriteSections(Servers servers, Scale scale, Origin origin) {
     client.compact(client.revision(), true);
   }
 
-  private Table compare(int size, Setup setup) throws IOException, InterruptedException {
-    List<Cluster> clusters = new ArrayList<>();
-    for (Side side : Side.ALL) {
-      List<MemberProcess> members = servers.prepare(side, size);
-      Servers.start(members);
-      clusters.add(setup.connect(side, members));
-    }
-    return new ColdAndWarmRun(servers, scale, clusters).measure(origin);
+  private Table compare(int size, ColdAndWarmRun.Setup setup)
+      throws IOException, InterruptedException {
+    return new ColdAndWarmRun(servers, scale, size, setup).measure(origin);
   }
 }

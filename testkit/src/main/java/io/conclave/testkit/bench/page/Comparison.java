@@ -22,8 +22,10 @@ public record Comparison(
     List<Double> previous,
     List<Double> etcd,
     List<Double> p99) {
-  private static final double NOISE_OF_MEDIANS = 1.10;
-  private static final double NOISE_OF_FEW_ROUNDS = 1.25;
+  /** Fewer rounds cannot tell a loss against the previous release from noise. */
+  public static final int ROUNDS_MIN = 3;
+
+  private static final double NOISE = 1.10;
 
   /** Drops unknown values, and digits that mean nothing. */
   public Comparison {
@@ -52,14 +54,13 @@ public record Comparison(
 
   /** Whether every round is worse than all of the previous release, and the median clearly so. */
   boolean becameWorse() {
-    if (conclave.isEmpty() || previous.isEmpty()) {
-      return !previous.isEmpty();
+    if (conclave.isEmpty() || previous.size() < ROUNDS_MIN) {
+      return conclave.isEmpty() && !previous.isEmpty();
     }
     List<Double> higher = rate ? previous : conclave;
     List<Double> lower = rate ? conclave : previous;
-    double noise = conclave.size() < 3 ? NOISE_OF_FEW_ROUNDS : NOISE_OF_MEDIANS;
     return Collections.min(higher) > Collections.max(lower)
-        && median(higher) > noise * median(lower);
+        && median(higher) > NOISE * median(lower);
   }
 
   /** Formats the median of the values. */

@@ -16,7 +16,7 @@ public record Table(Origin origin, String text, List<Comparison> rows) {
   public String markdown() {
     var out = new StringBuilder(text.strip()).append("\n\n");
     if (!rows.isEmpty()) {
-      boolean hasPrevious = !origin.previous().isEmpty();
+      boolean hasPrevious = rows.stream().anyMatch(row -> !row.previous().isEmpty());
       boolean hasP99 = rows.stream().anyMatch(row -> !row.p99().isEmpty());
       List<String> headings =
           new ArrayList<>(List.of("Figure", "Conclave", "etcd " + origin.etcd(), "Ratio"));

@@ -19,7 +19,7 @@ final class PagesTest {
       new Table(
           new Origin("abcd1234", "2026-01-02", "a machine", "1.1.0", "3.4.23"),
           "The load.",
-          List.of(row(false, List.of(8.0), List.of(4.0))));
+          List.of(row(false, List.of(7.0, 8.0, 9.0), List.of(3.0, 4.0, 5.0))));
 
   private static Comparison row(boolean rate, List<Double> ours, List<Double> previous) {
     return new Comparison("restart, s", rate, ours, previous, List.of(2.0), List.of());
@@ -66,7 +66,7 @@ final class PagesTest {
     assertFalse(row(false, List.of(80.0, 85.0, 90.0), before).becameWorse(), "a lower cost");
     assertFalse(row(true, List.of(80.0, 85.0, 99.0), before).becameWorse(), "rounds overlap");
     assertFalse(row(true, List.of(94.0, 95.0, 96.0), before).becameWorse(), "a small loss");
-    assertFalse(row(false, List.of(120.0), List.of(100.0)).becameWorse(), "a single round");
+    assertFalse(row(false, List.of(200.0), List.of(100.0)).becameWorse(), "a single round");
     assertTrue(row(true, List.of(), before).becameWorse(), "only this build failed");
     assertFalse(row(true, before, List.of()).becameWorse(), "nothing to compare with");
   }
