@@ -14,8 +14,10 @@ import java.nio.file.Path;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
@@ -33,9 +35,9 @@ import picocli.CommandLine.Parameters;
       "",
       "Each section saves its result in docs/performance.json, and rewrites the performance page,"
           + " the chart and the README. A section that fails keeps its old result. It needs Linux,"
-          + " etcd and etcdctl 3.4, openssl, 16 GB of memory, for 'slow-member' what"
-          + " 'conclave-bench faults' needs, and minio"
-          + " for 'copy'.",
+          + " etcd on the PATH, etcd and etcdctl 3.5 in the directory $ETCD35_BIN for the sections"
+          + " that use v3, openssl, 16 GB of memory, for 'slow-member' what 'conclave-bench faults'"
+          + " needs, and minio for 'copy'.",
       ""
     })
 final class PageBench implements Callable<Integer> {
@@ -98,19 +100,21 @@ final class PageBench implements Callable<Integer> {
         previous.isEmpty()
             ? Optional.of(ReleasedBuild.completeLauncher())
             : previous.filter(path -> !path.toString().equals("none")).map(Path::toAbsolutePath);
-    Origin origin;
-    try (var servers = new Servers(release, directory.toAbsolutePath())) {
-      origin = origin(servers);
+    // A wrong program is reported before the first measurement.
+    Map<Section, Origin> origins = new LinkedHashMap<>();
+    for (Section section : sections.isEmpty() ? List.of(Section.values()) : sections) {
+      if (!(skipSlow && sections.isEmpty() && section.isSlow())) {
+        origins.put(section, origin(section, release));
+      }
     }
     List<Section> failed = new ArrayList<>();
-    for (Section section : sections.isEmpty() ? List.of(Section.values()) : sections) {
-      if (skipSlow && sections.isEmpty() && section.isSlow()) {
-        continue;
-      }
+    for (var planned : origins.entrySet()) {
+      Section section = planned.getKey();
       System.err.println("Measuring " + section);
       long begun = System.nanoTime();
-      try (var servers = new Servers(release, directory.toAbsolutePath())) {
-        Table table = section.measure(servers, smoke ? Scale.SMOKE : Scale.FULL, origin);
+      try (var servers = servers(section, release)) {
+        Table table =
+            section.measure(servers, smoke ? Scale.SMOKE : Scale.FULL, planned.getValue());
         System.out.printf(
             "## %s (%.0f s)%n%n%s%n", section, (System.nanoTime() - begun) / 1e9, table.markdown());
         pages.save(section.toString(), table);
@@ -124,6 +128,27 @@ final class PageBench implements Callable<Integer> {
       System.err.println("These sections failed, and can be repeated by name: " + failed);
     }
     return failed.isEmpty();
+  }
+
+  private Servers servers(Section section, Optional<Path> release) throws IOException {
+    Optional<Path> etcd =
+        Optional.ofNullable(System.getenv("ETCD35_BIN"))
+            .filter(named -> section.needsEtcd35() && !named.isEmpty())
+            .map(named -> Path.of(named).toAbsolutePath());
+    return new Servers(release, etcd, directory.toAbsolutePath());
+  }
+
+  private Origin origin(Section section, Optional<Path> release)
+      throws IOException, InterruptedException {
+    try (var servers = servers(section, release)) {
+      Origin origin = origin(servers);
+      if (section.needsEtcd35() && !origin.etcd().startsWith("3.5.")) {
+        throw new IOException(
+            "The section %s needs etcd 3.5, but %s is %s. Set ETCD35_BIN to a directory with etcd and etcdctl 3.5."
+                .formatted(section, servers.launcher(Side.ETCD), origin.etcd()));
+      }
+      return origin;
+    }
   }
 
   private static Origin origin(Servers servers) throws IOException, InterruptedException {
@@ -156,7 +181,8 @@ final class PageBench implements Callable<Integer> {
     String text = servers.run("", List.of(launcher, "--version")).out();
     Optional<String> conclave = field(text, "Conclave Version");
     if (side == Side.ETCD && conclave.isPresent()) {
-      throw new IOException("The etcd on the PATH is Conclave. Put the real etcd before it.");
+      throw new IOException(
+          launcher + " is Conclave. Put the real etcd first on the PATH, or set ETCD35_BIN.");
     }
     return (side == Side.ETCD ? field(text, "etcd Version") : conclave)
         .orElseThrow(

@@ -34,6 +34,17 @@ enum Section {
     return compareTo(LARGE_STORE) >= 0;
   }
 
+  /**
+   * Whether the section is compared with etcd 3.5. The others send only v2 requests or do not
+   * measure etcd, and take any etcd from the {@code PATH}.
+   */
+  boolean needsEtcd35() {
+    return switch (this) {
+      case FIRST_SECONDS, RESTART, TLS, LARGE_PUTS, FAILOVER, COPY, USAGE, KIT -> false;
+      default -> true;
+    };
+  }
+
   Table measure(Servers servers, Scale scale, Origin origin)
       throws IOException, InterruptedException {
     var requests = new RequestSections(servers, scale, origin);

@@ -21,12 +21,16 @@ final class Servers implements AutoCloseable {
   private static final Duration COMMAND_TIMEOUT = Duration.ofHours(1);
 
   private final Optional<Path> previous;
+  private final Optional<Path> etcdDirectory;
   private final Path home;
   private final List<MemberProcess> members = new ArrayList<>();
   private Optional<Certificates> certificates = Optional.empty();
 
-  Servers(Optional<Path> previous, Path directory) throws IOException {
+  /** Without an {@code etcdDirectory}, etcd and etcdctl are those on the {@code PATH}. */
+  Servers(Optional<Path> previous, Optional<Path> etcdDirectory, Path directory)
+      throws IOException {
     this.previous = previous;
+    this.etcdDirectory = etcdDirectory;
     this.home = Files.createTempDirectory(directory, "conclave-bench-");
   }
 
@@ -42,7 +46,7 @@ final class Servers implements AutoCloseable {
     return switch (side) {
       case CONCLAVE -> LaunchCommand.projectRoot().resolve("deploy/bin/conclave");
       case PREVIOUS -> previous.orElseThrow();
-      case ETCD -> Path.of("etcd");
+      case ETCD -> etcdDirectory.orElse(Path.of("")).resolve("etcd");
     };
   }
 
@@ -128,6 +132,11 @@ final class Servers implements AutoCloseable {
     var builder = new ProcessBuilder(command).directory(LaunchCommand.projectRoot().toFile());
     builder.environment().keySet().removeIf(name -> name.startsWith("ETCDCTL_"));
     builder.environment().putAll(Map.of("ETCDCTL_API", "3", "JAVA_OPTS", javaOptions));
+    etcdDirectory.ifPresent(
+        first ->
+            builder
+                .environment()
+                .merge("PATH", first.toString(), (old, added) -> added + ":" + old));
     Process process = builder.redirectOutput(out.toFile()).redirectError(errors.toFile()).start();
     Runtime.getRuntime().addShutdownHook(new Thread(process::destroy));
     if (!process.waitFor(COMMAND_TIMEOUT.toSeconds(), TimeUnit.SECONDS)
