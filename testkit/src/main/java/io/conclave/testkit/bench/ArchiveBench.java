@@ -16,7 +16,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -57,21 +56,13 @@ final class ArchiveBench implements Callable<Integer> {
 
   /** Measures and prints; called by the command line library. */
   @Override
-  public Integer call() throws InterruptedException {
+  public Integer call() throws IOException, InterruptedException {
     List<String> problems = new ArrayList<>();
-    try {
-      options.check();
-      BenchPlan.within(problems, "--size", size.bytes(), 1_000_000, 10_000_000_000L);
-    } catch (IllegalArgumentException e) {
-      problems.add(String.valueOf(e.getMessage()));
-    }
+    BenchPlan.within(problems, "--size", size.bytes(), 1_000_000, 10_000_000_000L);
     BenchPlan.within(problems, "--revisions", revisions, 1, 100_000_000);
     BenchPlan.within(problems, "--rate", rate, 1, 10_000);
     BenchPlan.within(problems, "--seconds", seconds, 1, 600);
-    if (!problems.isEmpty()) {
-      System.err.println(String.join("; ", problems));
-      return CommandLine.ExitCode.USAGE;
-    }
+    BenchPlan.refuse(problems);
     return options.runInDirectory(this::measure);
   }
 

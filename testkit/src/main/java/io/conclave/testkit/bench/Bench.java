@@ -2,6 +2,7 @@ package io.conclave.testkit.bench;
 
 import io.conclave.testkit.process.Certificates;
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -184,6 +185,7 @@ public final class Bench implements Callable<Integer> {
   @Option(
       names = {"-h", "--help"},
       usageHelp = true,
+      scope = CommandLine.ScopeType.INHERIT,
       description = "show this text")
   private boolean helpRequested;
 
@@ -192,31 +194,40 @@ public final class Bench implements Callable<Integer> {
   /** Runs the command; exit code 1 when a target fails, 2 when the options make no sense. */
   public static void main(String[] arguments) {
     CommandLine command = new CommandLine(new Bench()).setCaseInsensitiveEnumValuesAllowed(true);
-    System.exit(command.execute(arguments));
+    System.exit(
+        command
+            .setExecutionExceptionHandler((failure, failed, parsed) -> report(failure))
+            .execute(arguments));
+  }
+
+  /** Prints why a command failed, and returns its exit code. A bug keeps its stack trace. */
+  private static int report(Exception failure) throws Exception {
+    boolean badOption = failure.getClass() == IllegalArgumentException.class;
+    if (!badOption && !(failure instanceof IOException)) {
+      throw failure;
+    }
+    System.err.println(
+        (failure instanceof NoSuchFileException ? "not found: " : "") + failure.getMessage());
+    return badOption ? CommandLine.ExitCode.USAGE : CommandLine.ExitCode.SOFTWARE;
+  }
+
+  /** Obeys {@code --certificates}. Unusable files count as a bad option. */
+  static void useCertificates(Path directory) {
+    try {
+      new Certificates(directory).use();
+    } catch (IOException e) {
+      throw new IllegalArgumentException(e.getMessage(), e);
+    }
   }
 
   /** Measures and prints; called by the command line library. */
   @Override
-  public Integer call() throws InterruptedException {
-    BenchPlan plan;
-    try {
-      if (certificates.isPresent()) {
-        new Certificates(certificates.get()).use();
-      }
-      plan = plan();
-    } catch (IllegalArgumentException | IOException e) {
-      System.err.println(e.getMessage());
-      return CommandLine.ExitCode.USAGE;
-    }
+  public Integer call() throws IOException, InterruptedException {
+    certificates.ifPresent(Bench::useCertificates);
+    BenchPlan plan = plan();
     System.err.printf("%d rows, %d s of load%n", plan.rows().size(), plan.expected().toSeconds());
-    try {
-      List<Report.Line> lines = new BenchRun(plan, System.err::println).measure();
-      System.out.print(format.render(lines));
-      return CommandLine.ExitCode.OK;
-    } catch (IOException e) {
-      System.err.println(e.getMessage());
-      return CommandLine.ExitCode.SOFTWARE;
-    }
+    System.out.print(format.render(new BenchRun(plan, System.err::println).measure()));
+    return CommandLine.ExitCode.OK;
   }
 
   private BenchPlan plan() {

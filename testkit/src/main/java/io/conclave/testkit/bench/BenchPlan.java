@@ -63,9 +63,7 @@ record BenchPlan(
     for (Row row : rows) {
       within(problems, "connections", row.connections(), 1, 10_000);
     }
-    if (!problems.isEmpty()) {
-      throw new IllegalArgumentException(String.join("; ", problems));
-    }
+    refuse(problems);
   }
 
   boolean usesV2() {
@@ -94,6 +92,13 @@ record BenchPlan(
   static void within(List<String> problems, String name, long value, long min, long max) {
     if (value < min || value > max) {
       problems.add("%s must be %d to %d, not %d".formatted(name, min, max, value));
+    }
+  }
+
+  /** Throws an {@link IllegalArgumentException} that names all problems, if there is one. */
+  static void refuse(List<String> problems) {
+    if (!problems.isEmpty()) {
+      throw new IllegalArgumentException(String.join("; ", problems));
     }
   }
 }

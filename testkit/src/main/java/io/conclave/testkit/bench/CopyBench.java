@@ -21,7 +21,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.Callable;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -61,20 +60,12 @@ final class CopyBench implements Callable<Integer> {
 
   /** Measures and prints; called by the command line library. */
   @Override
-  public Integer call() throws InterruptedException {
+  public Integer call() throws IOException, InterruptedException {
     List<String> problems = new ArrayList<>();
-    try {
-      options.check();
-    } catch (IllegalArgumentException e) {
-      problems.add(String.valueOf(e.getMessage()));
-    }
     BenchPlan.within(problems, "--files", files, 0, 10_000_000);
     BenchPlan.within(problems, "--rate", rate, 1, 10_000);
     BenchPlan.within(problems, "--seconds", seconds, 1, 600);
-    if (!problems.isEmpty()) {
-      System.err.println(String.join("; ", problems));
-      return CommandLine.ExitCode.USAGE;
-    }
+    BenchPlan.refuse(problems);
     return options.runInDirectory(this::measure);
   }
 

@@ -10,7 +10,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -59,16 +58,10 @@ final class EverydayBench implements Callable<Integer> {
   @Mixin private ServerOptions options = new ServerOptions();
 
   @Override
-  public Integer call() throws InterruptedException {
-    try {
-      options.check();
-      if (minutes < 1 || minutes > MINUTES_MAX || rate < 1 || rate > RATE_MAX) {
-        throw new IllegalArgumentException(
-            "--minutes must be 1 to " + MINUTES_MAX + ", and --rate 1 to " + RATE_MAX);
-      }
-    } catch (IllegalArgumentException e) {
-      System.err.println(e.getMessage());
-      return CommandLine.ExitCode.USAGE;
+  public Integer call() throws IOException, InterruptedException {
+    if (minutes < 1 || minutes > MINUTES_MAX || rate < 1 || rate > RATE_MAX) {
+      throw new IllegalArgumentException(
+          "--minutes must be 1 to " + MINUTES_MAX + ", and --rate 1 to " + RATE_MAX);
     }
     return options.runInDirectory(this::compare);
   }

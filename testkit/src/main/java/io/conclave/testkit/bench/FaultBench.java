@@ -52,36 +52,25 @@ final class FaultBench implements Callable<Integer> {
       description = "how many clusters of each server share the rows (default: 1)")
   private int clusters = 1;
 
-  @Option(
-      names = {"-h", "--help"},
-      usageHelp = true,
-      description = "show this text")
-  boolean helpRequested;
-
   @Override
-  public Integer call() throws InterruptedException {
-    try {
-      var table = new FaultTable(rows, members, clusters, checks);
-      Path home = Files.createTempDirectory("conclave-faults-");
-      System.err.println("The progress and the members' logs are in " + home);
-      var results =
-          table.run(
-              programs.isEmpty()
-                  ? List.of(LaunchCommand.member())
-                  : programs.stream().map(LaunchCommand::installed).toList(),
-              home);
-      System.out.print(RowResult.markdown(results));
-      List<String> violations =
-          results.stream()
-              .flatMap(List::stream)
-              .flatMap(row -> row.violations().stream().map(text -> row.row() + ": " + text))
-              .toList();
-      violations.forEach(System.out::println);
-      return violations.isEmpty() ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
-    } catch (IOException | IllegalArgumentException e) {
-      System.err.println(e.getMessage());
-      return e instanceof IOException ? CommandLine.ExitCode.SOFTWARE : CommandLine.ExitCode.USAGE;
-    }
+  public Integer call() throws IOException, InterruptedException {
+    var table = new FaultTable(rows, members, clusters, checks);
+    Path home = Files.createTempDirectory("conclave-faults-");
+    System.err.println("The progress and the members' logs are in " + home);
+    var results =
+        table.run(
+            programs.isEmpty()
+                ? List.of(LaunchCommand.member())
+                : programs.stream().map(LaunchCommand::installed).toList(),
+            home);
+    System.out.print(RowResult.markdown(results));
+    List<String> violations =
+        results.stream()
+            .flatMap(List::stream)
+            .flatMap(row -> row.violations().stream().map(text -> row.row() + ": " + text))
+            .toList();
+    violations.forEach(System.out::println);
+    return violations.isEmpty() ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
   }
 
   static Table section(Servers servers, Scale scale, Origin origin)

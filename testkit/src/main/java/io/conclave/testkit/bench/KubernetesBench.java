@@ -13,7 +13,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -73,20 +72,13 @@ final class KubernetesBench implements Callable<Integer> {
 
   /** Measures and prints; called by the command line library. */
   @Override
-  public Integer call() throws InterruptedException {
-    KubernetesPlan plan;
-    try {
-      plan =
-          new KubernetesPlan(
-              size.bytes(),
-              updates.map(KubernetesPlan::bytes).orElseGet(size::bytes),
-              Duration.ofSeconds(settleSeconds),
-              quota.map(KubernetesPlan::bytes));
-      options.check();
-    } catch (IllegalArgumentException e) {
-      System.err.println(e.getMessage());
-      return CommandLine.ExitCode.USAGE;
-    }
+  public Integer call() throws IOException, InterruptedException {
+    var plan =
+        new KubernetesPlan(
+            size.bytes(),
+            updates.map(KubernetesPlan::bytes).orElseGet(size::bytes),
+            Duration.ofSeconds(settleSeconds),
+            quota.map(KubernetesPlan::bytes));
     return options.runInDirectory(home -> compare(plan, home));
   }
 

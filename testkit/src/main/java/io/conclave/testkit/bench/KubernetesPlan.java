@@ -28,9 +28,7 @@ record KubernetesPlan(
     BenchPlan.within(problems, "--size", dataBytes, 1_000_000, 10_000_000_000L);
     BenchPlan.within(problems, "--updates", updateBytes, 1_000_000, 100_000_000_000L);
     BenchPlan.within(problems, "--settle", settle.toSeconds(), 0, 3600);
-    if (!problems.isEmpty()) {
-      throw new IllegalArgumentException(String.join("; ", problems));
-    }
+    BenchPlan.refuse(problems);
   }
 
   /** Parses a size such as {@code 200MB} or {@code 8GiB}. */

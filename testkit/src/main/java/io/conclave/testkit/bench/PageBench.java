@@ -9,7 +9,6 @@ import io.conclave.testkit.process.ReleasedBuild;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
@@ -70,25 +69,13 @@ final class PageBench implements Callable<Integer> {
   @Option(names = "--no-build", description = "measure the existing build without running Maven")
   boolean noBuild;
 
-  @Option(
-      names = {"-h", "--help"},
-      usageHelp = true,
-      description = "show this text")
-  boolean helpRequested;
-
   @Override
-  public Integer call() throws InterruptedException {
-    try {
-      Path root = LaunchCommand.projectRoot();
-      Pages pages =
-          smoke ? new Pages(root).copyTo(root.resolve("target/bench-smoke")) : new Pages(root);
-      pages.render();
-      return render || measure(pages) ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
-    } catch (IOException e) {
-      System.err.println(
-          e instanceof NoSuchFileException ? "not found: " + e.getMessage() : e.getMessage());
-      return CommandLine.ExitCode.SOFTWARE;
-    }
+  public Integer call() throws IOException, InterruptedException {
+    Path root = LaunchCommand.projectRoot();
+    Pages pages =
+        smoke ? new Pages(root).copyTo(root.resolve("target/bench-smoke")) : new Pages(root);
+    pages.render();
+    return render || measure(pages) ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
   }
 
   /** Measures the chosen sections, and returns whether all succeeded. */

@@ -6,7 +6,6 @@ import io.conclave.testkit.process.LaunchCommand;
 import io.conclave.testkit.process.MemberProcess;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -48,25 +47,10 @@ final class ServerOptions {
       description = "${COMPLETION-CANDIDATES}")
   private Report format;
 
-  @Option(
-      names = {"-h", "--help"},
-      usageHelp = true,
-      description = "show this text")
-  private boolean helpRequested;
-
   /** A measurement whose servers keep their files below {@code home}. */
   @FunctionalInterface
   interface Measurement {
     void run(Path home) throws IOException, InterruptedException;
-  }
-
-  /**
-   * @throws IllegalArgumentException if the port is out of range
-   */
-  void check() {
-    if (port.filter(number -> number < 1 || number > 65_524).isPresent()) {
-      throw new IllegalArgumentException("--port must be 1 to 65524, not " + port.get());
-    }
   }
 
   String launcher() throws IOException {
@@ -100,20 +84,17 @@ final class ServerOptions {
   }
 
   /** Runs a measurement in a temporary directory, and returns the exit code of the command. */
-  int runInDirectory(Measurement measurement) throws InterruptedException {
-    try {
-      Path home = Files.createTempDirectory(directory, "conclave-bench-");
-      System.err.println("the servers keep their files in " + home);
-      try {
-        measurement.run(home);
-      } finally {
-        DurableFiles.deleteTree(home);
-      }
-      return CommandLine.ExitCode.OK;
-    } catch (IOException e) {
-      System.err.println(
-          e instanceof NoSuchFileException ? "not found: " + e.getMessage() : e.getMessage());
-      return CommandLine.ExitCode.SOFTWARE;
+  int runInDirectory(Measurement measurement) throws IOException, InterruptedException {
+    if (port.filter(number -> number < 1 || number > 65_524).isPresent()) {
+      throw new IllegalArgumentException("--port must be 1 to 65524, not " + port.get());
     }
+    Path home = Files.createTempDirectory(directory, "conclave-bench-");
+    System.err.println("the servers keep their files in " + home);
+    try {
+      measurement.run(home);
+    } finally {
+      DurableFiles.deleteTree(home);
+    }
+    return CommandLine.ExitCode.OK;
   }
 }

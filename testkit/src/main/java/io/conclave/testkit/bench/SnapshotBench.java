@@ -11,7 +11,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -47,17 +46,10 @@ final class SnapshotBench implements Callable<Integer> {
 
   /** Measures and prints; called by the command line library. */
   @Override
-  public Integer call() throws InterruptedException {
-    KubernetesPlan plan;
-    try {
-      long bytes = size.bytes();
-      Optional<Long> quota = bytes <= DEFAULT_QUOTA_DATA_BYTES ? Optional.of(0L) : Optional.empty();
-      plan = new KubernetesPlan(bytes, bytes, Duration.ZERO, quota);
-      options.check();
-    } catch (IllegalArgumentException e) {
-      System.err.println(e.getMessage());
-      return CommandLine.ExitCode.USAGE;
-    }
+  public Integer call() throws IOException, InterruptedException {
+    long bytes = size.bytes();
+    Optional<Long> quota = bytes <= DEFAULT_QUOTA_DATA_BYTES ? Optional.of(0L) : Optional.empty();
+    var plan = new KubernetesPlan(bytes, bytes, Duration.ZERO, quota);
     return options.runInDirectory(home -> measure(plan, home));
   }
 

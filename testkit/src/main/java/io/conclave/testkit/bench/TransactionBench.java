@@ -1,6 +1,5 @@
 package io.conclave.testkit.bench;
 
-import io.conclave.testkit.process.Certificates;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -65,31 +64,12 @@ final class TransactionBench implements Callable<Integer> {
       description = "permit load on endpoints that are not this machine")
   private boolean allowRemote;
 
-  @Option(
-      names = {"-h", "--help"},
-      usageHelp = true,
-      description = "show this text")
-  boolean helpRequested;
-
   @Override
-  public Integer call() {
-    List<List<Target>> targets;
-    try {
-      targets = targets();
-      if (certificates.isPresent()) {
-        new Certificates(certificates.get()).use();
-      }
-    } catch (IllegalArgumentException | IOException e) {
-      System.err.println(e.getMessage());
-      return CommandLine.ExitCode.USAGE;
-    }
-    try {
-      connectAndMeasure(targets, new ArrayList<>());
-      return CommandLine.ExitCode.OK;
-    } catch (IOException e) {
-      System.err.println(e.getMessage());
-      return CommandLine.ExitCode.SOFTWARE;
-    }
+  public Integer call() throws IOException {
+    List<List<Target>> targets = targets();
+    certificates.ifPresent(Bench::useCertificates);
+    connectAndMeasure(targets, new ArrayList<>());
+    return CommandLine.ExitCode.OK;
   }
 
   private List<List<Target>> targets() {
@@ -112,9 +92,7 @@ final class TransactionBench implements Callable<Integer> {
         .anyMatch(member -> !member.credentials().isEmpty())) {
       problems.add("this load does not log in: leave out USER:PASSWORD@");
     }
-    if (!problems.isEmpty()) {
-      throw new IllegalArgumentException(String.join("; ", problems));
-    }
+    BenchPlan.refuse(problems);
     return targets;
   }
 

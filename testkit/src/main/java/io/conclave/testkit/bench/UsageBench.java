@@ -21,7 +21,6 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -53,16 +52,10 @@ final class UsageBench implements Callable<Integer> {
 
   /** Measures and prints; called by the command line library. */
   @Override
-  public Integer call() throws InterruptedException {
-    try {
-      options.check();
-      if (keys < 1 || size.bytes() / keys > VALUE_BYTES_MAX) {
-        throw new IllegalArgumentException(
-            "--keys must be positive, and --size at most " + VALUE_BYTES_MAX + " bytes for each");
-      }
-    } catch (IllegalArgumentException e) {
-      System.err.println(e.getMessage());
-      return CommandLine.ExitCode.USAGE;
+  public Integer call() throws IOException, InterruptedException {
+    if (keys < 1 || size.bytes() / keys > VALUE_BYTES_MAX) {
+      throw new IllegalArgumentException(
+          "--keys must be positive, and --size at most " + VALUE_BYTES_MAX + " bytes for each");
     }
     return options.runInDirectory(
         home -> {
