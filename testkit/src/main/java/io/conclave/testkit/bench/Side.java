@@ -1,6 +1,5 @@
 package io.conclave.testkit.bench;
 
-
 /** The servers that the performance page compares. */
 enum Side {
   CONCLAVE("Conclave"),
