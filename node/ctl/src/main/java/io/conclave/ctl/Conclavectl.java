@@ -130,12 +130,12 @@ public final class Conclavectl {
       } else if (!words.isEmpty() && words.getFirst().equals(Etcdutl.NAME)) {
         Etcdutl.run(words.subList(1, words.size()), console);
       } else if (ApiChoice.isV3(words, console)) {
-        Root.run(words, console);
+        Root.run(words, console, Command::ofOperators);
       } else {
         Arguments arguments = Arguments.parse(words);
         Optional<List<String>> inV3 = ApiChoice.insteadOfV2(words, arguments, console);
         if (inV3.isPresent()) {
-          Root.run(inV3.get(), console);
+          Root.run(inV3.get(), console, Command::ofOperators);
         } else {
           run(arguments, console);
         }

@@ -61,7 +61,9 @@ import static io.conclave.ctl.syntax.Option.WRITE;
 import static io.conclave.ctl.syntax.Option.WRITE_OUT;
 
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -215,6 +217,19 @@ public enum Command {
       case DOCTOR, OVERRULED_LIST, OVERRULED_GIVE_UP -> List.of("simple", "json");
       default -> List.of("simple");
     };
+  }
+
+  /**
+   * Returns the words and the purpose of each command {@linkplain #isForOperators for operators}.
+   */
+  public static Map<String, String> ofOperators() {
+    Map<String, String> purposes = new LinkedHashMap<>();
+    for (Command command : values()) {
+      if (command.isForOperators()) {
+        purposes.put(command.words(), command.help());
+      }
+    }
+    return purposes;
   }
 
   /** Whether this is one of Conclave's own commands for the operators of a cluster. */

@@ -12,6 +12,7 @@ import io.conclave.ctl.v3.etcd.SnapshotGroup;
 import io.conclave.ctl.v3.etcd.SnapshotRestore;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -81,7 +82,7 @@ public final class Etcdutl implements Program {
       program.printer(); // refuses an unknown format before anything is changed
       command.run();
     } else {
-      console.out().print(V3Help.of(last.getCommandSpec()));
+      console.out().print(V3Help.of(last.getCommandSpec(), Map.of()));
     }
   }
 

@@ -37,7 +37,9 @@ import io.conclave.ctl.v3.own.QuotaGroup;
 import io.conclave.ctl.v3.own.UndoCommand;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.function.Supplier;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -142,14 +144,20 @@ public final class Root implements Program.Online {
     return matching.size() == 1 ? matching.getFirst() : word;
   }
 
-  /** Runs a command line. */
-  public static void run(List<String> words, Console console) throws Failure {
+  /**
+   * Runs a command line.
+   *
+   * @param ofOperators the names and purposes of the further commands that the help lists
+   */
+  public static void run(
+      List<String> words, Console console, Supplier<Map<String, String>> ofOperators)
+      throws Failure {
     if (words.stream().anyMatch(Words::hasLostBytes)) {
       throw Exit.BAD_ARGUMENTS.because(
           "an argument is not UTF-8: pass such a value on standard input");
     }
     try {
-      new Root(console, words).run();
+      new Root(console, words).run(ofOperators);
     } catch (ParameterException invalid) {
       throw Syntax.failure(invalid).ofInvalidSetting();
     }
@@ -193,13 +201,18 @@ public final class Root implements Program.Online {
     return Syntax.configure(line);
   }
 
-  private void run() throws Failure {
+  private void run(Supplier<Map<String, String>> ofOperators) throws Failure {
     List<String> given = Syntax.withHelpAsFlag(words);
     CommandLine line = commandLine(given);
     ParseResult parsed = line.parseArgs(given.toArray(String[]::new));
     CommandLine last = parsed.asCommandLineList().getLast();
     if (flags.help || !(last.getCommand() instanceof V3Command)) {
-      console.out().print(V3Help.of((last == line ? allCommands() : last).getCommandSpec()));
+      console
+          .out()
+          .print(
+              last == line
+                  ? V3Help.of(allCommands().getCommandSpec(), ofOperators.get())
+                  : V3Help.of(last.getCommandSpec(), Map.of()));
       return;
     }
     boolean isOwn = OWN_COMMANDS.contains(parsed.subcommand().commandSpec().name());

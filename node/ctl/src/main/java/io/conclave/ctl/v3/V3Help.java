@@ -1,8 +1,7 @@
 package io.conclave.ctl.v3;
 
-import io.conclave.ctl.syntax.Command;
 import java.util.List;
-import java.util.stream.Stream;
+import java.util.Map;
 import picocli.CommandLine;
 import picocli.CommandLine.Help.Ansi;
 import picocli.CommandLine.Help.Column;
@@ -21,7 +20,7 @@ final class V3Help {
 
   private V3Help() {}
 
-  static String of(CommandSpec command) {
+  static String of(CommandSpec command, Map<String, String> ofOperators) {
     boolean isGroup = !command.subcommands().isEmpty();
     List<PositionalParamSpec> parameters =
         command.positionalParameters().stream().filter(one -> !one.hidden()).toList();
@@ -51,11 +50,9 @@ final class V3Help {
               }
             });
     section(text, isGroup ? "commands:" : "arguments:", rows);
-    if (command.userObject() instanceof Root) {
+    if (!ofOperators.isEmpty()) {
       TextTable own = table();
-      Stream.of(Command.values())
-          .filter(Command::isForOperators)
-          .forEach(one -> own.addRowValues(one.words(), one.help()));
+      ofOperators.forEach(own::addRowValues);
       section(text, "commands for operators:", own);
     }
     TextTable options = table();
