@@ -67,7 +67,8 @@ public final class DumpCommand extends StoreCommand {
     } else if (archive != null) {
       dumpArchive(dump, archive, moment);
     } else {
-      dump.ofCluster(new Store(clientPromptingOnStderr(), this::remark), moment);
+      dump.ofCluster(
+          new Store(clientPromptingOnStderr(), text -> text.lines().forEach(this::remark)), moment);
     }
   }
 
