@@ -14,6 +14,8 @@ public record ClientTracking(ClientTable table, Users users, Log log) {
   /** Receives the requests that it wants. */
   public interface Log {
     /**
+     * Returns whether a request of this duration is to be logged.
+     *
      * @param isTimed false for a request that waits by design, such as a watch
      */
     default boolean wants(boolean isTimed, long nanos) {

@@ -31,7 +31,9 @@ final class HeapSizeTest {
     "8.589934592e+09, 28672",
     "9223372036854775807, 29696",
     "-1, 29696",
-    "8GB, ''",
+    "8GB, 26701",
+    "1GiB, ''",
+    "8 moons, ''",
     "3e, ''"
   })
   void onlyAQuotaAboveTheDefaultRaisesTheLimit(String quota, String mib) throws Exception {

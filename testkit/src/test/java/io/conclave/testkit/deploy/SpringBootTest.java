@@ -18,20 +18,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The XML of docs/embedding.md starts a member although Spring Boot's parent selects libraries. */
 @Tag("nightly")
 final class SpringBootTest {
-  private static final String POM =
-      """
-      <project>
-        <modelVersion>4.0.0</modelVersion>
-        <parent>
-          <groupId>org.springframework.boot</groupId>
-          <artifactId>spring-boot-starter-parent</artifactId>
-          <version>%s</version>
-          <relativePath/>
-        </parent>
-        <artifactId>host</artifactId>
-        %s
-      </project>
-      """;
 
   private static final String PROGRAM =
       """
@@ -68,7 +54,22 @@ final class SpringBootTest {
             .findFirst()
             .orElseThrow()
             .group(1);
-    Files.writeString(project.resolve("pom.xml"), POM.formatted(version, xml));
+    Files.writeString(
+        project.resolve("pom.xml"),
+        """
+        <project>
+          <modelVersion>4.0.0</modelVersion>
+          <parent>
+            <groupId>org.springframework.boot</groupId>
+            <artifactId>spring-boot-starter-parent</artifactId>
+            <version>%s</version>
+            <relativePath/>
+          </parent>
+          <artifactId>host</artifactId>
+          %s
+        </project>
+        """
+            .formatted(version, xml));
     Files.writeString(project.resolve("Host.java"), PROGRAM);
     repository.maven(project, "dependency:build-classpath", "-Dmdep.outputFile=classpath");
 

@@ -113,7 +113,8 @@ class DiskUsageTest {
         labels("du", "--depth=2", "--limit=1"));
     assertEquals(List.of("/registry/pods/", "total"), labels("du", "/registry/po"));
     assertEquals(List.of("total"), labels("du", "/gone/", "--live-only"));
-    assertTrue(ctl(0, "du", "/registry").matches("(?s).* 8 +80\\d kB .* 8  /registry/events/\n.*"));
+    assertTrue(
+        ctl(0, "du", "/registry").matches("(?s).* 8 +7[89]\\d KiB .* 8  /registry/events/\n.*"));
     JsonNode gone = new ObjectMapper().readTree(ctl(0, "du", "-w", "json")).at("/children/1");
     assertEquals("/gone/", gone.get("name").asText());
     assertEquals(0, gone.get("keys").asLong());

@@ -43,6 +43,8 @@ public final class Load {
   }
 
   /**
+   * Checks the file, shows the plan and carries it out.
+   *
    * @throws StoreFailure unless the whole plan was carried out, or only shown as requested
    * @throws IOException if the file or the temporary file fails before the first write
    */
