@@ -137,12 +137,17 @@ public final class BinaryReader {
 
   /** Like {@link #readBytes()}, but may {@linkplain Bytes#share share} the input's array. */
   public Bytes readPayload() {
+    return readBorrowed().trimmed();
+  }
+
+  /** Like {@link #readBytes()}, but {@linkplain Bytes#borrow borrows} from the input's array. */
+  public Bytes readBorrowed() {
     int length = readCount(1);
     if (bytesOrNull == null) {
       return readBytes(length);
     }
     at += length;
-    return bytesOrNull.share(at - start - length, at - start);
+    return bytesOrNull.borrow(at - start - length, at - start);
   }
 
   /** Skips what {@link #readBytes()} would read. */

@@ -16,8 +16,8 @@ import java.util.zip.Checksum;
  * and {@link #unsafeArray}, which state the caller's obligations.
  *
  * <p>An instance may be a <em>view</em> of a part of another one's array, so that a large value is
- * not copied. A view keeps that whole array alive, and only {@link #share} and {@link #view} make
- * one.
+ * not copied. A view keeps that whole array alive, and only {@link #share}, {@link #borrow} and
+ * {@link #view} make one.
  */
 public final class Bytes implements Value, Comparable<Bytes> {
   public static final Bytes EMPTY = new Bytes(new byte[0], null);
@@ -107,10 +107,30 @@ public final class Bytes implements Value, Comparable<Bytes> {
    * the result keeps at most a quarter more than its length alive, however long it is held.
    */
   public Bytes share(int from, int to) {
-    int count = to - from;
-    return count >= SHARED_BYTES_MIN && array.length - count <= count / WASTE_DIVISOR
-        ? view(from, to)
-        : slice(from, to);
+    return fillsArray(to - from) ? borrow(from, to) : slice(from, to);
+  }
+
+  /**
+   * Like {@link #slice}, but returns a view of every large part. Whoever holds it for longer than
+   * the whole must count {@link #retainedBytes}, or hold {@link #trimmed} instead.
+   */
+  public Bytes borrow(int from, int to) {
+    return to - from >= SHARED_BYTES_MIN ? view(from, to) : slice(from, to);
+  }
+
+  /** Returns these bytes, or a copy if they keep more alive than {@link #share} allows. */
+  public Bytes trimmed() {
+    return fillsArray(length()) ? this : slice(0, length());
+  }
+
+  /** Whether {@code count} bytes are enough to justify keeping the array alive. */
+  public boolean fillsArray(long count) {
+    return array.length - count <= count / WASTE_DIVISOR;
+  }
+
+  /** Whether both keep the same array alive. */
+  public boolean sharesArrayWith(Bytes other) {
+    return array == other.array;
   }
 
   /**

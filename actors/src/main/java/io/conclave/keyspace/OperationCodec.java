@@ -127,7 +127,7 @@ final class OperationCodec {
         int flags = CommandCodec.readFlags(in, KEEPS_VALUE | KEEPS_LEASE | PREVIOUS | LEASE);
         yield new Put(
             readKey(in),
-            in.readPayload(),
+            in.readBorrowed(), // the ValueKeeper trims or counts it
             (flags & LEASE) != 0 ? in.readLong() : 0,
             (flags & KEEPS_VALUE) != 0,
             (flags & KEEPS_LEASE) != 0,

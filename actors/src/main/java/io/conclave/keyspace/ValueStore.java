@@ -8,7 +8,7 @@ import java.util.List;
 @FunctionalInterface
 public interface ValueStore {
   /** Keeps all values in the heap. */
-  ValueStore IN_HEAP = (bytes, logIndex) -> bytes;
+  ValueStore IN_HEAP = (bytes, logIndex) -> bytes.trimmed();
 
   /**
    * Returns a value with these bytes, which are written to the disk later. Never blocks.

@@ -2,6 +2,7 @@ package io.conclave.keyspace;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.base.BinaryReader;
@@ -11,6 +12,7 @@ import io.conclave.base.MalformedData;
 import io.conclave.base.Value;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.KeyOperation;
+import io.conclave.keyspace.key.ValueKeeper;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -52,7 +54,7 @@ final class LargeValueEncodingTest {
   }
 
   @Test
-  void onlyAValueThatFillsItsEntryKeepsThatAlive() {
+  void aSmallKeyDoesNotKeepItsLargeTransactionAlive() {
     var small = new KeyOperation.Put(random(1_500), random(2_000), false, false, false);
     var large = new KeyOperation.Put(random(9), random(1 << 20), false, false, false);
     Bytes entry =
@@ -61,9 +63,9 @@ final class LargeValueEncodingTest {
     var txn = (KeyOperation.Txn) ((Command.Operate) CommandCodec.decode(entry)).operation();
     var survivor = (KeyOperation.Put) txn.success().getFirst();
     assertEquals(1_500, survivor.key().retainedBytes());
-    assertEquals(2_000, survivor.value().retainedBytes());
-    assertEquals(
-        entry.length(), ((KeyOperation.Put) txn.success().getLast()).value().retainedBytes());
+    assertTrue(survivor.value().sharesArrayWith(entry));
+    assertEquals(2_000, ValueKeeper.IN_HEAP.keepIfLarge(survivor.value()).read().retainedBytes());
+    assertEquals(2_000, ValueStore.IN_HEAP.keep(survivor.value(), 1).read().retainedBytes());
   }
 
   @Test

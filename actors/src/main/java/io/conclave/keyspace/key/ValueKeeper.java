@@ -10,9 +10,12 @@ import io.conclave.base.Value;
 @FunctionalInterface
 public interface ValueKeeper {
   /** Keeps all values in the heap. */
-  ValueKeeper IN_HEAP = bytes -> bytes;
+  ValueKeeper IN_HEAP = Bytes::trimmed;
 
-  /** Returns a value with these bytes, however short they are. Never blocks. */
+  /**
+   * Returns a value with these bytes, however short they are. They may be {@linkplain Bytes#borrow
+   * borrowed} from a log entry. Never blocks.
+   */
   Value keep(Bytes bytes);
 
   /** Keeps {@code value} if it is large and not kept yet, and otherwise returns it as it is. */

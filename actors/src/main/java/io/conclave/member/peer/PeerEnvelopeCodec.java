@@ -63,7 +63,7 @@ public final class PeerEnvelopeCodec {
   private static final int SMALL_MESSAGE_BYTES = 128;
 
   /** A longer message mostly has large commands, which need no room in the writer's array. */
-  private static final int RAFT_BYTES_GUESS_MAX = 512;
+  private static final int RAFT_BYTES_GUESS_MAX = 128;
 
   private PeerEnvelopeCodec() {}
 

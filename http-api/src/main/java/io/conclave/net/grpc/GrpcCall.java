@@ -267,7 +267,9 @@ final class GrpcCall implements StreamHandler {
     byte[] into = message;
     requestReservation.recordProgress(more);
     if (into.length < messageBytes + more) {
-      int larger = Math.min(wantedBytes, Math.max(messageBytes + more, 2 * into.length));
+      int doubled = Math.max(messageBytes + more, 2 * into.length);
+      // A last, small step would copy nearly the whole message again.
+      int larger = doubled >= wantedBytes / 2 ? wantedBytes : doubled;
       boolean isWhole = messageBytes + more == wantedBytes;
       // One connection may have thousands of incomplete messages, so these count in full.
       if (!requestReservation.hold(isWhole ? larger : TransferBudget.OWN_BYTES + larger, true)) {
@@ -308,7 +310,7 @@ final class GrpcCall implements StreamHandler {
     ReadLimits limits = server.limits().forRequest();
     boolean awaitsReply = false;
     try {
-      Message request = Protobuf.decode(method.request(), Bytes.adopt(whole), limits);
+      Message request = Protobuf.decodeRequest(method.request(), Bytes.adopt(whole), limits);
       if (!connection.senders().isAdmitted()
           && !CallTraits.isProbe(method, request)
           && !admitConnection()) {

@@ -64,7 +64,20 @@ public final class Protobuf {
   }
 
   static Message decode(MessageType type, Bytes bytes, ReadLimits limits) throws MalformedMessage {
-    return new Reader(bytes, limits).readInto(type.create(), bytes.length(), 0);
+    return new Reader(bytes, limits, false).readInto(type.create(), bytes.length(), 0);
+  }
+
+  /**
+   * Decodes a request whose large values are views of it, because they are only held together,
+   * until they are in a log entry. They are copies if unknown or repeated fields pad the request.
+   */
+  static Message decodeRequest(MessageType type, Bytes bytes, ReadLimits limits)
+      throws MalformedMessage {
+    var reader = new Reader(bytes, limits, true);
+    Message request = reader.readInto(type.create(), bytes.length(), 0);
+    return !reader.hasBorrowed || bytes.fillsArray(size(request))
+        ? request
+        : decodeResponse(type, bytes);
   }
 
   /** Decodes a server's response or a stored record, without the limit on the number of fields. */
@@ -206,9 +219,12 @@ public final class Protobuf {
     private final Bytes input;
     private final byte[] from;
     private final ReadLimits limits;
+    private final boolean borrows;
+    private boolean hasBorrowed;
     private int at;
 
-    private Reader(Bytes input, ReadLimits limits) {
+    private Reader(Bytes input, ReadLimits limits, boolean borrows) {
+      this.borrows = borrows;
       this.input = input;
       this.limits = limits;
       this.from = input.unsafeArray();
@@ -259,9 +275,14 @@ public final class Protobuf {
         message.read(field, readInto(target, next, depth + 1));
       } else {
         message.read(
-            field,
-            field.name().equals("value") ? input.share(begin, next) : input.slice(begin, next));
+            field, field.name().equals("value") ? value(begin, next) : input.slice(begin, next));
       }
+    }
+
+    private Bytes value(int begin, int end) {
+      Bytes value = borrows ? input.borrow(begin, end) : input.share(begin, end);
+      hasBorrowed |= !value.fillsArray(value.length());
+      return value;
     }
 
     private long number(Field field, int end) throws MalformedMessage {

@@ -32,6 +32,22 @@ final class MessageReadingTest {
   }
 
   @Test
+  void theValuesOfARequestAreViewsUnlessItIsPadded() throws MalformedMessage {
+    var put =
+        new RequestOp()
+            .requestPut(new PutRequest().key(hex("61")).value(Bytes.adopt(new byte[2_000])));
+    Bytes txn = Protobuf.encode(new TxnRequest().success(List.of(put, put)));
+    assertTrue(firstValue(txn).sharesArrayWith(txn));
+    Bytes unknownField = hex("7a 8020").concat(Bytes.adopt(new byte[4_096]));
+    assertEquals(2_000, firstValue(txn.concat(unknownField)).retainedBytes());
+  }
+
+  private static Bytes firstValue(Bytes txn) throws MalformedMessage {
+    var request = (TxnRequest) Protobuf.decodeRequest(TxnRequest.TYPE, txn, new ReadLimits(100));
+    return request.success().getFirst().requestPut().orElseThrow().value();
+  }
+
+  @Test
   void theLastMemberOfAOneofCounts() throws MalformedMessage {
     assertEquals(List.of("request_put"), setFields(decode(RequestOp.TYPE, "0a00 1200")));
     assertEquals(List.of("request_range"), setFields(decode(RequestOp.TYPE, "1200 2200 0a00")));

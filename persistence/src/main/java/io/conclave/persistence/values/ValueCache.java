@@ -13,8 +13,7 @@ final class ValueCache {
   private final Deque<Cached> oldestFirst = new ArrayDeque<>();
   private long bytes;
 
-  /** The bytes may be a view, which counts with all that it keeps alive. */
-  private record Cached(StoredValue value, int bytes) {}
+  private record Cached(StoredValue value, Bytes content) {}
 
   ValueCache(long bytesMax) {
     this.bytesMax = bytesMax;
@@ -26,13 +25,24 @@ final class ValueCache {
       value.cache(null);
       return;
     }
-    value.cache(content);
-    oldestFirst.add(new Cached(value, content.retainedBytes()));
-    bytes += content.retainedBytes();
+    Bytes kept = content.retainedBytes() > bytesMax / 2 ? content.trimmed() : content;
+    value.cache(kept);
+    bytes += bytesBeside(kept, oldestFirst.peekLast());
+    oldestFirst.add(new Cached(value, kept));
     while (bytes > bytesMax) {
       Cached evicted = oldestFirst.remove();
       evicted.value.cache(null);
-      bytes -= evicted.bytes;
+      bytes -= bytesBeside(evicted.content, oldestFirst.peekFirst());
     }
+  }
+
+  /**
+   * The values of a transaction are views of its log entry, which counts once, until the last of
+   * them is evicted.
+   */
+  private static int bytesBeside(Bytes content, Cached neighbourOrNull) {
+    return neighbourOrNull != null && content.sharesArrayWith(neighbourOrNull.content)
+        ? 0
+        : content.retainedBytes();
   }
 }
