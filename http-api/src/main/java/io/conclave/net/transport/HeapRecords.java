@@ -2,14 +2,18 @@ package io.conclave.net.transport;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.ssl.ReferenceCountedOpenSslEngine;
 import io.netty.handler.ssl.SslHandler;
 
 /**
  * Gives the JDK's TLS engine its records in pooled heap buffers, which it decrypts in place. From a
- * socket's direct buffer, it would copy each record through several new arrays.
+ * socket's direct buffer, it would copy each record through several new arrays. An incomplete
+ * record waits outside the heap, because no budget counts it.
  */
 final class HeapRecords {
+  private static final int HEADER_BYTES = 5;
+
   private HeapRecords() {}
 
   /** Configures a new handler, and returns it. BoringSSL reads direct buffers without a copy. */
@@ -20,13 +24,9 @@ final class HeapRecords {
     return tls;
   }
 
-  private static ByteBuf cumulate(ByteBufAllocator pool, ByteBuf held, ByteBuf more) {
-    if (held.isReadable() && held.hasArray() && held.refCnt() == 1) {
-      try {
-        return held.discardSomeReadBytes().writeBytes(more);
-      } finally {
-        more.release();
-      }
+  static ByteBuf cumulate(ByteBufAllocator pool, ByteBuf held, ByteBuf more) {
+    if (!endsWithRecord(held, more)) {
+      return ByteToMessageDecoder.MERGE_CUMULATOR.cumulate(pool, held, more);
     }
     try {
       return pool.heapBuffer(held.readableBytes() + more.readableBytes())
@@ -36,5 +36,21 @@ final class HeapRecords {
       held.release();
       more.release();
     }
+  }
+
+  private static boolean endsWithRecord(ByteBuf held, ByteBuf more) {
+    int bytes = held.readableBytes() + more.readableBytes();
+    int at = 0;
+    while (at + HEADER_BYTES <= bytes) {
+      // The header ends with the length of the rest.
+      at += HEADER_BYTES + (byteAt(held, more, at + 3) << Byte.SIZE | byteAt(held, more, at + 4));
+    }
+    return at == bytes;
+  }
+
+  private static int byteAt(ByteBuf held, ByteBuf more, int at) {
+    return at < held.readableBytes()
+        ? held.getUnsignedByte(held.readerIndex() + at)
+        : more.getUnsignedByte(more.readerIndex() + at - held.readableBytes());
   }
 }
