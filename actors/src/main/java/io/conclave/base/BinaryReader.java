@@ -25,7 +25,7 @@ public final class BinaryReader {
   private int at;
 
   public BinaryReader(Bytes bytes) {
-    this(bytes, bytes.backingArray(), bytes.start(), bytes.length());
+    this(bytes, bytes.unsafeWholeArray(), bytes.start(), bytes.length());
   }
 
   private BinaryReader(Bytes bytesOrNull, byte[] array, int start, int length) {

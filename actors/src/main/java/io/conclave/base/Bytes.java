@@ -128,9 +128,9 @@ public final class Bytes implements Value, Comparable<Bytes> {
     return array.length - count <= count / WASTE_DIVISOR;
   }
 
-  /** Whether both keep the same array alive. */
-  public boolean sharesArrayWith(Bytes other) {
-    return array == other.array;
+  /** Returns what this keeps alive in addition to {@code other}: nothing if both share an array. */
+  public int retainedBytesBeside(Bytes other) {
+    return array == other.array ? 0 : array.length;
   }
 
   /**
@@ -229,11 +229,16 @@ public final class Bytes implements Value, Comparable<Bytes> {
         : ByteBuffer.wrap(array, start(), length()).slice();
   }
 
-  byte[] backingArray() {
+  /**
+   * Returns the whole array, in which these bytes begin at {@link #start}. The caller must not
+   * modify it.
+   */
+  public byte[] unsafeWholeArray() {
     return array;
   }
 
-  int start() {
+  /** Returns the position of the first byte in {@link #unsafeWholeArray}. */
+  public int start() {
     return partOrNull == null ? 0 : partOrNull.start;
   }
 

@@ -2,7 +2,6 @@ package io.conclave.keyspace;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.base.BinaryReader;
@@ -63,7 +62,7 @@ final class LargeValueEncodingTest {
     var txn = (KeyOperation.Txn) ((Command.Operate) CommandCodec.decode(entry)).operation();
     var survivor = (KeyOperation.Put) txn.success().getFirst();
     assertEquals(1_500, survivor.key().retainedBytes());
-    assertTrue(survivor.value().sharesArrayWith(entry));
+    assertEquals(0, survivor.value().retainedBytesBeside(entry));
     assertEquals(2_000, ValueKeeper.IN_HEAP.keepIfLarge(survivor.value()).read().retainedBytes());
     assertEquals(2_000, ValueStore.IN_HEAP.keep(survivor.value(), 1).read().retainedBytes());
   }

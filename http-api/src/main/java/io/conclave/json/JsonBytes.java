@@ -54,7 +54,7 @@ public final class JsonBytes {
 
   /** Writes bytes as they are. */
   public JsonBytes raw(Bytes bytes) {
-    return raw(bytes.unsafeArray(), 0, bytes.length());
+    return raw(bytes.unsafeWholeArray(), bytes.start(), bytes.start() + bytes.length());
   }
 
   /** Writes text as it is. */
@@ -99,28 +99,30 @@ public final class JsonBytes {
 
   /** Writes the inside of a string, without the quotes. */
   public JsonBytes escaped(Bytes text) {
-    byte[] source = text.unsafeArray();
-    ensure(piecesOrNull == null ? source.length : 0);
-    int at = 0;
-    while (at < source.length) {
-      int end = literalEnd(source, at);
+    byte[] source = text.unsafeWholeArray();
+    int at = text.start();
+    int limit = at + text.length();
+    ensure(piecesOrNull == null ? text.length() : 0);
+    while (at < limit) {
+      int end = literalEnd(source, at, limit);
       raw(source, at, end);
-      at = end < source.length ? escapeOne(source, end) : end;
+      at = end < limit ? escapeOne(source, end, limit) : end;
     }
     return this;
   }
 
   /** Returns the number of bytes that {@link #escaped} would write for {@code text}. */
   public static long escapedLength(Bytes text) {
-    byte[] source = text.unsafeArray();
+    byte[] source = text.unsafeWholeArray();
+    int at = text.start();
+    int limit = at + text.length();
     long length = 0;
-    int at = 0;
-    while (at < source.length) {
-      int end = literalEnd(source, at);
+    while (at < limit) {
+      int end = literalEnd(source, at, limit);
       length += end - at;
       at = end;
-      if (end < source.length) {
-        int size = source[end] >= 0 ? 1 : sequenceLength(source, end);
+      if (end < limit) {
+        int size = source[end] >= 0 ? 1 : sequenceLength(source, end, limit);
         length += escapedLength(source, end, size);
         at += Math.max(1, size);
       }
@@ -166,12 +168,12 @@ public final class JsonBytes {
     return this;
   }
 
-  private static int literalEnd(byte[] source, int from) {
+  private static int literalEnd(byte[] source, int from, int limit) {
     int end = from;
-    while (end + Long.BYTES <= source.length && isLiteral((long) EIGHT_BYTES.get(source, end))) {
+    while (end + Long.BYTES <= limit && isLiteral((long) EIGHT_BYTES.get(source, end))) {
       end += Long.BYTES;
     }
-    while (end < source.length && source[end] >= 0 && LITERAL[source[end]]) {
+    while (end < limit && source[end] >= 0 && LITERAL[source[end]]) {
       end++;
     }
     return end;
@@ -195,13 +197,13 @@ public final class JsonBytes {
    * Writes the character at {@code at}, which is not literal ASCII, and returns the index of the
    * next one.
    */
-  private int escapeOne(byte[] source, int at) {
+  private int escapeOne(byte[] source, int at, int limit) {
     byte first = source[at];
     if (first >= 0) {
       escapeAscii(first);
       return at + 1;
     }
-    int size = sequenceLength(source, at);
+    int size = sequenceLength(source, at, limit);
     if (size == 0) {
       raw(REPLACEMENT);
       return at + 1;
@@ -262,13 +264,13 @@ public final class JsonBytes {
    * is none. Called only for non-ASCII bytes. RFC 3629: no overlong forms, no surrogates, at most
    * U+10FFFF.
    */
-  private static int sequenceLength(byte[] text, int at) {
+  private static int sequenceLength(byte[] text, int at, int limit) {
     int first = text[at] & 0xff;
     if (first < 0xc2 || first > 0xf4) {
       return 0;
     }
     int size = first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;
-    if (at + size > text.length || !isSecond(first, text[at + 1] & 0xff)) {
+    if (at + size > limit || !isSecond(first, text[at + 1] & 0xff)) {
       return 0;
     }
     for (int i = at + 2; i < at + size; i++) {

@@ -6,17 +6,25 @@ import io.conclave.base.Value;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
 
-/** The ways in which a response gets the bytes of a {@link Value}. */
+/**
+ * The ways in which a response gets the bytes of a {@link Value}. They are {@linkplain
+ * Bytes#trimmed trimmed}, because a response may wait for its client, and its budget counts only
+ * their length.
+ */
 @FunctionalInterface
 public interface ValueReads {
   /** Takes only bytes that are in the heap. It never blocks. */
-  ValueReads CACHED = Value::cachedOrNull;
+  ValueReads CACHED =
+      value -> {
+        Bytes cached = value.cachedOrNull();
+        return cached == null ? null : cached.trimmed();
+      };
 
   /** Reads past the cache, for scans. */
-  ValueReads UNCACHED = Value::read;
+  ValueReads UNCACHED = value -> value.read().trimmed();
 
   /** Reads through the cache, for values that other clients are likely to need soon. */
-  ValueReads SHARED = Value::readAndCache;
+  ValueReads SHARED = value -> value.readAndCache().trimmed();
 
   /** Returns the bytes of a value. Only {@link #CACHED} returns null. */
   Bytes bytesOrNull(Value value);

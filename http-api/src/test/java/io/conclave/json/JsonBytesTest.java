@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.conclave.base.Bytes;
+import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -41,7 +42,12 @@ final class JsonBytesTest {
             new String(text, 0, at, US_ASCII)
                 + escaped(one)
                 + new String(text, at + 1, length - at - 1, US_ASCII);
-        Bytes bytes = Bytes.copyOf(text);
+        // A view must not be completed by the continuation byte that follows it in its array.
+        Bytes bytes =
+            Bytes.join(
+                    List.of(
+                        Bytes.utf8("<"), Bytes.copyOf(text), Bytes.adopt(new byte[] {(byte) 0xa9})))
+                .view(1, 1 + length);
         assertEquals(expected, new JsonBytes(1).escaped(bytes).toByteString().utf8String());
         assertEquals(expected.length(), JsonBytes.escapedLength(bytes));
       }

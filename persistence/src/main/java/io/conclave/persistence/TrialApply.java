@@ -76,6 +76,8 @@ final class TrialApply {
   }
 
   private static long commandBytes(LogEntry entry) {
-    return entry.payload() instanceof LogEntry.Payload.Command(Bytes bytes) ? bytes.length() : 0;
+    return entry.payload() instanceof LogEntry.Payload.Command(Bytes bytes)
+        ? bytes.retainedBytes()
+        : 0;
   }
 }

@@ -314,7 +314,7 @@ public final class KeySpace implements ClientView {
       numbers.putLong(revisions.modified()).putLong(revisions.version());
       hash.update(numbers.flip());
       hash.update(walk.key().unsafeArray());
-      hash.update(walk.file().value().unsafeArray());
+      hash.update(walk.file().value().unsafeBuffer());
     }
     return (int) hash.getValue();
   }

@@ -70,7 +70,11 @@ final class RaftLog {
 
   /** Returns the estimated heap size of an entry, in bytes. */
   static long heapBytesOf(LogEntry entry) {
-    return HeapArray.bytesOf(sizeOf(entry) - ENTRY_OVERHEAD_BYTES) + ENTRY_HEAP_BYTES;
+    long payloadBytes =
+        entry.payload() instanceof Payload.Command(Bytes bytes)
+            ? bytes.retainedBytes()
+            : sizeOf(entry) - ENTRY_OVERHEAD_BYTES;
+    return HeapArray.bytesOf(payloadBytes) + ENTRY_HEAP_BYTES;
   }
 
   private static long heapBytesOf(List<LogEntry> entries) {

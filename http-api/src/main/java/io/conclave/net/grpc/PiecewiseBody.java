@@ -133,6 +133,12 @@ public final class PiecewiseBody implements StreamedBody, ValueLoader {
     return new Iterator<>() {
       private final Queue<T> ready = new ArrayDeque<>();
 
+      /**
+       * The search for neighbours ends once most values of a batch have none, because it then costs
+       * more than it saves.
+       */
+      private boolean findsNeighbours = true;
+
       @Override
       public boolean hasNext() {
         return !ready.isEmpty() || elements.hasNext();
@@ -166,6 +172,9 @@ public final class PiecewiseBody implements StreamedBody, ValueLoader {
 
       /** The first pass only collects the values, so that neighbours can be read together. */
       private List<T> read(List<T> batch) {
+        if (!findsNeighbours) {
+          return with(batch, ValueReads.UNCACHED);
+        }
         List<Value> values = new ArrayList<>(batch.size());
         with(
             batch,
@@ -177,8 +186,13 @@ public final class PiecewiseBody implements StreamedBody, ValueLoader {
             values.getFirst() instanceof DiskValue first
                 ? first.readNeighbours(values)
                 : new IdentityHashMap<>();
+        findsNeighbours = 2 * neighbours.size() >= values.size();
         return with(
-            batch, value -> neighbours.containsKey(value) ? neighbours.get(value) : value.read());
+            batch,
+            value ->
+                neighbours.containsKey(value)
+                    ? neighbours.get(value)
+                    : ValueReads.UNCACHED.bytesOrNull(value));
       }
 
       private List<T> with(List<T> batch, ValueReads reads) {

@@ -45,7 +45,10 @@ public final class Protobuf {
 
   /** Encodes a message into an array that has room for it from {@code offset} on. */
   static void encode(Message message, byte[] into, int offset) {
-    new Writer(into, offset).write(message);
+    Writer writer = new Writer(into, offset);
+    writer.write(message);
+    Require.require(
+        writer.at - offset == size(message), "a message has changed since its size was computed");
   }
 
   /**

@@ -37,7 +37,7 @@ final class MessageReadingTest {
         new RequestOp()
             .requestPut(new PutRequest().key(hex("61")).value(Bytes.adopt(new byte[2_000])));
     Bytes txn = Protobuf.encode(new TxnRequest().success(List.of(put, put)));
-    assertTrue(firstValue(txn).sharesArrayWith(txn));
+    assertEquals(0, firstValue(txn).retainedBytesBeside(txn));
     Bytes unknownField = hex("7a 8020").concat(Bytes.adopt(new byte[4_096]));
     assertEquals(2_000, firstValue(txn.concat(unknownField)).retainedBytes());
   }

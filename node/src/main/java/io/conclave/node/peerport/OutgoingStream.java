@@ -248,7 +248,7 @@ final class OutgoingStream {
         ByteBuf frame = channel.alloc().directBuffer(Integer.BYTES + 1 + bytes);
         frame.writeInt(1 + bytes).writeByte(lane.ordinal());
         for (Bytes part : parts) {
-          frame.writeBytes(part.unsafeBuffer());
+          frame.writeBytes(part.unsafeWholeArray(), part.start(), part.length());
         }
         frames.add(frame);
         if (loop.inEventLoop()) {

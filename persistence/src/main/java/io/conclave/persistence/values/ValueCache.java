@@ -41,8 +41,7 @@ final class ValueCache {
    * them is evicted.
    */
   private static int bytesBeside(Bytes content, Cached neighbourOrNull) {
-    return neighbourOrNull != null && content.sharesArrayWith(neighbourOrNull.content)
-        ? 0
-        : content.retainedBytes();
+    return content.retainedBytesBeside(
+        neighbourOrNull == null ? Bytes.EMPTY : neighbourOrNull.content);
   }
 }

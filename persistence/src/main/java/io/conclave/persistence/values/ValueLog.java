@@ -8,13 +8,13 @@ import io.conclave.keyspace.ValueStore;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Deque;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Queue;
 import java.util.Set;
-import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
@@ -33,10 +33,10 @@ public final class ValueLog implements ValueStore {
   private final ValueFileSet files;
   private final ValueCache cache;
   private final Liveness liveness;
-  private final Queue<Appender.Item> queued = new ConcurrentLinkedQueue<>();
+  private final Deque<Appender.Item> queued = new ConcurrentLinkedDeque<>();
   private final Damage damage = new Damage();
 
-  /** The bytes that were queued since {@link #writeQueued} last began. */
+  /** The heap of the values that were queued since {@link #writeQueued} last began. */
   private final AtomicLong queuedBytes = new AtomicLong();
 
   /** Guards both appenders, and is held during their I/O. */
@@ -90,7 +90,9 @@ public final class ValueLog implements ValueStore {
   }
 
   void queue(Appender.Item item) {
-    queuedBytes.addAndGet(item.bytes().length());
+    Appender.Item last = queued.peekLast();
+    queuedBytes.addAndGet(
+        item.bytes().retainedBytesBeside(last == null ? Bytes.EMPTY : last.bytes()));
     queued.add(item);
     onQueued.run();
   }

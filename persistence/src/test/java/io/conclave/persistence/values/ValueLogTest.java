@@ -102,6 +102,14 @@ final class ValueLogTest {
   }
 
   @Test
+  void aSmallValueOfALargeEntryIsWrittenAtOnceAndThenKeepsNothingAlive() throws IOException {
+    Value survivor = log.keep(Bytes.adopt(new byte[1 << 20]).borrow(0, 2_000), 1);
+    assertTrue(log.hasFullBatch());
+    log.writeQueued();
+    assertEquals(2_000, survivor.read().retainedBytes());
+  }
+
+  @Test
   void neighboursAreReadTogetherInAnyOrderAndVerifiedOneByOne() throws IOException {
     List<Bytes> contents =
         IntStream.range(0, 6).mapToObj(n -> SMALL.concat(Bytes.utf8("#" + n))).toList();
