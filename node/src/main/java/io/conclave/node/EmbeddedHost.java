@@ -54,6 +54,7 @@ class EmbeddedHost implements Host {
     var log = StartupLog.to(LOG);
     try {
       requireNetty();
+      requireUnsafe();
       config(); // refuses unreadable files of the application before anything is written
       return switch (CommandLine.read(flags, Map.of(), log)) {
         case CommandLine.Request.Start(FlagValues values) -> {
@@ -79,6 +80,23 @@ class EmbeddedHost implements Host {
       Class.forName(NETTY_CLASS, false, EmbeddedHost.class.getClassLoader());
     } catch (ClassNotFoundException missing) {
       throw unusableLibrary("a member needs Netty 4.2 (import its netty-bom first)", missing);
+    }
+  }
+
+  /** Pekko and Agrona would fail later, with a stack trace that names no remedy. */
+  private static void requireUnsafe() throws StartRefused {
+    try {
+      Class.forName("org.apache.pekko.util.Unsafe", true, EmbeddedHost.class.getClassLoader());
+    } catch (ClassNotFoundException missing) {
+      throw unusableLibrary("a member needs Apache Pekko", missing);
+    } catch (ExceptionInInitializerError | NoClassDefFoundError denied) {
+      StartRefused refused =
+          StartRefused.because(
+              "a member's libraries need sun.misc.Unsafe: start the JVM with"
+                  + " --sun-misc-unsafe-memory-access=allow (%s)",
+              denied);
+      refused.initCause(denied);
+      throw refused;
     }
   }
 

@@ -35,6 +35,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledForJreRange;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
@@ -136,8 +137,17 @@ final class EmbeddedHostTest {
     assertFalse(Files.exists(home.resolve("data")));
   }
 
+  @Test
+  @EnabledForJreRange(minVersion = 23)
+  void theStartIsRefusedWhereUnsafeIsDenied() throws Exception {
+    assertEquals(
+        List.of("StartRefused ExceptionInInitializerError", "changed {}", "provider local"),
+        hostWithout("logback-", "--sun-misc-unsafe-memory-access=deny"));
+    assertFalse(Files.exists(home.resolve("data")));
+  }
+
   /** Runs {@link HostProgram} without the jars whose names begin with a match, until it exits. */
-  private List<String> hostWithout(String jars) throws Exception {
+  private List<String> hostWithout(String jars, String... options) throws Exception {
     String all =
         System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"));
     List<String> classPath = new ArrayList<>();
@@ -147,6 +157,7 @@ final class EmbeddedHostTest {
         .forEach(classPath::add);
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    command.addAll(List.of(options));
     command.addAll(List.of("-XX:TieredStopAtLevel=1", "-Xmx256m", "-classpath"));
     command.addAll(
         List.of(String.join(File.pathSeparator, classPath), HostProgram.class.getName()));
