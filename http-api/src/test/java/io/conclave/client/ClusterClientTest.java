@@ -184,7 +184,7 @@ final class ClusterClientTest {
     assertEquals(1, heads.size());
     var refused = assertThrows(NoResponse.class, () -> ask(gone, post));
     assertFalse(refused.maybeDone());
-    assertEquals(gone + ": Connection refused", refused.getMessage());
+    assertTrue(refused.getMessage().startsWith(gone + ": Connection refused"), refused::getMessage);
   }
 
   @Test

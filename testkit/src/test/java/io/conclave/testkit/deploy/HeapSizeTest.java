@@ -3,7 +3,9 @@ package io.conclave.testkit.deploy;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.sun.management.OperatingSystemMXBean;
 import io.conclave.testkit.deploy.ShellScript.Outcome;
+import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -178,25 +180,42 @@ final class HeapSizeTest {
   }
 
   @ParameterizedTest
+  @CsvSource({"0, 131072, 7168", "8589934592, 20480, 11264", "-1, 131072, 29696"})
+  void theLimitCombinesQuotaAndMemory(String quota, int memoryMib, long mib) throws Exception {
+    String options = run("heap_options \"$1\" " + memoryMib, quota, "");
+    assertTrue(options.endsWith("-XX:ErgoHeapSizeLimit=" + mib + "m"), options);
+  }
+
+  @ParameterizedTest
   @CsvSource({
-    "0, -XX:MaxRAM=512m, 282",
-    "0, -XX:MaxRAM=1g, 564",
-    "0, -XX:MaxRAM=128g, 7168",
-    "8589934592, -XX:MaxRAM=20g, 11264",
-    "-1, -XX:MaxRAM=128g, 29696",
-    "8589934592, -Xmx64m, 64"
+    "0, -XX:ErgoHeapSizeLimit=256m, 256",
+    "8589934592, -Xmx64m, 64",
+    "-1, -Xmx29696m, 29696"
   })
-  void theJvmCombinesQuotaAndMemory(String quota, String javaOpts, long mib) throws Exception {
-    String flags =
-        run(
-            "'%s/bin/java' '@%s' $(heap_options \"$1\") $JAVA_OPTS -XX:+PrintFlagsFinal -version"
-                .formatted(
-                    System.getProperty("java.home"),
-                    ShellScript.root().resolve("deploy/jvm.options")),
-            quota,
-            javaOpts);
+  void theUsersOptionsWinAndPointersStayShort(String quota, String javaOpts, long mib)
+      throws Exception {
+    String flags = jvmFlags(quota, javaOpts);
     assertEquals(mib, Long.parseLong(flag(flags, "MaxHeapSize")) >> 20, 16);
     assertEquals("true", flag(flags, "UseCompressedOops"));
+  }
+
+  @Test
+  void withoutAKnownLimitTheJvmTakesItsShareOfTheMemory() throws Exception {
+    var system = (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
+    long share = (system.getTotalMemorySize() >> 20) * 55 / 100;
+    assertEquals(
+        Math.min(share, 7168), Long.parseLong(flag(jvmFlags("0", ""), "MaxHeapSize")) >> 20, 16);
+    assertEquals(
+        Math.min(share, 29696), Long.parseLong(flag(jvmFlags("-1", ""), "MaxHeapSize")) >> 20, 16);
+  }
+
+  private String jvmFlags(String quota, String javaOpts) throws Exception {
+    return run(
+        "'%s/bin/java' '@%s' $(heap_options \"$1\") $JAVA_OPTS -XX:+PrintFlagsFinal -version"
+            .formatted(
+                System.getProperty("java.home"), ShellScript.root().resolve("deploy/jvm.options")),
+        quota,
+        javaOpts);
   }
 
   private static String flag(String flags, String name) {
