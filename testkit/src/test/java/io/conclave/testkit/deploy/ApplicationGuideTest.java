@@ -1,0 +1,212 @@
+package io.conclave.testkit.deploy;
+
+import static io.conclave.testkit.deploy.ApplicationExamples.bytes;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.conclave.junit.ConclaveExtension;
+import io.conclave.junit.Member;
+import io.conclave.testkit.deploy.ApplicationExamples.Held;
+import io.etcd.jetcd.Client;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs the examples of docs/applications.md, and kills the leader meanwhile. */
+@Tag("campaign")
+@Tag("ecosystem")
+@Timeout(180)
+@SuppressWarnings("try") // a fault exists only to be closed
+final class ApplicationGuideTest {
+  private static final int ATTEMPTS = 10;
+
+  @RegisterExtension
+  static final ConclaveExtension etcd =
+      ConclaveExtension.builder().withNodes(3).withResetBetweenTests().build();
+
+  private final ExecutorService threads = Executors.newCachedThreadPool();
+  private final Client client = Client.builder().endpoints(etcd.clientEndpoints()).build();
+
+  @AfterEach
+  void stop() {
+    threads.shutdownNow();
+    threads.close();
+    client.close();
+  }
+
+  @Test
+  void thePageShowsTheCodeThatRunsHere() throws IOException {
+    String source =
+        Files.readString(
+            Path.of("src/test/java/io/conclave/testkit/deploy/ApplicationExamples.java"));
+    assertEquals(5, blocks("java").size());
+    for (String block : blocks("java")) {
+      assertTrue(source.replaceAll("\\s", "").contains(block.replaceAll("\\s", "")), block);
+    }
+  }
+
+  @Test
+  void theCommandsWorkWithoutTheFormerLeader(@TempDir Path directory) throws Exception {
+    killLeader();
+    Map<String, String> variables =
+        Map.of(
+            "PATH",
+            ShellScript.root().resolve("deploy/bin") + ":" + System.getenv("PATH"),
+            "ETCDCTL_API",
+            "3",
+            "ETCDCTL_COMMAND_TIMEOUT",
+            "60s",
+            "ETCDCTL_ENDPOINTS",
+            String.join(",", etcd.clientEndpoints().stream().map(URI::toString).toList()));
+    var outcome =
+        ShellScript.run(List.of("-ec", String.join("", blocks("sh"))), directory, variables);
+    assertEquals(0, outcome.exitCode(), outcome.output());
+    String expected =
+        "(?s).*SUCCESS.*/db\nnew-host\n.*/port\n5433\n.*/web/a\n10.0.0.1:8080\nmy token is \\d+\n";
+    assertTrue(outcome.output().matches(expected), outcome.output());
+  }
+
+  @Test
+  void aProgramFollowsThroughAKillAndACompaction() throws Exception {
+    Member leader = etcd.leader();
+    try (Client atLeader = Client.builder().endpoints(leader.clientEndpoint()).build()) {
+      put("/config/a", "1");
+      BlockingQueue<Map<String, String>> seen = follow(atLeader, "/config/");
+      await(seen, Map.of("/config/a", "1"));
+      put("/config/a", "2");
+      await(seen, Map.of("/config/a", "2"));
+      try (var unused = leader.cutClients()) {
+        killLeader();
+        retrying(() -> client.getKVClient().delete(bytes("/config/a")).get());
+        put("/config/b", "3");
+        leader.restart();
+        etcd.compact();
+      }
+      await(seen, Map.of("/config/b", "3"));
+      put("/config/b", "4");
+      await(seen, Map.of("/config/b", "4"));
+    }
+  }
+
+  @Test
+  void anInstanceRegistersAgainAndDisappearsWhenItDies() throws Exception {
+    BlockingQueue<Map<String, String>> seen = follow(client, "/web/");
+    Future<?> instance =
+        threads.submit(
+            () -> {
+              ApplicationExamples.register(client, "/web/a", "here");
+              return null;
+            });
+    await(seen, Map.of("/web/a", "here"));
+    killLeader();
+    etcd.leases().forEach(etcd::expireLease);
+    put("/web/b", "there");
+    await(seen, Map.of("/web/a", "here", "/web/b", "there"));
+    instance.cancel(true);
+    await(seen, Map.of("/web/b", "there"));
+  }
+
+  @Test
+  void aFormerHolderOfALockIsFenced() throws Exception {
+    handOver((lease, address) -> ApplicationExamples.lock(client, "/job", lease));
+  }
+
+  @Test
+  void aFormerLeaderOfAnElectionIsFenced() throws Exception {
+    handOver((lease, address) -> ApplicationExamples.campaign(client, "/job", lease, address));
+    var leader = retrying(() -> client.getElectionClient().leader(bytes("/job")).get());
+    assertEquals("second", leader.getKv().getValue().toString(UTF_8));
+  }
+
+  private interface Acquisition {
+    Held acquire(long lease, String address) throws Exception;
+  }
+
+  private void handOver(Acquisition how) throws Exception {
+    long firstLease = grant();
+    Held first = retrying(() -> how.acquire(firstLease, "first"));
+    long secondLease = grant();
+    Future<Held> waiting = threads.submit(() -> retrying(() -> how.acquire(secondLease, "second")));
+    killLeader();
+    assertTrue(retrying(() -> ApplicationExamples.putIfHeld(client, first, "/result", "1")));
+    assertFalse(waiting.isDone());
+
+    etcd.expireLease(firstLease);
+    Held second = waiting.get();
+    assertTrue(second.token() > first.token());
+    assertTrue(retrying(() -> ApplicationExamples.putIfHeld(client, second, "/result", "2")));
+    assertFalse(retrying(() -> ApplicationExamples.putIfHeld(client, first, "/result", "3")));
+  }
+
+  private static void killLeader() {
+    etcd.leader().kill();
+    etcd.awaitLeader();
+  }
+
+  private BlockingQueue<Map<String, String>> follow(Client through, String prefix) {
+    BlockingQueue<Map<String, String>> seen = new LinkedBlockingQueue<>();
+    var unused =
+        threads.submit(
+            () -> {
+              ApplicationExamples.follow(through, prefix, seen::add);
+              return null;
+            });
+    return seen;
+  }
+
+  private static void await(BlockingQueue<Map<String, String>> seen, Map<String, String> keys)
+      throws InterruptedException {
+    while (!seen.take().equals(keys)) {
+      // An earlier state was reported.
+    }
+  }
+
+  private long grant() throws Exception {
+    return retrying(() -> client.getLeaseClient().grant(1_000).get()).getID();
+  }
+
+  private void put(String key, String value) throws Exception {
+    retrying(() -> client.getKVClient().put(bytes(key), bytes(value)).get());
+  }
+
+  /** A request fails if it meets the killed member or an election. */
+  private static <T> T retrying(Callable<T> request) throws Exception {
+    for (int attempt = 1; ; attempt++) {
+      try {
+        return request.call();
+      } catch (ExecutionException failed) {
+        if (attempt == ATTEMPTS) {
+          throw failed;
+        }
+      }
+    }
+  }
+
+  private static List<String> blocks(String language) throws IOException {
+    String page = Files.readString(ShellScript.root().resolve("docs/applications.md"));
+    return Pattern.compile("(?s)```" + language + "\n(.*?)```")
+        .matcher(page)
+        .results()
+        .map(block -> block.group(1))
+        .toList();
+  }
+}
