@@ -78,6 +78,9 @@ final class SpringBootTest {
     ShellScript.Outcome outcome =
         ShellScript.run(
             List.of(
+                "-c",
+                "exec \"$@\"",
+                "sh",
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:TieredStopAtLevel=1",
                 "-cp",
