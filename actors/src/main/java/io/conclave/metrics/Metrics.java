@@ -373,7 +373,7 @@ public final class Metrics extends Declarations implements Extension {
   public final Value build =
       gauge("conclave_build_info", "Always 1; the label is the version of Conclave.", "version");
 
-  private Metrics() {
+  Metrics() {
     super(new PrometheusRegistry());
     RuntimeMetrics.register(registry);
     total(

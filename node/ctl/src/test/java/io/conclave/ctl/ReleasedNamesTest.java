@@ -13,6 +13,7 @@ import io.conclave.ctl.syntax.Command;
 import io.conclave.ctl.syntax.Option;
 import io.conclave.ctl.v3.Etcdutl;
 import io.conclave.ctl.v3.Root;
+import io.conclave.loopback.FreePort;
 import io.conclave.member.DifferenceRecord;
 import io.conclave.net.grpc.EtcdApi;
 import io.conclave.node.MemberEnded;
@@ -22,10 +23,17 @@ import io.conclave.node.flags.FlagNames;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.node.log.CapturedLog;
 import io.conclave.persistence.disk.DataFile;
+import io.conclave.waiting.Deadline;
 import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -58,7 +66,8 @@ final class ReleasedNamesTest {
   private static final Pattern METRIC = Pattern.compile("# TYPE ((?:etcd|conclave|grpc)_\\w+)");
 
   @TempDir private Path directory;
-
+  private final String clients = "http://127.0.0.1:" + FreePort.take();
+  private final String peers = "http://127.0.0.1:" + FreePort.take();
   private final Config settings = ConfigFactory.defaultReferenceUnresolved().resolve();
 
   @Test
@@ -67,13 +76,18 @@ final class ReleasedNamesTest {
     Set<String> present = declaredNames();
     add(present, "metric", archiverMetrics());
     for (boolean servesV2 : List.of(true, false)) {
-      try (var member = new SoloMember(directory, servesV2)) {
-        add(present, "metric", matches(METRIC, member.metrics()));
+      RunningMember member = start(servesV2);
+      try {
+        setQuota();
+        add(present, "metric", matches(METRIC, answer(clients, "/metrics")));
         for (String line : listed) {
-          if (isServed(member, line, servesV2)) {
+          if (isServed(line, servesV2)) {
             present.add(line);
           }
         }
+      } finally {
+        member.close();
+        member.ended().toCompletableFuture().join();
       }
     }
     // ReleasedKitNamesTest checks the JUnit kit, which is built after this module.
@@ -175,6 +189,23 @@ final class ReleasedNamesTest {
     return pattern.matcher(text).results().map(match -> match.group(1));
   }
 
+  private RunningMember start(boolean servesV2) throws Exception {
+    RunningMember member =
+        RunningMember.start(
+            List.of(
+                "--enable-v2=" + servesV2,
+                "--data-dir=" + directory.resolve("data"),
+                "--listen-client-urls=" + clients,
+                "--advertise-client-urls=" + clients,
+                "--listen-peer-urls=" + peers,
+                "--initial-advertise-peer-urls=" + peers,
+                "--initial-cluster=default=" + peers));
+    while (!answer(clients, "/health").contains("true")) {
+      Thread.sleep(50);
+    }
+    return member;
+  }
+
   /**
    * Reads the source, because the archiver's server would set limits for all servers of this JVM.
    */
@@ -183,24 +214,47 @@ final class ReleasedNamesTest {
         .map(name -> "conclave_archive_" + name);
   }
 
-  private static boolean isServed(SoloMember member, String line, boolean servesV2)
-      throws Exception {
+  /** The metrics of quotas appear only with the first quota. */
+  private void setQuota() throws Exception {
+    var request =
+        HttpRequest.newBuilder(URI.create(clients + "/v3/quota/set"))
+            .POST(BodyPublishers.ofString("{\"prefix\":\"L3Ev\",\"limit_bytes\":1}"))
+            .build();
+    try (HttpClient client = HttpClient.newHttpClient()) {
+      // A new cluster refuses quotas until it has agreed on its version.
+      Deadline.after(Duration.ofMinutes(1))
+          .await(
+              "an accepted quota",
+              () -> client.send(request, BodyHandlers.discarding()).statusCode() == 200);
+    }
+  }
+
+  private boolean isServed(String line, boolean servesV2) throws Exception {
     String[] parts = line.split(" ", 2);
     return switch (parts[0]) {
-      case "route" -> servesV2 && hasPath(member.clients, parts[1]);
-      case "peer-route" -> servesV2 && hasPath(member.peers, parts[1]);
-      case "v2-off-route" -> !servesV2 && hasPath(member.clients, parts[1]);
+      case "route" -> servesV2 && hasPath(clients, parts[1]);
+      case "peer-route" -> servesV2 && hasPath(peers, parts[1]);
+      case "v2-off-route" -> !servesV2 && hasPath(clients, parts[1]);
       default -> false;
     };
   }
 
   private static boolean hasPath(String server, String path) throws Exception {
-    return !SoloMember.get(server, path).equals(SoloMember.get(server, UNKNOWN_PATH));
+    return !answer(server, path).equals(answer(server, UNKNOWN_PATH));
   }
 
   private static boolean isKnownVariable(String name) throws StartRefused {
     var log = new CapturedLog();
     CommandLine.read(List.of(), Map.of(name, ""), log.log());
     return log.lines().stream().noneMatch(line -> line.contains("unrecognized"));
+  }
+
+  private static String answer(String server, String path) throws Exception {
+    try (HttpClient client = HttpClient.newHttpClient()) {
+      var request = HttpRequest.newBuilder(URI.create(server + path)).build();
+      return client.send(request, BodyHandlers.ofString()).body();
+    } catch (IOException notYet) {
+      return "";
+    }
   }
 }
