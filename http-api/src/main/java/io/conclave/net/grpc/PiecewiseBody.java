@@ -183,7 +183,7 @@ public final class PiecewiseBody implements StreamedBody, ValueLoader {
               return Bytes.EMPTY;
             });
         IdentityHashMap<Value, Bytes> neighbours =
-            values.getFirst() instanceof DiskValue first
+            !values.isEmpty() && values.getFirst() instanceof DiskValue first
                 ? first.readNeighbours(values)
                 : new IdentityHashMap<>();
         findsNeighbours = 2 * neighbours.size() >= values.size();
