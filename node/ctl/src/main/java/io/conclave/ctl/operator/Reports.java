@@ -60,6 +60,8 @@ final class Reports {
     }
   }
 
+  private static final String HTTPS = "https://";
+
   private Reports() {}
 
   /** Asks all members in parallel, so that the timeouts of unresponsive members do not add up. */
@@ -83,7 +85,9 @@ final class Reports {
     }
     boolean anyResponded = Stream.of(replies).anyMatch(reply -> reply.contact().responded());
     List<Reply> all =
-        anyResponded ? List.of(replies) : throughEndpoint(List.of(replies), cluster, refusals::add);
+        anyResponded
+            ? withSecuredEndpoint(List.of(replies), cluster, refusals)
+            : throughEndpoint(List.of(replies), cluster, refusals::add);
     List<Json> bodies = all.stream().map(Reply::cluster).toList();
     List<Json> named = bodies.stream().filter(ReportedClients::areListed).toList();
     // The members describe the same prefixes, but one that lags may know fewer.
@@ -106,6 +110,27 @@ final class Reports {
       Optional<String> advice = cluster.onlyGrpcAt(cluster.preferredUrl());
       throw advice.isPresent() ? cluster.failure(advice.get()) : failure;
     }
+  }
+
+  /**
+   * Asks the given https endpoint too if the members have refused root's diagnosis at their plain
+   * URLs, to which no credentials are sent then.
+   */
+  private static List<Reply> withSecuredEndpoint(
+      List<Reply> replies, Cluster cluster, Queue<String> refusals) {
+    if (refusals.isEmpty()
+        || !cluster.preferredUrl().startsWith(HTTPS)
+        || replies.stream().anyMatch(reply -> reply.contact().url().startsWith(HTTPS))) {
+      return replies;
+    }
+    Json body = throughEndpoint(replies, cluster, refusals::add).getFirst().cluster();
+    return replies.stream()
+        .map(
+            one ->
+                body.at("self").text().equals(one.id())
+                    ? new Reply(one.id(), one.name(), one.contact(), body)
+                    : one)
+        .toList();
   }
 
   /**
