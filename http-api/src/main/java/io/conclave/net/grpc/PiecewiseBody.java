@@ -170,7 +170,10 @@ public final class PiecewiseBody implements StreamedBody, ValueLoader {
         batchOrNull.awaitReader(PiecewiseBody.this::evict);
       }
 
-      /** The first pass only collects the values, so that neighbours can be read together. */
+      /**
+       * The first pass only collects the values that are not cached, so that neighbours can be read
+       * together.
+       */
       private List<T> read(List<T> batch) {
         if (!findsNeighbours) {
           return with(batch, ValueReads.UNCACHED);
@@ -179,7 +182,9 @@ public final class PiecewiseBody implements StreamedBody, ValueLoader {
         with(
             batch,
             value -> {
-              values.add(value);
+              if (value.cachedOrNull() == null) {
+                values.add(value);
+              }
               return Bytes.EMPTY;
             });
         IdentityHashMap<Value, Bytes> neighbours =
