@@ -79,10 +79,11 @@ final class ApplicationExamples {
     keys.put(kv.getKey().toString(UTF_8), kv.getValue().toString(UTF_8));
   }
 
-  static void register(Client client, String key, String address) throws InterruptedException {
+  static void register(Client client, String prefix, String address) throws InterruptedException {
     while (true) {
       try {
         long lease = client.getLeaseClient().grant(10).get(10, SECONDS).getID();
+        String key = prefix + Long.toHexString(lease);
         var attached = PutOption.builder().withLeaseId(lease).build();
         client.getKVClient().put(bytes(key), bytes(address), attached).get(10, SECONDS);
         while (true) {

@@ -16,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
@@ -81,7 +82,13 @@ final class ApplicationGuideTest {
         ShellScript.run(List.of("-ec", String.join("", blocks("sh"))), directory, variables);
     assertEquals(0, outcome.exitCode(), outcome.output());
     String expected =
-        "(?s).*SUCCESS.*/db\nnew-host\n.*/port\n5433\n.*/web/a\n10.0.0.1:8080\nmy token is \\d+\n";
+        "(?s).*SUCCESS.*/db\n"
+            + "new-host\n"
+            + ".*/port\n"
+            + "5433\n"
+            + ".*/web/\\w+\n"
+            + "10.0.0.1:8080\n"
+            + "my token is \\d+\n";
     assertTrue(outcome.output().matches(expected), outcome.output());
   }
 
@@ -113,14 +120,14 @@ final class ApplicationGuideTest {
     Future<?> instance =
         threads.submit(
             () -> {
-              ApplicationExamples.register(client, "/web/a", "here");
+              ApplicationExamples.register(client, "/web/", "here");
               return null;
             });
-    await(seen, Map.of("/web/a", "here"));
+    awaitValues(seen, Set.of("here"));
     killLeader();
     etcd.leases().forEach(etcd::expireLease);
     put("/web/b", "there");
-    await(seen, Map.of("/web/a", "here", "/web/b", "there"));
+    awaitValues(seen, Set.of("here", "there"));
     instance.cancel(true);
     await(seen, Map.of("/web/b", "there"));
   }
@@ -176,6 +183,13 @@ final class ApplicationGuideTest {
   private static void await(BlockingQueue<Map<String, String>> seen, Map<String, String> keys)
       throws InterruptedException {
     while (!seen.take().equals(keys)) {
+      // An earlier state was reported.
+    }
+  }
+
+  private static void awaitValues(BlockingQueue<Map<String, String>> seen, Set<String> values)
+      throws InterruptedException {
+    while (!Set.copyOf(seen.take().values()).equals(values)) {
       // An earlier state was reported.
     }
   }
