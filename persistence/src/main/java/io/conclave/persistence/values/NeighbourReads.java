@@ -1,5 +1,7 @@
 package io.conclave.persistence.values;
 
+import static java.util.Objects.requireNonNull;
+
 import io.conclave.base.Bytes;
 import io.conclave.base.UnreadableValue;
 import io.conclave.base.Value;
@@ -35,7 +37,7 @@ final class NeighbourReads {
     for (Value value : values) {
       if (value instanceof StoredValue stored && stored.cachedOrNull() == null) {
         synchronized (stored) {
-          places.add(new Place(stored, stored.fileOrNull(), stored.handle()));
+          places.add(new Place(stored, requireNonNull(stored.fileOrNull()), stored.handle()));
         }
       }
     }
