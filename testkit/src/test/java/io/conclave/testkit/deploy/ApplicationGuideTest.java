@@ -82,13 +82,15 @@ final class ApplicationGuideTest {
         ShellScript.run(List.of("-ec", String.join("", blocks("sh"))), directory, variables);
     assertEquals(0, outcome.exitCode(), outcome.output());
     String expected =
-        "(?s).*SUCCESS.*/db\n"
-            + "new-host\n"
-            + ".*/port\n"
-            + "5433\n"
-            + ".*/web/\\w+\n"
-            + "10.0.0.1:8080\n"
-            + "my token is \\d+\n";
+        """
+        (?s).*SUCCESS.*/db
+        new-host
+        .*/port
+        5433
+        .*/web/\\w+
+        10.0.0.1:8080
+        my token is \\d+
+        """;
     assertTrue(outcome.output().matches(expected), outcome.output());
   }
 
