@@ -301,7 +301,11 @@ class V3CommandLineTest {
   void doctorUsesASocketAndPrintsJson() throws Exception {
     Outcome doctor = run("doctor -w json", "ETCDCTL_ENDPOINTS=unix://" + home.resolve("socket"));
     assertTrue(
-        new ObjectMapper().readTree(doctor.out()).path("headline").asText().contains("1 of 1"),
+        new ObjectMapper()
+            .readTree(doctor.out())
+            .path("headline")
+            .asText()
+            .contains("a single member"),
         doctor::out);
     assertTrue(run("--help", "ETCDCTL_API=3").out().contains("\n  doctor "));
   }
@@ -326,8 +330,9 @@ class V3CommandLineTest {
       String longKey = "a: 1\n? " + "k".repeat(40_000) + "\n: 1\n";
       assertTrue(
           Etcdctl.ours(variables(at), longKey, words("load - --yes"))
-              .out()
-              .contains("its name is longer"));
+              .err()
+              .contains("the limit is 32768"));
+      assertEquals(printed(""), run("get a --prefix", at));
       assertTrue(run("snapshot save -", at).out().length() > 10_000);
       assertTrue(run("archive run s3://bucket/a", at).err().contains("--copy-to s3://bucket/a"));
     }
@@ -355,6 +360,10 @@ class V3CommandLineTest {
 
       String renewed = run("lease grant 900", at).out().split(" ")[1];
       run("lease keep-alive --once " + renewed, at);
+      Deadline.after(Duration.ofMinutes(1))
+          .await(
+              "the renewal in the log",
+              () -> run("lease prune --dry-run", at).out().contains("left 1 "));
       assertTrue(
           run("lease prune --yes", at).out().contains("found 0 leases without keys\nleft 1 "));
       assertTrue(run("lease prune --yes --older-than 10m", at).out().contains("found 0 "));

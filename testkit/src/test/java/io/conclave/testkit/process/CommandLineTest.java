@@ -272,7 +272,7 @@ final class CommandLineTest {
         () -> {
           Printed top = ask(member, "top", "--count", "1");
           return top.status() == 0
-              && top.output().contains(" of 2048M (0 %). Keys in memory: ")
+              && top.output().contains(" of 2.0 GiB (0 %). Keys in memory: ")
               && top.output().split("\n127.0.0.1 ").length == 4
               && top.output().split(" leader ").length == 2
               && top.output().split(" follower ").length == 3;
