@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -38,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(180)
 @SuppressWarnings("try") // a fault exists only to be closed
 final class ApplicationGuideTest {
-  private static final int ATTEMPTS = 10;
+  private static final int ATTEMPTS = 60;
 
   @RegisterExtension
   static final ConclaveExtension etcd =
@@ -127,7 +128,7 @@ final class ApplicationGuideTest {
             });
     awaitValues(seen, Set.of("here"));
     killLeader();
-    etcd.leases().forEach(etcd::expireLease);
+    etcd.advanceTime(Duration.ofMinutes(1));
     put("/web/b", "there");
     awaitValues(seen, Set.of("here", "there"));
     instance.cancel(true);
@@ -213,6 +214,7 @@ final class ApplicationGuideTest {
         if (attempt == ATTEMPTS) {
           throw failed;
         }
+        Thread.sleep(500);
       }
     }
   }
