@@ -123,7 +123,10 @@ class DiskFullTest {
 
     disk.unmount();
     disk = null;
-    disk = SmallDisk.mountImage(image, home.resolve("data"), DISK_MEBIBYTES);
+    // A mount namespace that another test created meanwhile keeps the aborted file system alive,
+    // and mounting the same image again would return that one.
+    Path mended = Files.copy(image, home.resolve("mended"));
+    disk = SmallDisk.mountImage(mended, home.resolve("data"), DISK_MEBIBYTES);
     member.start(List.of());
     member.awaitReady();
     List<String> problems = new ArrayList<>();
