@@ -143,6 +143,10 @@ public enum EtcdError {
       Code.OUT_OF_RANGE,
       "etcdserver: the request was carried out, but its response exceeds the 2 GiB of a gRPC"
           + " message; read the keys in pages"),
+  RESPONSE_COMPACTED(
+      Code.INTERNAL,
+      "etcdserver: the transaction was carried out, but a value that it read was compacted before"
+          + " the response was sent; read the keys again"),
   DEADLINE_EXCEEDED(Code.DEADLINE_EXCEEDED, "context deadline exceeded"),
   CANCELED(Code.CANCELED, "the call was canceled"),
   DISCONNECTED(Code.UNAVAILABLE, "the client has disconnected"),

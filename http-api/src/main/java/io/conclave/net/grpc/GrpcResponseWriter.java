@@ -189,7 +189,7 @@ final class GrpcResponseWriter {
   boolean send(Message message, Optional<Reservation> reserved, boolean isLast) {
     if (server.longResponses().needsPieces(message, reserved)) {
       Optional<PiecewiseBody> body =
-          server.longResponses().open(reserved, (to, bytes) -> encode(message, bytes, to));
+          server.longResponses().open(message, reserved, (to, bytes) -> encode(message, bytes, to));
       body.ifPresent(pieces -> sendInPieces(pieces, isLast));
       return body.isPresent();
     }

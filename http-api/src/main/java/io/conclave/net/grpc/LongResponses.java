@@ -1,5 +1,6 @@
 package io.conclave.net.grpc;
 
+import io.conclave.base.UnreadableValue;
 import io.conclave.json.JsonBytes;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.net.http.ResponseBudget;
@@ -11,6 +12,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
@@ -91,6 +93,26 @@ public final class LongResponses {
   }
 
   /**
+   * Like {@link #statusOf(Throwable)}, for a response that is known. etcd's error for a compacted
+   * revision would tell the client of a write that nothing has changed.
+   */
+  public Status statusOf(Throwable failure, Message response) {
+    return ValueReads.isReleased(failure) && reportsWrite(response)
+        ? EtcdError.RESPONSE_COMPACTED.status()
+        : statusOf(failure);
+  }
+
+  private static boolean reportsWrite(Message response) {
+    return response instanceof TxnResponse txn
+        && txn.responses().stream()
+            .anyMatch(part -> part.responseRange().isEmpty() && isWrite(part));
+  }
+
+  private static boolean isWrite(ResponseOp part) {
+    return part.responseTxn().map(LongResponses::reportsWrite).orElse(true);
+  }
+
+  /**
    * Decides whether a message is sent in pieces. If it can be encoded at once, this enlarges its
    * reservation as needed.
    *
@@ -113,6 +135,20 @@ public final class LongResponses {
     return reserved
         .or(() -> budget.reserve(SEND_BYTES_MIN))
         .map(memory -> new PiecewiseBody(this, memory, growForPieces(memory), content));
+  }
+
+  /** Like {@link #open(Optional, PiecewiseBody.Content)}, for content that encodes a message. */
+  Optional<PiecewiseBody> open(
+      Message message, Optional<Reservation> reserved, PiecewiseBody.Content content) {
+    return open(
+        reserved,
+        (body, pieceBytes) -> {
+          try {
+            content.write(body, pieceBytes);
+          } catch (UnreadableValue | CompletionException failure) {
+            throw new LongReply.Refused(statusOf(failure, message));
+          }
+        });
   }
 
   /**
@@ -141,6 +177,7 @@ public final class LongResponses {
       String after,
       LongConsumer sentBytes) {
     return open(
+        message,
         reserved,
         (body, pieceBytes) -> {
           body.announce(MessageJsonWriter.length(message) + before.length() + after.length());

@@ -45,6 +45,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Every API serves values that are on disk without blocking, and never serves a damaged one. */
 @Execution(ExecutionMode.SAME_THREAD)
@@ -212,6 +214,30 @@ final class ValuesOnDiskTest {
             .exchange(KvService.RANGE, new RangeRequest().key("/r"))
             .text()
             .endsWith("has been compacted"));
+  }
+
+  /** Three values make the response too long to be loaded at once. */
+  @ParameterizedTest
+  @ValueSource(ints = {1, 3})
+  void aTransactionThatHasWrittenIsNotReportedAsCompacted(int keys) throws Exception {
+    for (int i = 0; i < keys; i++) {
+      put("/t/" + i, "t".repeat(1 << 20));
+    }
+    VALUES.released = true;
+    var read = new RequestOp().requestRange(prefix("/t"));
+    var write = new RequestOp().requestPut(new PutRequest().key("/written").value("" + keys));
+    var nested = new RequestOp().requestTxn(new TxnRequest().success(List.of(write)));
+
+    String reading = client.exchange(KvService.TXN, new TxnRequest().success(List.of(read))).text();
+    assertTrue(reading.endsWith("has been compacted"), reading);
+    for (RequestOp writing : List.of(write, nested)) {
+      String text =
+          client.exchange(KvService.TXN, new TxnRequest().success(List.of(read, writing))).text();
+      assertTrue(text.contains("the transaction was carried out"), text);
+    }
+    assertEquals(
+        List.of("" + keys),
+        values(client.call(KvService.RANGE, new RangeRequest().key("/written")).kvs()));
   }
 
   @Test

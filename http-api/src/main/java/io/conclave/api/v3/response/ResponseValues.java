@@ -16,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
-import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 
 /**
  * Loads the values of v3 responses that may be on disk, and turns an unreadable value into a
@@ -84,26 +84,29 @@ public final class ResponseValues {
     if (cached != null) { // cached values are readable, so previous values need no check
       return Reply.now(fits ? new Reply.Done(cached, reservation) : done);
     }
-    return fits ? reply(() -> readResponse(message), Pool.VALUES, reservation) : unloaded(done);
+    return fits
+        ? reply(message, ResponseValues::readResponse, Pool.VALUES, reservation)
+        : unloaded(done);
   }
 
   private CompletionStage<Reply> unloaded(Reply.Done done) {
     return PreviousValues.areIn(done.message())
-        ? reply(
-            () -> PreviousValues.withoutUnreadable(done.message()), Pool.SCAN, done.reservation())
+        ? reply(done.message(), PreviousValues::withoutUnreadable, Pool.SCAN, done.reservation())
         : Reply.now(done);
   }
 
   private CompletionStage<Reply> reply(
-      Supplier<Message> read, Pool pool, Optional<Reservation> reservation) {
-    return CompletableFuture.supplyAsync(read, responses.threads().pool(pool))
+      Message response, UnaryOperator<Message> read, Pool pool, Optional<Reservation> reservation) {
+    return CompletableFuture.supplyAsync(() -> read.apply(response), responses.threads().pool(pool))
         .handle(
             (message, failure) -> {
               if (failure == null) {
                 return new Reply.Done(message, reservation);
               }
               reservation.ifPresent(Reservation::release);
-              return failed(failure);
+              return ValueReads.isReleased(failure)
+                  ? new Reply.Failed(responses.statusOf(failure, response))
+                  : failed(failure);
             });
   }
 
