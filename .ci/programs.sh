@@ -17,6 +17,9 @@ need \
   chromium chromium \
   npm npm \
   /usr/lib/python3/dist-packages/etcd python3-etcd \
+  /usr/lib/python3/dist-packages/etcd3 python3-etcd3 \
+  go golang-go \
+  /usr/share/gocode/src/go.etcd.io/etcd/clientv3 golang-etcd-server-dev \
   /usr/lib/postgresql postgresql \
   patroni patroni \
   "$PROMTOOL" prometheus

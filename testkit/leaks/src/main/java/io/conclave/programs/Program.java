@@ -89,6 +89,8 @@ public enum Program {
   PATRONI("patroni", "", "--version", "", "Patroni with PostgreSQL"),
   NODE("node", "", "--version", "", "Node.js"),
   PYTHON_WITH_ETCD("/usr/bin/python3", "", "-c __import__('etcd')", "", "Debian's python3-etcd"),
+  PYTHON_WITH_ETCD3("/usr/bin/python3", "", "-c __import__('etcd3')", "", "Debian's python3-etcd3"),
+  GO("go", "", "version", "", "Go"),
   CHROMIUM("chromium chromium-browser google-chrome", "", "--version", "", "Chromium"),
   HELM("helm", "HELM", "version --short", "^v4\\.", "Helm 4"),
   PROMTOOL("promtool", "PROMTOOL", "--version", "version 2\\.[45]\\d", "promtool 2.40 to 2.55"),

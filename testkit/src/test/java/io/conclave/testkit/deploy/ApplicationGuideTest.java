@@ -5,16 +5,22 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.conclave.junit.ConclaveExtension;
 import io.conclave.junit.Member;
+import io.conclave.programs.Program;
+import io.conclave.programs.TestProcess;
 import io.conclave.testkit.deploy.ApplicationExamples.Held;
 import io.etcd.jetcd.Client;
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.lang.ProcessBuilder.Redirect;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -145,6 +151,64 @@ final class ApplicationGuideTest {
     handOver((lease, address) -> ApplicationExamples.campaign(client, "/job", lease, address));
     var leader = retrying(() -> client.getElectionClient().leader(bytes("/job")).get());
     assertEquals("second", leader.getKv().getValue().toString(UTF_8));
+  }
+
+  /** Its client knows one member, so that is one that survives. */
+  @Test
+  void thePythonProgramFollowsThroughAKill() throws Exception {
+    URI follower = etcd.followers().getFirst().clientEndpoint();
+    assertFollowsThroughAKill(
+        List.of(
+            Program.PYTHON_WITH_ETCD3.command(),
+            "-c",
+            blocks("python").getFirst(),
+            follower.getHost(),
+            Integer.toString(follower.getPort())));
+  }
+
+  /** Debian 12 has the client of etcd 3.4, whose import the page names too. */
+  @Test
+  @Timeout(900) // The first run on a machine compiles gRPC.
+  void theGoProgramFollowsThroughAKill(@TempDir Path directory) throws Exception {
+    String client = "go.etcd.io/etcd/clientv3";
+    Path libraries = Path.of("/usr/share/gocode");
+    assumeTrue(
+        Files.exists(libraries.resolve("src").resolve(client)),
+        "The test needs Debian 12's golang-etcd-server-dev.");
+    Files.writeString(
+        directory.resolve("follow.go"),
+        blocks("go").getFirst().replace("go.etcd.io/etcd/client/v3", client));
+    var build =
+        ShellScript.run(
+            List.of("-c", "\"$0\" build follow.go", Program.GO.command()),
+            directory,
+            Map.of(
+                "GO111MODULE",
+                "off",
+                "GOPATH",
+                libraries.toString(),
+                "GOCACHE",
+                System.getProperty("user.home") + "/.cache/conclave-ci/go-build"));
+    assertEquals(0, build.exitCode(), build.output());
+
+    List<String> command = new ArrayList<>(List.of(directory.resolve("follow").toString()));
+    etcd.clientEndpoints().forEach(endpoint -> command.add(endpoint.toString()));
+    assertFollowsThroughAKill(command);
+  }
+
+  private void assertFollowsThroughAKill(List<String> command) throws Exception {
+    Process program = TestProcess.builder(command).redirectError(Redirect.INHERIT).start();
+    try {
+      BufferedReader output = program.inputReader(UTF_8);
+      assertEquals("/shop/config/db new-host", threads.submit(output::readLine).get());
+      put("/shop/config/port", "1");
+      assertEquals("/shop/config/port 1", threads.submit(output::readLine).get());
+      killLeader();
+      put("/shop/config/port", "2");
+      assertEquals("/shop/config/port 2", threads.submit(output::readLine).get());
+    } finally {
+      program.destroyForcibly().waitFor();
+    }
   }
 
   private interface Acquisition {
