@@ -1,5 +1,7 @@
 package io.conclave.testkit.bench;
 
+import io.conclave.testkit.bench.page.Comparison;
+import io.conclave.testkit.bench.page.FaultHeadline;
 import io.conclave.testkit.bench.page.Origin;
 import io.conclave.testkit.bench.page.Table;
 import io.conclave.testkit.faults.FaultTable;
@@ -28,7 +30,6 @@ import picocli.CommandLine.Parameters;
       ""
     })
 final class FaultBench implements Callable<Integer> {
-  private static final String HEADLINE_ROW = "slow-disk-follower";
 
   @Parameters(paramLabel = "ROW", description = "by default all; docs/performance.md lists them")
   private List<String> rows = new ArrayList<>();
@@ -73,22 +74,43 @@ final class FaultBench implements Callable<Integer> {
     return violations.isEmpty() ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
   }
 
+  /** Measures all rows once. */
   static Table section(Servers servers, Scale scale, Origin origin)
       throws IOException, InterruptedException {
-    var table =
-        new FaultTable(scale == Scale.SMOKE ? List.of(HEADLINE_ROW) : List.of(), 3, 2, false);
-    var results =
-        table.run(
-            List.of(
-                LaunchCommand.installed(servers.launcher(Side.CONCLAVE)),
-                LaunchCommand.installed(servers.launcher(Side.ETCD))),
-            servers.home());
-    int row = table.rows().indexOf(HEADLINE_ROW);
-    var headline =
-        Samples.once(
-            "follower's disk: put at that member",
-            results.getFirst().get(row).putAtFault(),
-            results.getLast().get(row).putAtFault());
-    return new Table(origin, RowResult.markdown(results), List.of(headline));
+    List<String> rows = scale == Scale.SMOKE ? headlineRows(scale) : List.of();
+    var results = new FaultTable(rows, 3, 2, false).run(launchers(servers), servers.home());
+    return new Table(origin, RowResult.markdown(results), List.of());
+  }
+
+  /** Measures the rows of the README in rounds, with one cluster of each server at a time. */
+  static Table rounds(Servers servers, Scale scale, Origin origin)
+      throws IOException, InterruptedException {
+    var table = new FaultTable(headlineRows(scale), 3, 1, false);
+    var samples = new Samples(servers.sides(), scale);
+    for (int round = 0; round < scale.count(Comparison.ROUNDS_MIN); round++) {
+      var results = table.run(launchers(servers), servers.home().resolve("round" + round));
+      for (int row = 0; row < table.rows().size(); row++) {
+        RowResult ours = results.getFirst().get(row);
+        RowResult etcd = results.getLast().get(row);
+        FaultHeadline fault = FaultHeadline.ALL.get(row);
+        samples.sideBySide(
+            fault.failedCalls(), (double) ours.failedCalls(), (double) etcd.failedCalls());
+        samples.sideBySide(fault.latency(), ours.putAtFault(), etcd.putAtFault());
+      }
+    }
+    return new Table(origin, "Each of three rounds has new members.", samples.rows());
+  }
+
+  private static List<String> headlineRows(Scale scale) {
+    return FaultHeadline.ALL.stream()
+        .map(FaultHeadline::row)
+        .limit(scale == Scale.SMOKE ? 1 : Long.MAX_VALUE)
+        .toList();
+  }
+
+  private static List<LaunchCommand> launchers(Servers servers) throws IOException {
+    return List.of(
+        LaunchCommand.installed(servers.launcher(Side.CONCLAVE)),
+        LaunchCommand.installed(servers.launcher(Side.ETCD)));
   }
 }

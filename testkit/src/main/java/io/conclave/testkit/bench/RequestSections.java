@@ -9,7 +9,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.stream.Stream;
 
 /** The sections of the performance page that send small requests. */
@@ -20,25 +19,29 @@ record RequestSections(Servers servers, Scale scale, Origin origin) {
   private static final int VALUE_BYTES = 64;
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
   private static final Row PUTS = new Row(Workload.PUT, 64, true);
+  private static final String EVERYDAY_FIGURES =
+      "start.*|(idle|minute (1|5|10)): (CPU|resident|median).*|minute 10: p99.*";
 
   Table everyday() throws IOException, InterruptedException {
-    Map<String, List<Double>> figures;
-    try (var ours = new EverydayCluster(servers.prepare(Side.CONCLAVE, 3));
-        var etcd = new EverydayCluster(servers.prepare(Side.ETCD, 3))) {
-      figures =
-          new EverydayRun(List.of(ours, etcd), true, System.err::println)
-              .run(10, scale.millis(60_000), 50);
+    var samples = new Samples(servers.sides(), scale);
+    for (int round = 0; round < scale.count(Comparison.ROUNDS_MIN); round++) {
+      try (var ours = new EverydayCluster(servers.prepare(Side.CONCLAVE, 3));
+          var etcd = new EverydayCluster(servers.prepare(Side.ETCD, 3))) {
+        new EverydayRun(List.of(ours, etcd), true, System.err::println)
+            .run(10, scale.millis(60_000), 50)
+            .forEach(
+                (figure, values) -> {
+                  if (figure.matches(EVERYDAY_FIGURES)) {
+                    samples.sideBySide(figure, values.getFirst(), values.getLast());
+                  }
+                });
+      }
     }
-    List<Comparison> rows = new ArrayList<>();
-    figures.forEach(
-        (figure, values) -> {
-          if (figure.matches(
-              "start.*|(idle|minute (1|5|10)): (CPU|resident|median).*|minute 10: p99.*")) {
-            rows.add(Samples.once(figure, values.getFirst(), values.getLast()));
-          }
-        });
     return new Table(
-        origin, "Every minute, a compaction drops the history before the last minute.", rows);
+        origin,
+        "Each of three rounds has new members. Every minute, a compaction drops the history before"
+            + " the last minute.",
+        samples.rows());
   }
 
   Table firstSeconds() throws IOException, InterruptedException {

@@ -76,11 +76,10 @@ final class Samples {
     }
   }
 
-  /**
-   * Returns the row of a cost that was measured once, and therefore without the previous release.
-   */
-  static Comparison once(String figure, double conclave, double etcd) {
-    return new Comparison(figure, false, List.of(conclave), List.of(), List.of(etcd), List.of());
+  /** Adds a cost from a round in which this build and etcd ran at the same time. */
+  void sideBySide(String figure, double conclave, double etcd) {
+    add(new Name(figure, Kind.COST), Side.CONCLAVE, conclave);
+    add(new Name(figure, Kind.COST), Side.ETCD, etcd);
   }
 
   List<Comparison> rows() {

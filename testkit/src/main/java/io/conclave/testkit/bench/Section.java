@@ -9,6 +9,7 @@ import java.util.Locale;
 enum Section {
   TRANSACTIONS,
   SLOW_MEMBER,
+  FAULT_ROUNDS,
   FIRST_SECONDS,
   KUBERNETES,
   LISTS,
@@ -54,6 +55,7 @@ enum Section {
     return switch (this) {
       case TRANSACTIONS -> writes.transactions();
       case SLOW_MEMBER -> FaultBench.section(servers, scale, origin);
+      case FAULT_ROUNDS -> FaultBench.rounds(servers, scale, origin);
       case FIRST_SECONDS -> requests.firstSeconds();
       case KUBERNETES -> objects.writes();
       case LISTS -> objects.lists();

@@ -22,12 +22,6 @@ record Headline(String section, int members, String figure, String label, String
           new Headline(
               "transactions", 3, "1 client, cold", "transactions, one client, cold", "a second"),
           new Headline(
-              "slow-member",
-              3,
-              "follower's disk: put at that member",
-              "p90 of a put at a member with a slow disk",
-              "ms"),
-          new Headline(
               "everyday",
               3,
               "minute 10: CPU, % of a core",
@@ -96,12 +90,18 @@ record Headline(String section, int members, String figure, String label, String
               "outage after the leader freezes",
               ""));
 
-  /** Returns the row, if both Conclave and etcd were measured. */
+  /** Returns the row, if both Conclave and etcd were measured in several rounds. */
   Optional<Comparison> find(Map<String, Table> tables) {
+    return find(tables, section, figure)
+        .filter(row -> Double.isFinite(row.ratio()) && row.ratio() > 0);
+  }
+
+  /** Returns any figure that has enough rounds for the README. */
+  static Optional<Comparison> find(Map<String, Table> tables, String section, String figure) {
     return Stream.ofNullable(tables.get(section))
         .flatMap(table -> table.rows().stream())
-        .filter(
-            row -> row.figure().equals(figure) && Double.isFinite(row.ratio()) && row.ratio() > 0)
+        .filter(row -> row.figure().equals(figure))
+        .filter(row -> Math.min(row.conclave().size(), row.etcd().size()) >= Comparison.ROUNDS_MIN)
         .findFirst();
   }
 }

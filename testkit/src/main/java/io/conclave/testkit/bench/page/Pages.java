@@ -63,6 +63,23 @@ public record Pages(Path root) {
     }
     write(CHART, Chart.svg(bars));
     replace(README, "headlines", Table.markdown(figures, column -> column == 0));
+    replace(README, "faults", faults(tables));
+  }
+
+  private static String faults(Map<String, Table> tables) {
+    List<List<String>> lines = new ArrayList<>();
+    lines.add(
+        List.of("Fault", "Failed calls: Conclave", "etcd", "p90 of a put, ms: Conclave", "etcd"));
+    for (FaultHeadline fault : FaultHeadline.ALL) {
+      List<String> cells = new ArrayList<>(List.of(fault.label()));
+      for (String figure : List.of(fault.failedCalls(), fault.latency())) {
+        Optional<Comparison> row = Headline.find(tables, FaultHeadline.SECTION, figure);
+        cells.add(Comparison.text(row.map(Comparison::conclave).orElse(List.of())));
+        cells.add(Comparison.text(row.map(Comparison::etcd).orElse(List.of())));
+      }
+      lines.add(cells);
+    }
+    return Table.markdown(lines, column -> column == 0);
   }
 
   Map<String, Table> read() throws IOException {

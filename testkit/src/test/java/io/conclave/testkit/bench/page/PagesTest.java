@@ -22,7 +22,7 @@ final class PagesTest {
           List.of(row(false, List.of(7.0, 8.0, 9.0), List.of(3.0, 4.0, 5.0))));
 
   private static Comparison row(boolean rate, List<Double> ours, List<Double> previous) {
-    return new Comparison("restart, s", rate, ours, previous, List.of(2.0), List.of());
+    return new Comparison("restart, s", rate, ours, previous, List.of(2.0, 2.0, 2.0), List.of());
   }
 
   @Test
@@ -48,6 +48,29 @@ final class PagesTest {
         page.contains("| restart, s | 8 **worse** | 2 | 4 | 4 |\n\n<sub>Commit `abcd1234`"), page);
     assertTrue(Files.readString(copy.resolve(Pages.README)).contains("keys | 1 | 8 s | 2 s |"));
     assertTrue(Files.readString(copy.resolve(Pages.CHART)).contains("\"end\">4.0×"));
+  }
+
+  @Test
+  void theReadmeShowsNoFigureOfASingleRound(@TempDir Path copy) throws IOException {
+    Pages pages = PROJECT.copyTo(copy);
+    FaultHeadline fault = FaultHeadline.ALL.getFirst();
+    var failed =
+        new Comparison(
+            fault.failedCalls(),
+            false,
+            List.of(0.0, 0.0, 9.0),
+            List.of(),
+            List.of(7.0, 8.0, 9.0),
+            List.of());
+    var once =
+        new Comparison(fault.latency(), false, List.of(1.0), List.of(), List.of(2.0), List.of());
+    pages.save(FaultHeadline.SECTION, new Table(RESTART.origin(), "", List.of(failed, once)));
+    pages.save(
+        "restart", new Table(RESTART.origin(), "", List.of(row(false, List.of(8.0), List.of()))));
+
+    String readme = Files.readString(copy.resolve(Pages.README));
+    assertTrue(readme.contains(fault.label() + " | 0 | 8 | – | – |"), readme);
+    assertFalse(readme.contains("restart with a million keys"), readme);
   }
 
   @Test
