@@ -242,7 +242,14 @@ class ArchiveRestoreTest {
 
   /** The script {@code record-archive} has made these files. */
   @ParameterizedTest
-  @CsvSource({"1.2.0,archive", "1.2.0,copy", "1.3.0,archive", "1.3.0,copy"})
+  @CsvSource({
+    "1.2.0,archive",
+    "1.2.0,copy",
+    "1.3.0,archive",
+    "1.3.0,copy",
+    "1.4.0,archive",
+    "1.4.0,copy"
+  })
   void aReleasedArchiveAndItsEncryptedCopyStayUsable(String version, String part)
       throws IOException {
     Path released = unpackRelease(version);
@@ -264,9 +271,9 @@ class ArchiveRestoreTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"archive", "copy"})
-  void anArchiveOfRelease130KeepsItsQuotas(String part) throws IOException {
-    Path released = unpackRelease("1.3.0");
+  @CsvSource({"1.3.0,archive", "1.3.0,copy", "1.4.0,archive", "1.4.0,copy"})
+  void aReleasedArchiveKeepsItsQuotas(String version, String part) throws IOException {
+    Path released = unpackRelease(version);
     String from = released.resolve(part).toString();
     String key = "--decrypt-with=" + released.resolve("secret.asc");
     run(0, List.of("archive", "restore", key, from, file.toString(), "--to=9"));
