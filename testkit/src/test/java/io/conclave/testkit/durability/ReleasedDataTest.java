@@ -35,6 +35,8 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -43,6 +45,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * {@code resources/released} holds a data directory or a backup, and the responses of the member
  * that wrote it; the script there creates more.
  */
+@Execution(ExecutionMode.CONCURRENT)
 @Order(1)
 @Tag("slow")
 final class ReleasedDataTest {
