@@ -65,6 +65,11 @@ final class ReleasedNamesTest {
   /** The metrics of the JVM and the process are left out, because they depend on the machine. */
   private static final Pattern METRIC = Pattern.compile("# TYPE ((?:etcd|conclave|grpc)_\\w+)");
 
+  /** MetricsPageTest keeps this page equal to the declared metrics. */
+  private static final Path METRICS_PAGE = Path.of("../../docs/metrics.md");
+
+  private static final Pattern METRIC_ROW = Pattern.compile("(?m)^\\| `(\\w+)` \\|");
+
   @TempDir private Path directory;
   private final String clients = "http://127.0.0.1:" + FreePort.take();
   private final String peers = "http://127.0.0.1:" + FreePort.take();
@@ -90,6 +95,15 @@ final class ReleasedNamesTest {
         member.ended().toCompletableFuture().join();
       }
     }
+    // A member without peers, TLS or faults has no value for some metrics, and so omits them.
+    add(
+        present,
+        "declared-metric",
+        matches(METRIC_ROW, Files.readString(METRICS_PAGE))
+            .filter(
+                name ->
+                    listed.contains("declared-metric " + name)
+                        || !present.contains("metric " + name)));
     // ReleasedKitNamesTest checks the JUnit kit, which is built after this module.
     assertEquals(
         List.of(),
