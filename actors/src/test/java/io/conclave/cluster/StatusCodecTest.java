@@ -6,12 +6,14 @@ import io.conclave.base.Bytes;
 import io.conclave.cluster.ClientUse.Column;
 import io.conclave.cluster.MemberStatus.Figure;
 import io.conclave.cluster.MemberStatus.Role;
+import io.conclave.member.recovery.Wait;
 import io.conclave.raft.codec.GoldenValues;
 import io.conclave.raft.core.MemberId;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** Pins the status that members of different releases send to each other. */
@@ -45,5 +47,30 @@ final class StatusCodecTest {
         GoldenValues.text(golden, bytes -> bytes), GoldenValues.text(samples, StatusCodec::encode));
     samples.forEach(
         (name, status) -> assertEquals(Optional.of(status), StatusCodec.decode(golden.get(name))));
+  }
+
+  /** A status has the bit of each state, and metrics and response headers have its label. */
+  @Test
+  void theWaitingStatesKeepTheirBitsAndLabels() {
+    List<String> labelsByBit =
+        List.of(
+            "refused_by_peer",
+            "refuses_peer",
+            "overruled_peer",
+            "keeps_disputed_data",
+            "move_lacks_majority",
+            "move_lacks_data",
+            "move_conflict",
+            "join_lacks_founders",
+            "join_lacks_leader",
+            "join_not_admitted",
+            "delays_replacement",
+            "rejoin_lacks_leader",
+            "holds_overruled_writes");
+    assertEquals(labelsByBit.size(), Wait.values().length, "Append the new state");
+    for (Wait wait : Wait.values()) {
+      assertEquals(
+          1L << labelsByBit.indexOf(wait.label()), Wait.toBits(Set.of(wait)), wait.label());
+    }
   }
 }

@@ -1,6 +1,7 @@
 package io.conclave.keyspace;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -19,6 +20,7 @@ import io.conclave.keyspace.command.Command.Condition;
 import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.HistoryLimits;
 import io.conclave.keyspace.command.KeyOperation;
+import io.conclave.keyspace.key.GrowthMargin;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.key.PrefixQuota;
@@ -38,6 +40,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Pins the formats of commands and of the tree, because data on disk must stay readable. */
@@ -336,6 +339,44 @@ final class CodecGoldenTest {
     assertEquals(
         List.of(0L, 1L), tree.quotas().list().stream().map(PrefixQuota::refusals).toList());
     requireGolden("command-codec-v11.txt", commands, tree);
+  }
+
+  @Test
+  void theMarginsAndRenewalsOfVersion12HaveTheBytesOfTheGoldenFile() {
+    Command raise = new Command.RaiseVersion(12);
+    KeySpaceBatch batch = KeySpace.initial(20).batch();
+    List.of(
+            new Command.RaiseVersion(10),
+            raise,
+            new Command.Grant(-1, 60),
+            new Command.Grant(7, 60),
+            new Command.KeepAlive(List.of(-1L)),
+            put("/full/key", VALUE, 0),
+            new Command.SetQuota(Bytes.utf8("/full/"), 1),
+            new Command.SetQuota(Bytes.utf8("/roomy/"), 300),
+            put("/full/key", Bytes.utf8("grows into the margin"), 0),
+            put("/full/refused", VALUE, 0))
+        .forEach(command -> batch.apply(command, new Stamp(5_000, 1_700_000_000_000L)));
+    KeySpace tree = batch.seal();
+    requireGolden("command-codec-v12.txt", Map.of("raise-version", raise), tree);
+
+    // The equality of trees covers neither quotas nor renewals.
+    TreeCodec.Reader reader = new TreeCodec.Reader();
+    reader.accept(GoldenValues.read("command-codec-v12.txt").get("tree"));
+    KeySpace read = reader.finish();
+    assertEquals(tree.quotas().list(), read.quotas().list());
+    assertTrue(read.quotas().list().getFirst().marginFrom() > 0);
+    assertTrue(read.lease(-1).orElseThrow().wasKeptAlive());
+    assertFalse(read.lease(7).orElseThrow().wasKeptAlive());
+  }
+
+  /** With other bounds, a replay of the log would refuse other writes than the cluster did. */
+  @ParameterizedTest
+  @CsvSource({"1, 128, 8192", "1, 129, 4096", "1, 2048, 4096", "1000000, 128, 50000"})
+  void theMarginOfVersion12KeepsItsBounds(long base, long growth, long margin) {
+    assertTrue(GrowthMargin.admits(base, growth, base + margin));
+    assertFalse(GrowthMargin.admits(base, growth, base + margin + 1));
+    assertFalse(GrowthMargin.admits(base, 2049, base + 2049));
   }
 
   private static Command put(String key, Bytes value, long lease) {

@@ -12,6 +12,7 @@ import io.conclave.base.Bytes;
 import io.conclave.base.UnreadableValue;
 import io.conclave.base.Value;
 import io.conclave.etcd.EtcdWriter.Version;
+import io.conclave.etcd.format.BoltFile;
 import io.conclave.etcd.v3.EtcdExport;
 import io.conclave.etcd.v3.ImportOptions;
 import io.conclave.fake.FakeDiskValue;
@@ -100,6 +101,11 @@ class EtcdWriterTest {
     try (var export = EtcdExport.of(tree, new LogPosition(17, 90), ClusterOrigin.NEW, scratch);
         var out = Files.newOutputStream(file)) {
       export.writeTo(out);
+    }
+    try (BoltFile database = BoltFile.open(file)) { // as release 1.4.0 writes it
+      assertEquals(
+          Optional.of(Bytes.copyOf(new byte[] {0, 0, 0, 0, 0, 0, 0, 17})),
+          database.get("conclave", "term"));
     }
     var options = EtcdImport.options(false, Optional.empty(), scratch, line -> {});
     assertEquals(17, EtcdImport.ofFile(file, options).continuing(0).term());

@@ -7,7 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.conclave.base.Bytes;
 import io.conclave.base.MalformedData;
 import io.conclave.keyspace.key.ValueName;
+import io.conclave.member.recovery.Ancestry;
 import io.conclave.member.recovery.ClientWrites;
+import io.conclave.member.recovery.Conflict;
 import io.conclave.member.recovery.Holdings;
 import io.conclave.member.recovery.NewestWrite;
 import io.conclave.metrics.Metrics;
@@ -29,6 +31,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.Test;
@@ -117,6 +120,11 @@ final class PeerEnvelopeCodecTest {
           new PeerMessage.Refused(
               DATA_DIR, BOOT, IdentityRefusal.REMOVED, "gone", Optional.of(restored)));
     }
+    var mark = new Ancestry.Mark(4, -5, 300, 6);
+    var open = Conflict.open(ONE, -3, "10.0.0.1:2380", mark);
+    messages.put("note-holds", new PeerMessage.Note(new HandshakeNote.Holds(open)));
+    var settled = new Conflict(ONE, -3, "10.0.0.1:2380", mark, true);
+    messages.put("note-knows", new PeerMessage.Note(new HandshakeNote.Knows(settled)));
     Map<String, PeerEnvelope> samples = new LinkedHashMap<>();
     Origin origin = new Origin(0x00ff00ff00ff00ffL, ONE, DATA_DIR, BOOT, 1L << 40);
     messages.forEach(
@@ -145,6 +153,31 @@ final class PeerEnvelopeCodecTest {
     Set<Class<?>> sampled = new HashSet<>();
     samples().values().forEach(envelope -> sampled.add(envelope.message().getClass()));
     assertEquals(Set.of(PeerMessage.class.getPermittedSubclasses()), sampled);
+  }
+
+  @Test
+  void everyKindOfNoteHasASample() {
+    assertEquals(
+        Set.of(HandshakeNote.class.getPermittedSubclasses()),
+        samples().values().stream()
+            .map(PeerEnvelope::message)
+            .filter(PeerMessage.Note.class::isInstance)
+            .map(message -> ((PeerMessage.Note) message).note().getClass())
+            .collect(Collectors.toSet()));
+  }
+
+  /** A report carries their ordinals, and a member refuses a report with an unknown one. */
+  @Test
+  void theStatesInAFitnessReportKeepTheirNumbers() {
+    assertEquals(
+        "[FIT, USABLE, SLOW, STARVED, UNREADY, HUNG, FULL, LAGGING]",
+        List.of(Fitness.Condition.values()).toString());
+    assertEquals(
+        "[SOUND, LOSSY, DROPS_LARGE_PACKETS, ONE_WAY, SILENT]",
+        List.of(Fitness.Quality.values()).toString());
+    assertEquals(
+        "[OPERATOR, STOPPING, STORAGE, NO_QUORUM, REACH, SLOWNESS, DISTANCE]",
+        List.of(Fitness.Reason.values()).toString());
   }
 
   @Test

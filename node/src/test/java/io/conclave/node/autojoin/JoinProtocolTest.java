@@ -83,6 +83,32 @@ final class JoinProtocolTest {
   }
 
   @Test
+  void theConflictsThatRelease140AddedKeepTheirFormat() throws IOException {
+    var conflict = new Conflict(new MemberId(3), -3, "a:1", new Ancestry.Mark(4, 5, 7, 6), true);
+    var report =
+        new JoinReport.Running(
+            1,
+            new MemberId(2),
+            false,
+            "",
+            List.of(),
+            Set.of(),
+            List.of(),
+            List.of(),
+            false,
+            List.of(conflict));
+    String released =
+        """
+        {"running": {"clusterId": 1, "self": {"value": 2}, "leads": false, "plan": "",
+          "members": [], "removed": [], "verdicts": [], "declared": [], "isBlocked": false,
+          "conflicts": [{"member": {"value": 3}, "directory": -3, "address": "a:1",
+            "isSettled": true, "newest": {"term": 4, "offset": 5, "index": 7, "commit": 6}}]}}
+        """;
+    assertEquals(report, JoinProtocol.decode(released).report());
+    assertJson(released, JoinProtocol.response(report));
+  }
+
+  @Test
   void theReportOfARefusedProcessKeepsItsFormat() throws IOException {
     var report =
         new JoinReport.Refused(

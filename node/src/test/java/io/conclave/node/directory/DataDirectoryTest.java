@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.metrics.Repair;
 import io.conclave.metrics.Repairs;
+import io.conclave.metrics.Repairs.Tally;
 import io.conclave.node.flags.CommandLine;
 import io.conclave.node.flags.CommandLine.Request;
 import io.conclave.node.flags.NodeSettings;
@@ -98,6 +99,38 @@ final class DataDirectoryTest {
         settings("--restore-from=/backups/a.db", "--initial-cluster-token=second"), true);
     assertEquals("c3f8f8c145b99818", Files.readString(temporary.resolve("restored")));
     assertEquals(0xc3f8f8c145b99818L, flags.restoreFlags());
+  }
+
+  @Test
+  void theRepairsKeepTheTextOfRelease140() throws Exception {
+    String released =
+        """
+        restarted_actor 1 1700000000000
+        repaired_value 2 1700000000001
+        skipped_snapshot 3 1700000000002
+        replaced_state 4 1700000000003
+        files_set_aside 5 1700000000004
+        crc32c 73f0a305
+        """;
+    Map<Repair, Tally> tallies =
+        Map.of(
+            Repair.RESTARTED_ACTOR,
+            new Tally(1, 1_700_000_000_000L),
+            Repair.REPAIRED_VALUE,
+            new Tally(2, 1_700_000_000_001L),
+            Repair.SKIPPED_SNAPSHOT,
+            new Tally(3, 1_700_000_000_002L),
+            Repair.REPLACED_STATE,
+            new Tally(4, 1_700_000_000_003L),
+            Repair.FILES_SET_ASIDE,
+            new Tally(5, 1_700_000_000_004L));
+    Files.writeString(temporary.resolve("repairs"), released);
+    var read = new Repairs();
+    RepairFile.load(temporary, read);
+    assertEquals(tallies, read.tallies());
+
+    RepairFile.load(root, read).save();
+    assertEquals(released, Files.readString(root.resolve("repairs")));
   }
 
   @Test

@@ -9,6 +9,8 @@ import io.conclave.member.peer.Lineage;
 import io.conclave.member.peer.Pins;
 import io.conclave.member.peer.Pins.Known;
 import io.conclave.member.peer.Pins.Pin;
+import io.conclave.member.recovery.Ancestry;
+import io.conclave.member.recovery.Conflict;
 import io.conclave.node.flags.CommandLine;
 import io.conclave.node.flags.CommandLine.Request;
 import io.conclave.node.flags.NodeSettings;
@@ -16,6 +18,7 @@ import io.conclave.node.flags.StartRefused;
 import io.conclave.node.log.CapturedLog;
 import io.conclave.node.log.StartupLog;
 import io.conclave.raft.core.MemberId;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -78,9 +81,28 @@ final class PinFileTest {
     assertEquals(started, pins.load());
     assertEquals(
         "3172fb27010100000000000000020304", // as release 1.2.0 writes it
-        HexFormat.of().formatHex(Files.readAllBytes(directory.member().resolve("starts"))));
+        hexOf("starts"));
     Files.writeString(directory.member().resolve("starts"), "damaged");
     assertEquals(PINS, pins.load());
+  }
+
+  @Test
+  void theAncestryAndTheConflictsKeepTheBytesOfRelease140() throws Exception {
+    var conflict = new Conflict(new MemberId(7), -3, "a:1", new Ancestry.Mark(4, -5, 300, 6), true);
+    Pins all =
+        PINS.withAncestry(
+                List.of(new Ancestry.Span(4, -5, 1, 300), new Ancestry.Span(6, 7, 301, 301)))
+            .withConflicts(List.of(conflict));
+    pins.save(all);
+    assertEquals("54ddc9e30204fffffffffffffffb01ac02060000000000000007ad02ad02", hexOf("ancestry"));
+    assertEquals(
+        "668d4505010000000000000007fffffffffffffffd03613a3104fffffffffffffffbac020601",
+        hexOf("conflicts"));
+    assertEquals(all, pins.load());
+  }
+
+  private String hexOf(String file) throws IOException {
+    return HexFormat.of().formatHex(Files.readAllBytes(directory.member().resolve(file)));
   }
 
   @Test

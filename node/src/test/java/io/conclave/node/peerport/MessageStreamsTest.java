@@ -32,6 +32,7 @@ import java.net.SocketTimeoutException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -97,6 +98,24 @@ final class MessageStreamsTest {
     assertEquals(PeerEnvelopeCodec.encode(message(1)).length(), traffic.sentBytes().sum());
     await(() -> streams.send(address, PeerLane.MEMBER, message(2)) && !roundTrips.isEmpty());
     assertTrue(roundTrips.remove() > 0);
+  }
+
+  /** From release 1.4.0 on, members on different hosts send pings that fill a packet. */
+  @Test
+  void aPaddedPingKeepsItsBytesAndGetsAPong() throws Exception {
+    String greeting = "01637632" + "0000000000000008" + "0000000000000009";
+    String ping = "00000579" + "ff" + "00".repeat(1400);
+    try (var peer = new Socket(HERE, port(Optional.empty()).addresses().getFirst().getPort())) {
+      peer.setSoTimeout((int) TimeUnit.SECONDS.toMillis(PATIENCE_SECONDS));
+      peer.getOutputStream().write(HexFormat.of().parseHex(greeting));
+      assertEquals(1, peer.getInputStream().read());
+      peer.getOutputStream().write(HexFormat.of().parseHex(ping));
+      int response = peer.getInputStream().read();
+      while (response == 1) { // a further acknowledgement
+        response = peer.getInputStream().read();
+      }
+      assertEquals(2, response);
+    }
   }
 
   @Test

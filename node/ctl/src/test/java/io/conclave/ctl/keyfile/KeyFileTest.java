@@ -14,6 +14,8 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -21,10 +23,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.yaml.snakeyaml.Yaml;
 
 final class KeyFileTest {
@@ -148,6 +152,38 @@ final class KeyFileTest {
         assertEquals(keys.size(), loaded.size());
       }
     }
+  }
+
+  /** Returns the keys of the released dumps, which use every notation. Never change them. */
+  private static Map<Bytes, Bytes> releasedKeys() {
+    Map<Bytes, Bytes> keys = new TreeMap<>();
+    BiConsumer<String, String> text = (key, value) -> keys.put(Bytes.utf8(key), Bytes.utf8(value));
+    text.accept("/plain", "grüße 世界 😀");
+    text.accept("/empty", "");
+    text.accept("/keyword", "no");
+    text.accept("/number", "010");
+    text.accept("/quoted: key", "it's # no \"comment\"");
+    text.accept("/escaped\n", "\t\033\\\u0085\u2028\uFEFF");
+    text.accept("/block", "one\n\n\ttwo\n");
+    text.accept("/block/indented", " one\ntwo");
+    text.accept("/block/with-the-end", "# End of the dump.\n");
+    text.accept("/broken", "one \r\n two\n\n");
+    text.accept("/looks-binary", "!!binary AA==");
+    text.accept("/long-key/" + "k".repeat(1000), "v");
+    text.accept("/long-line", "v".repeat(16_400));
+    text.accept("/binary", "\0".repeat(60));
+    keys.put(Bytes.copyOf(new byte[] {'k', -1}), Bytes.copyOf(new byte[] {0, -1}));
+    return keys;
+  }
+
+  /** Users keep dumps in Git, where another notation would show as a change of the keys. */
+  @ParameterizedTest
+  @ValueSource(strings = {"dump-1.4.0.yaml", "dump-1.4.0.json"})
+  void aReleasedDumpIsReadAndWrittenUnchanged(String name) throws IOException {
+    byte[] released = Files.readAllBytes(Path.of("src/test/resources", name));
+    assertEquals(releasedKeys(), read(released).all);
+    byte[] now = dump(releasedKeys(), name.endsWith(".yaml") ? KeyWriter::yaml : KeyWriter::json);
+    assertEquals(new String(released, UTF_8), new String(now, UTF_8));
   }
 
   @Test
