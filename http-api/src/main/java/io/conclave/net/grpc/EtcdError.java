@@ -144,7 +144,7 @@ public enum EtcdError {
       "etcdserver: the request was carried out, but its response exceeds the 2 GiB of a gRPC"
           + " message; read the keys in pages"),
   RESPONSE_COMPACTED(
-      Code.INTERNAL,
+      Code.UNKNOWN,
       "etcdserver: the transaction was carried out, but a value that it read was compacted before"
           + " the response was sent; read the keys again"),
   DEADLINE_EXCEEDED(Code.DEADLINE_EXCEEDED, "context deadline exceeded"),

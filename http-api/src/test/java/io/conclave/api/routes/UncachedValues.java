@@ -22,6 +22,9 @@ final class UncachedValues implements ValueKeeper {
   /** Whether all values have been released. */
   volatile boolean released;
 
+  /** The values with these bytes have been released. */
+  final Set<Bytes> releasedOnes = ConcurrentHashMap.newKeySet();
+
   @Override
   public Value keep(Bytes bytes) {
     return new FakeDiskValue(bytes, () -> onRead(bytes)) {
@@ -39,7 +42,7 @@ final class UncachedValues implements ValueKeeper {
       forbiddenReads.add(new AssertionError("a value was read on " + thread));
     }
     reads.incrementAndGet();
-    if (released) {
+    if (released || releasedOnes.contains(bytes)) {
       throw new UnreadableValue(UnreadableValue.Reason.RELEASED, "file 7 is deleted");
     }
     if (damaged.contains(bytes)) {

@@ -73,6 +73,7 @@ final class ValuesOnDiskTest {
   void noReadHasBlockedAndNoMemoryIsLeftReserved() {
     VALUES.damaged.clear();
     VALUES.released = false;
+    VALUES.releasedOnes.clear();
     Throwable forbidden = VALUES.forbiddenReads.poll();
     VALUES.forbiddenReads.clear();
     if (forbidden != null) {
@@ -216,14 +217,14 @@ final class ValuesOnDiskTest {
             .endsWith("has been compacted"));
   }
 
-  /** Three values make the response too long to be loaded at once. */
+  /** Three values are too many to be loaded at once, so two are sent before the third fails. */
   @ParameterizedTest
   @ValueSource(ints = {1, 3})
   void aTransactionThatHasWrittenIsNotReportedAsCompacted(int keys) throws Exception {
     for (int i = 0; i < keys; i++) {
-      put("/t/" + i, "t".repeat(1 << 20));
+      put("/t/" + i, ("" + i).repeat(1 << 20));
     }
-    VALUES.released = true;
+    VALUES.releasedOnes.add(Bytes.utf8(("" + (keys - 1)).repeat(1 << 20)));
     var read = new RequestOp().requestRange(prefix("/t"));
     var write = new RequestOp().requestPut(new PutRequest().key("/written").value("" + keys));
     var nested = new RequestOp().requestTxn(new TxnRequest().success(List.of(write)));
