@@ -90,7 +90,12 @@ public enum Program {
   NODE("node", "", "--version", "", "Node.js"),
   PYTHON_WITH_ETCD("/usr/bin/python3", "", "-c __import__('etcd')", "", "Debian's python3-etcd"),
   PYTHON_WITH_ETCD3("/usr/bin/python3", "", "-c __import__('etcd3')", "", "Debian's python3-etcd3"),
-  GO("go", "", "version", "", "Go"),
+  GO_WITH_ETCD(
+      "go",
+      "",
+      "fmt -n /usr/share/gocode/src/go.etcd.io/etcd/clientv3/doc.go",
+      "",
+      "Go, and Debian 12's golang-etcd-server-dev"),
   CHROMIUM("chromium chromium-browser google-chrome", "", "--version", "", "Chromium"),
   HELM("helm", "HELM", "version --short", "^v4\\.", "Helm 4"),
   PROMTOOL("promtool", "PROMTOOL", "--version", "version 2\\.[45]\\d", "promtool 2.40 to 2.55"),
@@ -168,7 +173,8 @@ public enum Program {
 
   private boolean isRequired() {
     return switch (this) {
-      case CHROMIUM, ETCDCTL, NODE, PYTHON_WITH_ETCD -> requires("CLIENT");
+      case CHROMIUM, ETCDCTL, GO_WITH_ETCD, NODE, PYTHON_WITH_ETCD, PYTHON_WITH_ETCD3 ->
+          requires("CLIENT");
       case KUBE_APISERVER -> requires("KUBERNETES");
       case STRACE -> requires("SYSCALL") && CC.find().isEmpty(); // either shows the system calls
       default -> false;

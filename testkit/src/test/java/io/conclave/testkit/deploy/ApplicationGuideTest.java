@@ -5,15 +5,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.conclave.junit.ConclaveExtension;
 import io.conclave.junit.Member;
+import io.conclave.programs.Needs;
 import io.conclave.programs.Program;
 import io.conclave.programs.TestProcess;
 import io.conclave.testkit.deploy.ApplicationExamples.Held;
 import io.etcd.jetcd.Client;
-import java.io.BufferedReader;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.net.URI;
@@ -31,6 +30,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.function.IntFunction;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -97,6 +97,8 @@ final class ApplicationGuideTest {
         .*/web/\\w+
         10.0.0.1:8080
         my token is \\d+
+        /shop/scheduler/\\w+
+        10.0.0.1:8080
         """;
     assertTrue(outcome.output().matches(expected), outcome.output());
   }
@@ -153,62 +155,77 @@ final class ApplicationGuideTest {
     assertEquals("second", leader.getKv().getValue().toString(UTF_8));
   }
 
-  /** Its client knows one member, so that is one that survives. */
   @Test
-  void thePythonProgramFollowsThroughAKill() throws Exception {
-    URI follower = etcd.followers().getFirst().clientEndpoint();
-    assertFollowsThroughAKill(
-        List.of(
-            Program.PYTHON_WITH_ETCD3.command(),
-            "-c",
-            blocks("python").getFirst(),
-            follower.getHost(),
-            Integer.toString(follower.getPort())));
+  @Needs(Program.PYTHON_WITH_ETCD3)
+  void thePythonProgramFollowsThroughKills() throws Exception {
+    assertFollowsThroughKills(
+        List.of(Program.PYTHON_WITH_ETCD3.command(), "-c", blocks("python").getFirst()),
+        "{'/shop/config/port': '%d'}"::formatted,
+        "{}");
   }
 
   /** Debian 12 has the client of etcd 3.4, whose import the page names too. */
   @Test
+  @Needs(Program.GO_WITH_ETCD)
   @Timeout(900) // The first run on a machine compiles gRPC.
-  void theGoProgramFollowsThroughAKill(@TempDir Path directory) throws Exception {
-    String client = "go.etcd.io/etcd/clientv3";
-    Path libraries = Path.of("/usr/share/gocode");
-    assumeTrue(
-        Files.exists(libraries.resolve("src").resolve(client)),
-        "The test needs Debian 12's golang-etcd-server-dev.");
+  void theGoProgramFollowsThroughKills(@TempDir Path directory) throws Exception {
+
     Files.writeString(
         directory.resolve("follow.go"),
-        blocks("go").getFirst().replace("go.etcd.io/etcd/client/v3", client));
+        blocks("go").getFirst().replace("go.etcd.io/etcd/client/v3", "go.etcd.io/etcd/clientv3"));
     var build =
         ShellScript.run(
-            List.of("-c", "\"$0\" build follow.go", Program.GO.command()),
+            List.of("-c", "\"$0\" build follow.go", Program.GO_WITH_ETCD.command()),
             directory,
             Map.of(
                 "GO111MODULE",
                 "off",
                 "GOPATH",
-                libraries.toString(),
+                "/usr/share/gocode",
                 "GOCACHE",
                 System.getProperty("user.home") + "/.cache/conclave-ci/go-build"));
     assertEquals(0, build.exitCode(), build.output());
 
-    List<String> command = new ArrayList<>(List.of(directory.resolve("follow").toString()));
-    etcd.clientEndpoints().forEach(endpoint -> command.add(endpoint.toString()));
-    assertFollowsThroughAKill(command);
+    assertFollowsThroughKills(
+        List.of(directory.resolve("follow").toString()),
+        "map[/shop/config/port:%d]"::formatted,
+        "map[]");
   }
 
-  private void assertFollowsThroughAKill(List<String> command) throws Exception {
+  /**
+   * Kills the leader, and then each other member, so that the program has to change its member.
+   *
+   * @param withPort the line that the program prints for a port
+   * @param empty the line that it prints without keys
+   */
+  private void assertFollowsThroughKills(
+      List<String> words, IntFunction<String> withPort, String empty) throws Exception {
+    List<String> command = new ArrayList<>(words);
+    etcd.clientEndpoints().forEach(endpoint -> command.add(endpoint.getAuthority()));
     Process program = TestProcess.builder(command).redirectError(Redirect.INHERIT).start();
     try {
-      BufferedReader output = program.inputReader(UTF_8);
-      assertEquals("/shop/config/db new-host", threads.submit(output::readLine).get());
-      put("/shop/config/port", "1");
-      assertEquals("/shop/config/port 1", threads.submit(output::readLine).get());
-      killLeader();
-      put("/shop/config/port", "2");
-      assertEquals("/shop/config/port 2", threads.submit(output::readLine).get());
+      awaitLine(program, empty);
+      List<Member> victims = new ArrayList<>(List.of(etcd.leader()));
+      victims.addAll(etcd.followers());
+      int port = 0;
+      for (Member victim : victims) {
+        victim.kill();
+        put("/shop/config/port", Integer.toString(++port));
+        awaitLine(program, withPort.apply(port));
+        victim.restart();
+      }
+      retrying(() -> client.getKVClient().delete(bytes("/shop/config/port")).get());
+      awaitLine(program, empty);
     } finally {
       program.destroyForcibly().waitFor();
     }
+  }
+
+  /** Reads in another thread, because the test's timeout cannot interrupt a read. */
+  private void awaitLine(Process program, String line) throws Exception {
+    assertTrue(
+        threads.submit(() -> program.inputReader(UTF_8).lines().anyMatch(line::equals)).get(),
+        "the program ended before it printed " + line);
   }
 
   private interface Acquisition {
