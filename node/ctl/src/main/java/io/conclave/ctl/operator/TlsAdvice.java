@@ -21,7 +21,7 @@ final class TlsAdvice {
       "give --cert and --key with a valid certificate from a CA in the member's --trusted-ca-file.";
   private static final String SEE_LOG = " The member's log has the reason.";
   private static final Pattern OTHER_NAME =
-      Pattern.compile("^No (subject alternative|name matching)");
+      Pattern.compile("No (subject alternative|name matching)");
   private static final Pattern CLOSED =
       Pattern.compile(
           "Broken pipe|Connection reset|terminated the handshake|closed the connection");
@@ -80,12 +80,12 @@ final class TlsAdvice {
     }
     int at = reason.indexOf(ALERT);
     String alert = at < 0 ? reason : reason.substring(at + ALERT.length());
-    if (alert.equals("certificate_required")) {
+    if (alert.startsWith("certificate_required")) {
       // The JDK withholds a certificate whose issuer the server does not ask for.
       return "requires a client certificate, and got none from a CA that it trusts: "
           + CLIENT_CERTIFICATE;
     }
-    if (alert.contains("certificate") || alert.equals("unknown_ca")) {
+    if (alert.contains("certificate") || alert.startsWith("unknown_ca")) {
       return "refuses the client certificate (%s): %s%s"
           .formatted(alert, CLIENT_CERTIFICATE, SEE_LOG);
     }
