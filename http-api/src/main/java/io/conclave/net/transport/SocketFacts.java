@@ -7,7 +7,9 @@ import java.net.InetSocketAddress;
 /** Asks the operating system about an open TCP connection. */
 public final class SocketFacts {
   private static final int ETHERNET_BYTES = 1500;
+  private static final int ETHERNET_SEGMENT_BYTES = 1448;
   private static final int JUMBO_BYTES = 9216;
+  private static final int FRAMING_BYTES = 36;
 
   private SocketFacts() {}
 
@@ -23,6 +25,15 @@ public final class SocketFacts {
     return channel instanceof EpollSocketChannel linux
         ? (int) Math.min(linux.tcpInfo().pmtu(), JUMBO_BYTES)
         : ETHERNET_BYTES;
+  }
+
+  /** Returns a number of bytes that nearly fills one packet, and leaves room for TLS. */
+  public static int lonePacketBytes(Channel channel) {
+    long segment =
+        channel instanceof EpollSocketChannel linux
+            ? linux.tcpInfo().sndMss()
+            : ETHERNET_SEGMENT_BYTES;
+    return Math.clamp(segment - FRAMING_BYTES, 0, JUMBO_BYTES);
   }
 
   /** Returns how many packets were sent again, or 0 on other systems than Linux. */

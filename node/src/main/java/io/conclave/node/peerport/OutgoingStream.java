@@ -214,7 +214,7 @@ final class OutgoingStream {
     private boolean hasSentMessage;
 
     private boolean leavesHost;
-    private int pingPaddingBytes;
+    private boolean probesWithLonePacket;
     private long retransmissions;
 
     Connection(Channel channel) {
@@ -289,6 +289,7 @@ final class OutgoingStream {
           && channel.isActive()) {
         awaitsPong = true;
         pingNanos = now;
+        int pingPaddingBytes = purpose == Purpose.PROBE ? nextProbeBytes() : 0;
         ByteBuf ping = channel.alloc().directBuffer(Integer.BYTES + 1 + pingPaddingBytes);
         ping.writeInt(1 + pingPaddingBytes)
             .writeByte(MessageStreams.PING)
@@ -309,11 +310,22 @@ final class OutgoingStream {
       EventLoops.reset(channel);
     }
 
+    /**
+     * Alternates between two sizes. Only a burst is sure to fill a packet, but virtual links pass a
+     * burst unsplit whatever their MTU, and drop only a lone packet.
+     */
+    private int nextProbeBytes() {
+      probesWithLonePacket = !probesWithLonePacket;
+      return probesWithLonePacket
+          ? SocketFacts.lonePacketBytes(channel)
+          : SocketFacts.packetBytes(channel);
+    }
+
     @Override
     public void channelActive(ChannelHandlerContext context) {
       leavesHost = SocketFacts.leavesHost(channel);
       if (purpose == Purpose.PROBE) {
-        pingPaddingBytes = SocketFacts.packetBytes(channel);
+
         target.traffic().link().probeBegan(); // A handshake of TLS has large packets too.
       }
       connection = Optional.of(this);
