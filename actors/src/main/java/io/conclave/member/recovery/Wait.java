@@ -30,8 +30,9 @@ public enum Wait {
           + " majority agrees\" in docs/recovery.md"),
   MOVE_LACKS_MAJORITY(
       4,
-      "waits for a majority to move from etcd: start Conclave on the other members. If they"
-          + " are lost, stop all, and start the one with the newest data with --force-new-cluster"),
+      "waits for a majority to move from etcd: start Conclave on the other members, and let them"
+          + " finish their import. If they are lost, stop all, and start the one with the newest"
+          + " data with --force-new-cluster"),
   MOVE_LACKS_DATA(
       5,
       "waits for the etcd data of another member, which its log names: start all other"
