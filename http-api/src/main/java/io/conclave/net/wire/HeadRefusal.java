@@ -16,7 +16,8 @@ enum HeadRefusal implements Response {
       ": the request line and headers have more than " + Sizes.HEAD_MAX + " bytes"),
   VALUE_TOO_LONG(
       "431 Request Header Fields Too Large",
-      ": Authorization, Content-Type, Origin or X-Forwarded-For is too long"),
+      ": Authorization, Content-Type, Origin, X-Forwarded-For, Grpc-Metadata-* or Sec-WebSocket-*"
+          + " is too long"),
   BODY_TOO_LARGE("413 Content Too Large", ": this request takes no body, but has a large one"),
   NO_ROOM("503 Service Unavailable", ": too many large requests"),
   INCOMPLETE("408 Request Timeout", ": timed out waiting for the rest of the request"),
