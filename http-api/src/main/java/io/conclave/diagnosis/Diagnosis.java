@@ -103,6 +103,7 @@ public record Diagnosis(
         .forEach(member -> findings.add("the learner " + down(member)));
     findings.addAll(new NetworkFindings(members).findings());
     members.forEach(member -> checkMember(member, findings));
+    findings.addAll(Rollback.findings(members));
     var disks = new SpareDisks(members);
     disks.finding().ifPresent(findings::add);
     compare(members, findings);
@@ -295,9 +296,7 @@ public record Diagnosis(
                             name,
                             ahead.abs().toSeconds(),
                             ahead.isNegative() ? "behind" : "ahead of")));
-    if (Rollback.isHeldTooLate(member)) {
-      findings.add(Rollback.lateHold(name));
-    }
+
     member.current().ifPresent(status -> checkStatus(name, status, findings));
     findings.addAll(RepairFindings.findings(member));
   }

@@ -42,8 +42,16 @@ public final class Rollback {
         + BY_RESTORE;
   }
 
-  static boolean isHeldTooLate(MemberReport member) {
-    return reports(member, Figure.HOLDS_VERSION, 1) && reports(member, Figure.NEW_FORMATS, 1);
+  /**
+   * Names the holds that came too late. A member that has been rolled back reports its hold as late
+   * for the release before its own, which does not matter while the way back to it is open.
+   */
+  static List<String> findings(List<MemberReport> members) {
+    return members.stream()
+        .filter(member -> reports(member, Figure.HOLDS_VERSION, 1))
+        .filter(member -> reports(member, Figure.NEW_FORMATS, 1) && !isOpen(members))
+        .map(member -> lateHold(member.title()))
+        .toList();
   }
 
   private static boolean isOpen(List<MemberReport> members) {

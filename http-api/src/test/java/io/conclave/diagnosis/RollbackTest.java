@@ -70,5 +70,7 @@ final class RollbackTest {
         Map.of(Figure.HOLDS_VERSION, 1L, Figure.NEW_FORMATS, 0L, Figure.PREVIOUS_FORMAT, 11L);
     assertNote(
         "on a keeps it open", member("a", Role.FOLLOWER, figures), upgraded(Role.LEADER, 0, 1));
+    var rollingBack = List.of(member("a", Role.FOLLOWER, figures), upgraded(Role.LEADER, 1, 1));
+    assertEquals(List.of(), Rollback.findings(rollingBack));
   }
 }
