@@ -48,8 +48,14 @@ record Headline(String section, int members, String figure, String label, String
               "requests", 1, "`v3-put`, 64 connections", "v3 puts, 64 clients", "a second"),
           new Headline("requests", 1, "`v3-put`, 1 connection", "v3 puts, one client", ""),
           new Headline("requests", 1, "`put`, 1 connection", "v2 puts, one client", ""),
-          new Headline("cluster", 3, "`v3-put`, 64 connections", "v3 puts, 64 clients", ""),
-          new Headline("cluster", 3, "`v3-put`, 1 connection", "v3 puts, one client", "a second"),
+          new Headline(
+              "cluster", 3, "`v3-put`, 64 connections", "v3 puts, 64 clients, first minutes", ""),
+          new Headline(
+              "cluster",
+              3,
+              "`v3-put`, 1 connection",
+              "v3 puts, one client, first minutes",
+              "a second"),
           new Headline("first-seconds", 1, "puts a second", "v2 puts in the first ten seconds", ""),
           new Headline(
               "tls", 1, "`put`, 16 clients that reconnect", "new connections with mutual TLS", ""),
