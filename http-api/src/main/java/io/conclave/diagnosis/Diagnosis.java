@@ -296,7 +296,6 @@ public record Diagnosis(
                             name,
                             ahead.abs().toSeconds(),
                             ahead.isNegative() ? "behind" : "ahead of")));
-
     member.current().ifPresent(status -> checkStatus(name, status, findings));
     findings.addAll(RepairFindings.findings(member));
   }

@@ -325,7 +325,6 @@ final class OutgoingStream {
     public void channelActive(ChannelHandlerContext context) {
       leavesHost = SocketFacts.leavesHost(channel);
       if (purpose == Purpose.PROBE) {
-
         target.traffic().link().probeBegan(); // A handshake of TLS has large packets too.
       }
       connection = Optional.of(this);

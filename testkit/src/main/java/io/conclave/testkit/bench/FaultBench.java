@@ -30,7 +30,6 @@ import picocli.CommandLine.Parameters;
       ""
     })
 final class FaultBench implements Callable<Integer> {
-
   @Parameters(paramLabel = "ROW", description = "by default all; docs/performance.md lists them")
   private List<String> rows = new ArrayList<>();
 
