@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.conclave.testkit.sim.SimulationTest;
 import io.conclave.testkit.sim.SimulatorProcess;
 import java.io.IOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -61,8 +63,14 @@ final class MutantTest {
 
   @Test
   void everyPatchFitsTheSources() throws IOException {
+    List<SourcePatch> patches = new ArrayList<>();
+    try (DirectoryStream<Path> all = Files.newDirectoryStream(PATCHES.getParent(), "*mutants")) {
+      for (Path directory : all) {
+        patches.addAll(SourcePatch.readAll(directory));
+      }
+    }
     List<String> misfits = new ArrayList<>();
-    for (SourcePatch patch : SourcePatch.readAll(PATCHES)) {
+    for (SourcePatch patch : patches) {
       try {
         assertTrue(!patch.apply(ROOT).isEmpty());
       } catch (IllegalStateException misfit) {
