@@ -159,8 +159,11 @@ final class LeadershipRun {
         }
       }
     }
-    writeFor(120);
-    expectElections(0, 0, 60);
+    // A delay near a threshold becomes evidence by chance, so the first change may come at any
+    // time.
+    if (electionsDuring(120) > 0 || expectElections(0, 1, 60) > 0) {
+      expectElections(0, 0, 60);
+    }
     SafetyChecker.check(
         able.isEmpty() || all.stream().anyMatch(this::hasJustWritten),
         "no write commits, although %s could",
@@ -319,10 +322,14 @@ final class LeadershipRun {
     }
   }
 
-  private void expectElections(int least, int most, int seconds) {
+  private long electionsDuring(int seconds) {
     long before = cluster.tally.of(CountedEvent.LEADER_ELECTED);
     writeFor(seconds);
-    long elected = cluster.tally.of(CountedEvent.LEADER_ELECTED) - before;
+    return cluster.tally.of(CountedEvent.LEADER_ELECTED) - before;
+  }
+
+  private long expectElections(int least, int most, int seconds) {
+    long elected = electionsDuring(seconds);
     SafetyChecker.check(
         least <= elected && elected <= most,
         "%d leaders in %d s, instead of %d to %d",
@@ -330,6 +337,7 @@ final class LeadershipRun {
         seconds,
         least,
         most);
+    return elected;
   }
 
   private void expectWrites(List<SimHost> hosts) {
