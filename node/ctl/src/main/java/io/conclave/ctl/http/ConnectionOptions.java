@@ -178,7 +178,7 @@ public final class ConnectionOptions {
     if (user.isEmpty() || !flags.token.isEmpty()) {
       return Optional.empty();
     }
-    String password = text(Option.PASSWORD, prefersV3);
+    String password = arguments.text(Option.PASSWORD).orElse("");
     if (!password.isEmpty() && user.indexOf(':') < 0) {
       return Optional.of(new Credentials(user, password));
     }

@@ -67,6 +67,16 @@ final class ConnectionOptionsTest {
   void theVariablesOfAnotherUserYieldToAPipedPassword(
       String flag, String user, String password, String input, String chosen, String unread)
       throws Failure {
+    for (String api : List.of("", "2", "3")) {
+      var variables =
+          Map.of("ETCDCTL_API", api, "ETCDCTL_USER", user, "ETCDCTL_PASSWORD", password);
+      assertChoice(flag, variables, input, chosen, unread);
+    }
+  }
+
+  private void assertChoice(
+      String flag, Map<String, String> variables, String input, String chosen, String unread)
+      throws Failure {
     var printed = new ByteArrayOutputStream();
     var out = new PrintStream(printed, true, UTF_8);
     var console =
@@ -74,7 +84,7 @@ final class ConnectionOptionsTest {
             new ByteArrayInputStream(input.replace('|', '\n').getBytes(UTF_8)),
             out,
             out,
-            Map.of("ETCDCTL_USER", user, "ETCDCTL_PASSWORD", password));
+            variables);
     Arguments arguments =
         Arguments.parse(
             List.of(
@@ -91,7 +101,8 @@ final class ConnectionOptionsTest {
     for (int connection = 0; connection < 2; connection++) {
       assertEquals(
           new Credentials("root", chosen),
-          new ConnectionOptions(arguments, console).credentials().orElseThrow());
+          new ConnectionOptions(arguments, console).credentials().orElseThrow(),
+          variables::toString);
     }
     assertEquals(unread, console.rest().utf8());
     assertEquals(chosen.equals("piped") ? "Password:" : "", printed.toString(UTF_8).strip());
