@@ -38,6 +38,32 @@ maven() {
     "-Dconclave.reports=$records/reports/$step"
 }
 
+# build MAVEN'S OPTION...: also writes the class paths and the SBOM, which the other parts need.
+build() {
+  maven verify -Pchecks -pl '!.ci' -Dconclave.sbom.phase=prepare-package ${test_timeout:+"$test_timeout"} "$@"
+}
+
+# test_module MODULE MAVEN'S OPTION...: runs tests of a compiled module, and changes nothing in the build.
+test_module() {
+  directory=$PWD/$1
+  shift
+  maven -f .ci/pom.xml validate surefire:test@built "-Dconclave.module=$directory" "-DtempDir=surefire-$step" \
+    "-Dmaven.test.additionalClasspath=$(tr : , <"$directory/target/test-classpath")" ${test_timeout:+"$test_timeout"} "$@"
+}
+
+# test_tagged TAG MAVEN'S OPTION...: runs test_module for each module that has a test with this tag.
+test_tagged() {
+  tag=$1
+  shift
+  failures=0
+  for classpath in */target/test-classpath */*/target/test-classpath; do
+    module=${classpath%/target/*}
+    grep -rqsF "@Tag(\"$tag\")" "$module/src/test/java" || continue
+    test_module "$module" "$@" || failures=1
+  done
+  return $failures
+}
+
 check_reports() {
   "$CONCLAVE_JDK/bin/java" -XX:TieredStopAtLevel=1 .ci/Reports.java "$records/reports" .ci/expected-skips.txt
 }
