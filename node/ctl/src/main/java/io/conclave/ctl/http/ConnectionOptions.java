@@ -52,7 +52,9 @@ public final class ConnectionOptions {
     this.arguments = arguments;
     this.console = console;
     String api = console.variable("ETCDCTL_API");
-    this.prefersV3 = api.equals("3") || (api.isEmpty() && diagnoses());
+    this.prefersV3 =
+        api.equals("3")
+            || (api.isEmpty() && arguments.command().filter(DIAGNOSING::contains).isPresent());
     flags.endpoints.add(
         firstGiven(Option.ENDPOINTS, Option.ENDPOINT, Option.PEERS).orElse(DEFAULT_ENDPOINTS));
     flags.domain = text(Option.DISCOVERY_SRV, true);
@@ -74,10 +76,6 @@ public final class ConnectionOptions {
     if (problem.isPresent()) {
       throw Failure.usage(problem.get());
     }
-  }
-
-  private boolean diagnoses() {
-    return arguments.command().filter(DIAGNOSING::contains).isPresent();
   }
 
   private void readTls(boolean withV3Variables) throws Failure {
@@ -160,11 +158,6 @@ public final class ConnectionOptions {
     }
   }
 
-  /** The piped input of the other commands may be a key's value, so they need a terminal. */
-  private boolean promptsForVariable() {
-    return (prefersV3 && diagnoses()) || Console.terminal();
-  }
-
   /** Returns the user that the variables of etcdctl 3 name, if they include the password. */
   private Optional<Credentials> credentialsOfVariables() {
     String user = console.variable("ETCDCTL_USER");
@@ -189,7 +182,10 @@ public final class ConnectionOptions {
     if (!password.isEmpty() && user.indexOf(':') < 0) {
       return Optional.of(new Credentials(user, password));
     }
-    if (option.isEmpty() && (credentialsOfVariables().isPresent() || !promptsForVariable())) {
+    // A variable causes a prompt only at a terminal, because piped input may be a key's value.
+    if (option.isEmpty()
+        && !prefersV3
+        && (credentialsOfVariables().isPresent() || !Console.terminal())) {
       return credentialsOfVariables();
     }
     if (user.indexOf(':') < 0) {

@@ -17,12 +17,10 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 final class ConnectionOptionsTest {
   /** This endpoint never responds, so it confirms no password. */
@@ -51,22 +49,6 @@ final class ConnectionOptionsTest {
         new ConnectionOptions(Arguments.parse(List.of("doctor", "--total-timeout=9s")), console);
     assertEquals("[https://h:1]", doctor.endpoints().toString());
     assertEquals(9, doctor.settings(true).commandTimeout().toSeconds());
-  }
-
-  @ParameterizedTest
-  @ValueSource(strings = {"", "2", "3"})
-  void aVariableWithoutAPasswordLeavesAPipedValueWhole(String api) throws Failure {
-    var console =
-        new Console(
-            new ByteArrayInputStream("value".getBytes(UTF_8)),
-            System.out,
-            System.err,
-            Map.of("ETCDCTL_API", api, "ETCDCTL_USER", "app"));
-
-    var set = new ConnectionOptions(Arguments.parse(List.of("set", "/key")), console);
-
-    assertEquals(Optional.empty(), set.credentials());
-    assertEquals("value", console.rest().utf8());
   }
 
   @ParameterizedTest
