@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Fills the {@link ConnectionFlags} of a command that picocli does not parse, from its options and
@@ -150,12 +151,21 @@ public final class ConnectionOptions {
    * @param usesTls whether any of the {@link #endpoints} does
    */
   ConnectionSettings settings(boolean usesTls) throws Failure {
-    readTls(prefersV3 || usesTls);
+    readTls(prefersV3 || (usesTls && !hasTlsFilesOfV2()));
     try {
       return flags.settings(flags.readTls(), credentials(), console);
     } catch (IOException unusable) {
       throw new Failure(Failure.REFUSED, unusable.getMessage());
     }
+  }
+
+  /** A script for etcdctl 2 names all its files, so it needs no variable of etcdctl 3. */
+  private boolean hasTlsFilesOfV2() {
+    return Stream.of(Option.CERT_FILE, Option.KEY_FILE, Option.CA_FILE)
+        .anyMatch(
+            file ->
+                arguments.spellings().contains(file.dashed().substring(2))
+                    || !console.variable(file.v2Variable()).isEmpty());
   }
 
   /** Returns the user that the variables of etcdctl 3 name, if they include the password. */
@@ -178,7 +188,8 @@ public final class ConnectionOptions {
     if (user.isEmpty() || !flags.token.isEmpty()) {
       return Optional.empty();
     }
-    String password = arguments.text(Option.PASSWORD).orElse("");
+    // As in release 1.3.0, only -u considers that the variable may be another user's password.
+    String password = text(Option.PASSWORD, prefersV3 && !arguments.spellings().contains("u"));
     if (!password.isEmpty() && user.indexOf(':') < 0) {
       return Optional.of(new Credentials(user, password));
     }

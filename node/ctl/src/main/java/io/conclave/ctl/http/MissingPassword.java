@@ -72,7 +72,12 @@ record MissingPassword(String user, Arguments arguments, Console console) {
     options.put(Option.USERNAME, List.of(user + ":" + password));
     options.remove(Option.DEBUG);
     var trial =
-        new Arguments(arguments.topic(), arguments.command(), arguments.positional(), options);
+        new Arguments(
+            arguments.topic(),
+            arguments.command(),
+            arguments.positional(),
+            options,
+            arguments.spellings());
     var login = new AuthenticateRequest().name(Words.bytes(user)).password(Words.bytes(password));
     try (Client client = Cluster.given(trial, console, Cluster.ErrorFormat.IN_SHORT).v3Client()) {
       return !client.call(AuthService.AUTHENTICATE, login).token().isEmpty();

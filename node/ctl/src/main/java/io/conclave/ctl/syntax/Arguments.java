@@ -8,9 +8,11 @@ import io.conclave.go.TypedDuration;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * A parsed command line of {@code conclavectl}.
@@ -25,12 +27,14 @@ import java.util.Optional;
  * @param command the command; empty if {@code topic} is incomplete, so that only help can be shown
  * @param positional the arguments that are not options
  * @param options all values given for each option, in order
+ * @param spellings the names of the options as they were typed, without dashes
  */
 public record Arguments(
     String topic,
     Optional<Command> command,
     List<String> positional,
-    Map<Option, List<String>> options) {
+    Map<Option, List<String>> options,
+    Set<String> spellings) {
 
   public static Arguments parse(List<String> words) throws Failure {
     return new Reader(words).read();
@@ -50,17 +54,10 @@ public record Arguments(
     return text(Option.WRITE_OUT).or(() -> text(Option.OUTPUT)).orElse("simple");
   }
 
-  /**
-   * Refuses a format that the command lacks. As in etcdctl 2, {@code --output} is not checked,
-   * except that a report is never printed as text instead of JSON.
-   */
+  /** Refuses a format that the command lacks. As in etcdctl 2, {@code --output} is not checked. */
   public void checkFormat() throws Failure {
     Command chosen = command.orElseThrow();
-    boolean isReport =
-        chosen.isForOperators() && chosen != Command.BACKUP && chosen != Command.REVERT_MOVE;
-    boolean isChecked =
-        options.containsKey(Option.WRITE_OUT) || (isReport && format().equals("json"));
-    if (isChecked && !chosen.formats().contains(format())) {
+    if (options.containsKey(Option.WRITE_OUT) && !chosen.formats().contains(format())) {
       throw Failure.usage(
           "%s has no format '%s': it prints %s"
               .formatted(topic, format(), String.join(" or ", chosen.formats())));
@@ -72,14 +69,14 @@ public record Arguments(
     Map<Option, List<String>> changed = new EnumMap<>(Option.class);
     changed.putAll(options);
     changed.put(Option.ENDPOINTS, List.of(endpoints));
-    return new Arguments(topic, command, positional, changed);
+    return new Arguments(topic, command, positional, changed, spellings);
   }
 
   /** Returns a copy without the option. */
   public Arguments without(Option option) {
     Map<Option, List<String>> changed = new EnumMap<>(options);
     changed.remove(option);
-    return new Arguments(topic, command, positional, changed);
+    return new Arguments(topic, command, positional, changed, spellings);
   }
 
   /**
@@ -128,6 +125,7 @@ public record Arguments(
     private final List<String> words;
     private final Map<Option, List<String>> options = new EnumMap<>(Option.class);
     private final List<String> positional = new ArrayList<>();
+    private final Set<String> spellings = new HashSet<>();
     private String topic = "";
     private Optional<Command> command = Optional.empty();
     private int next;
@@ -170,7 +168,7 @@ public record Arguments(
           throw unknown(option.dashed());
         }
       }
-      return new Arguments(topic, command, List.copyOf(positional), options);
+      return new Arguments(topic, command, List.copyOf(positional), options, Set.copyOf(spellings));
     }
 
     /**
@@ -207,6 +205,7 @@ public record Arguments(
         value = words.get(next++);
       }
       option.check(option.dashed(), value);
+      spellings.add(name);
       hasSpellingOfV3 |= !option.isNamedInV2(name);
       options.computeIfAbsent(option, first -> new ArrayList<>()).add(value);
       if (topic.isEmpty() && (option == Option.HELP || option == Option.VERSION)) {

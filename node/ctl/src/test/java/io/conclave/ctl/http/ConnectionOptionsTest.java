@@ -2,6 +2,7 @@ package io.conclave.ctl.http;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.client.ClusterClient.Credentials;
@@ -15,10 +16,13 @@ import java.io.InputStream;
 import java.io.PrintStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -49,6 +53,47 @@ final class ConnectionOptionsTest {
         new ConnectionOptions(Arguments.parse(List.of("doctor", "--total-timeout=9s")), console);
     assertEquals("[https://h:1]", doctor.endpoints().toString());
     assertEquals(9, doctor.settings(true).commandTimeout().toSeconds());
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "ls,                 root,    '', piped",
+    "ls,                 root:own, other, own",
+    "ls -u root,         app,     other, piped",
+    "ls --user root,     app,     variable, variable",
+    "ls --username root, app,     variable, variable"
+  })
+  void withV3PreferredThePasswordIsThatOfRelease130(
+      String words, String user, String password, String chosen) throws Failure {
+    var variables = Map.of("ETCDCTL_API", "3", "ETCDCTL_USER", user, "ETCDCTL_PASSWORD", password);
+
+    assertEquals(
+        new Credentials("root", chosen), options(words, variables).credentials().orElseThrow());
+  }
+
+  @Test
+  void tlsFilesOfV2ExcludeTheVariablesOfV3(@TempDir Path home) {
+    String ofV2 = home.resolve("of-v2.crt").toString();
+    String ofV3 = home.resolve("of-v3.crt").toString();
+    var variables = new HashMap<>(Map.of("ETCDCTL_CERT", ofV3, "ETCDCTL_KEY", ofV3));
+
+    assertTrue(tlsFailure("ls", variables).contains(ofV3));
+    assertTrue(tlsFailure("ls --ca-file " + ofV2, variables).contains(ofV2));
+    variables.put("ETCDCTL_CA_FILE", ofV2);
+    assertTrue(tlsFailure("ls", variables).contains(ofV2));
+  }
+
+  private static String tlsFailure(String words, Map<String, String> variables) {
+    return String.valueOf(
+        assertThrows(Failure.class, () -> options(words, variables).settings(true)).getMessage());
+  }
+
+  private static ConnectionOptions options(String words, Map<String, String> variables)
+      throws Failure {
+    var out = new PrintStream(new ByteArrayOutputStream(), true, UTF_8);
+    var console =
+        new Console(new ByteArrayInputStream("piped".getBytes(UTF_8)), out, out, variables);
+    return new ConnectionOptions(Arguments.parse(List.of(words.split(" "))), console);
   }
 
   @ParameterizedTest

@@ -28,10 +28,11 @@ final class GlobalOptionsTest {
   @Test
   void aCommandPrintsJsonOrRefusesIt() throws Failure {
     for (String accepted :
-        List.of("doctor -w json", "doctor -o json", "set k v -w json", "ls -o json")) {
+        List.of(
+            "doctor -w json", "doctor -o json", "set k v -w json", "ls -o json", "top -o json")) {
       Arguments.parse(List.of(accepted.split(" "))).checkFormat();
     }
-    for (String refused : List.of("top -o json", "top -w json", "ls -w json", "doctor -w table")) {
+    for (String refused : List.of("top -w json", "ls -w json", "doctor -w table")) {
       assertThrows(
           Failure.class, Arguments.parse(List.of(refused.split(" ")))::checkFormat, refused);
     }
