@@ -1,5 +1,6 @@
 package io.conclave.ctl.http;
 
+import io.conclave.client.ClusterClient.Request;
 import io.conclave.ctl.grpc.CallFailure;
 import io.conclave.ctl.grpc.Client;
 import io.conclave.ctl.process.Console;
@@ -79,10 +80,22 @@ record MissingPassword(String user, Arguments arguments, Console console) {
             options,
             arguments.spellings());
     var login = new AuthenticateRequest().name(Words.bytes(user)).password(Words.bytes(password));
-    try (Client client = Cluster.given(trial, console, Cluster.ErrorFormat.IN_SHORT).v3Client()) {
+    Cluster cluster = Cluster.given(trial, console, Cluster.ErrorFormat.IN_SHORT);
+    try (Client client = cluster.v3Client()) {
       return !client.call(AuthService.AUTHENTICATE, login).token().isEmpty();
     } catch (CallFailure unconfirmed) {
-      return unconfirmed.code() == Code.FAILED_PRECONDITION && !readsNewPassword();
+      return unconfirmed.code() == Code.FAILED_PRECONDITION
+          && !readsNewPassword()
+          && !protectsV2(cluster);
     }
+  }
+
+  /** etcd 3 enables authentication for each API separately. */
+  private static boolean protectsV2(Cluster cluster) throws Failure {
+    return cluster
+        .send(Request.get("/v2/auth/enable"), true)
+        .body()
+        .utf8()
+        .contains("\"enabled\":true");
   }
 }
