@@ -46,6 +46,7 @@ final class FileSettingsTest {
   }
 
   @Test
+  @ExpectsRepair("repaired_value")
   void onlyTheNewestValuesAreReadFromTheCache() throws Exception {
     String settings =
         "persistence.values { file-size = 64 KiB, cache-size = 350000, scrub-rate = 0 }";
