@@ -390,6 +390,9 @@ final class RaftMember implements MemberPort {
     if (link.dropsLargePackets()) {
       return Fitness.Quality.DROPS_LARGE_PACKETS;
     }
+    if (link.isInterrupted()) {
+      return Fitness.Quality.INTERRUPTED;
+    }
     return link.isLossy() ? Fitness.Quality.LOSSY : Fitness.Quality.SOUND;
   }
 

@@ -1,6 +1,7 @@
 package io.conclave.metrics;
 
 import java.util.ArrayDeque;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -12,20 +13,34 @@ public final class LinkState {
   /** A large probe is lost if this many small pings, which are a second apart, overtake it. */
   private static final int OVERTAKING_PINGS = 5;
 
-  private static final int LAST_PROBES_MASK = (1 << 20) - 1;
-  private static final int REPEATED_PROBES_MIN = 3;
+  /** A loss that delays a probe by this much is an interruption, which can spoil an election. */
+  private static final long INTERRUPTION_MICROS = 1_000_000;
 
   private final AtomicLong deliveries = new AtomicLong();
   private final Deque<Long> roundTrips = new ArrayDeque<>();
+  private final Symptom losses = new Symptom();
+  private final Symptom interruptions = new Symptom();
   private volatile long roundTripMicros;
   private volatile String error = "";
   private long pongNanos;
-  private boolean isLossy;
   private boolean awaitsProbe;
   private long overtakingPings;
 
-  /** One bit for each of the last probes, which is set if its packets had to be repeated. */
-  private int repeatedProbes;
+  /** A link has a symptom once three of 20 probes have shown it, and until 20 have not. */
+  private static final class Symptom {
+    private static final int LAST_PROBES_MASK = (1 << 20) - 1;
+    private static final int PROBES_MIN = 3;
+
+    /** One bit for each of the last probes. */
+    private int shown;
+
+    private boolean isPresent;
+
+    void record(boolean isShown) {
+      shown = ((shown << 1) | (isShown ? 1 : 0)) & LAST_PROBES_MASK;
+      isPresent = Integer.bitCount(shown) >= (isPresent ? 1 : PROBES_MIN);
+    }
+  }
 
   /** Records that the peer has confirmed more data on the connection for entries and snapshots. */
   public void delivered() {
@@ -64,12 +79,13 @@ public final class LinkState {
    * only a loss costs another round trip.
    */
   public synchronized void probeEnded(boolean wasRepeated, long nanos) {
-    boolean wasLost =
-        wasRepeated && !roundTrips.isEmpty() && nanos / 1000 > roundTrips.getLast() * 3 / 2;
+    boolean isSuspect = wasRepeated && !roundTrips.isEmpty();
+    long micros = nanos / 1000;
     awaitsProbe = false;
     overtakingPings = 0;
-    repeatedProbes = ((repeatedProbes << 1) | (wasLost ? 1 : 0)) & LAST_PROBES_MASK;
-    isLossy = Integer.bitCount(repeatedProbes) >= (isLossy ? 1 : REPEATED_PROBES_MIN);
+    losses.record(isSuspect && micros > roundTrips.getLast() * 3 / 2);
+    // An interruption has also delayed the last ping.
+    interruptions.record(isSuspect && micros > Collections.min(roundTrips) + INTERRUPTION_MICROS);
   }
 
   public synchronized boolean dropsLargePackets() {
@@ -77,7 +93,11 @@ public final class LinkState {
   }
 
   public synchronized boolean isLossy() {
-    return isLossy;
+    return losses.isPresent;
+  }
+
+  public synchronized boolean isInterrupted() {
+    return interruptions.isPresent;
   }
 
   /** Records why no connection can be opened, or "" if one can. */

@@ -37,6 +37,21 @@ final class LinkStateTest {
   }
 
   @Test
+  void onlyRepeatedLossesOfMoreThanASecondAreInterruptions() {
+    link.measured(150 * MILLI);
+    probe(10, true, 1100);
+    probe(10, false, 3000);
+    link.measured(3000 * MILLI);
+    probe(2, true, 3000);
+    assertFalse(link.isInterrupted());
+    probe(1, true, 3000);
+    probe(19, true, 400);
+    assertTrue(link.isInterrupted());
+    probe(1, true, 400);
+    assertFalse(link.isInterrupted());
+  }
+
+  @Test
   void onePauseDoesNotChangeTheRoundTrip() {
     link.measured(MILLI);
     link.measured(5000 * MILLI);

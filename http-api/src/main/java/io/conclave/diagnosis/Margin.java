@@ -2,6 +2,7 @@ package io.conclave.diagnosis;
 
 import io.conclave.cluster.MemberStatus;
 import io.conclave.cluster.MemberStatus.Figure;
+import io.conclave.member.peer.Fitness.Link;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -23,8 +24,8 @@ public final class Margin {
 
   /**
    * Returns voters that store the leader's entries and all reach each other, so that they can elect
-   * the next leader. Of the two ends of a broken link, it leaves out the first name. Kubernetes
-   * restarts that pod last, so the chart does not take its restart for a repair.
+   * the next leader. Of the two ends of an unreliable link, it leaves out the first name.
+   * Kubernetes restarts that pod last, so the chart does not take its restart for a repair.
    */
   public static List<MemberReport> reliable(List<MemberReport> members) {
     List<MemberReport> left = new ArrayList<>(members);
@@ -36,7 +37,11 @@ public final class Margin {
                 || one.current(Figure.LAGS).isPresent()
                 || NetworkFindings.isCutOff(one));
     ToLongFunction<MemberReport> faults =
-        one -> left.stream().filter(other -> NetworkFindings.isBroken(one, other)).count();
+        one ->
+            left.stream()
+                .filter(
+                    other -> NetworkFindings.linksBetween(one, other).anyMatch(Link::isUnreliable))
+                .count();
     while (left.stream().anyMatch(one -> faults.applyAsLong(one) > 0)) {
       left.remove(
           Collections.max(

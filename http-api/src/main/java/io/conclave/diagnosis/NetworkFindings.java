@@ -31,8 +31,12 @@ public final class NetworkFindings {
   }
 
   static boolean isBroken(MemberReport one, MemberReport other) {
-    return Stream.concat(link(one, other).stream(), link(other, one).stream())
-        .anyMatch(Link::isBroken);
+    return linksBetween(one, other).anyMatch(Link::isBroken);
+  }
+
+  /** Returns what each of the two members reports about its link to the other. */
+  static Stream<Link> linksBetween(MemberReport one, MemberReport other) {
+    return Stream.concat(link(one, other).stream(), link(other, one).stream());
   }
 
   private static Optional<Link> link(MemberReport from, MemberReport to) {
@@ -82,6 +86,10 @@ public final class NetworkFindings {
       case LOSSY ->
           "the link from %s to %s loses packets: check whether it is faulty or overloaded."
               .formatted(from, to);
+      case INTERRUPTED ->
+          ("the link from %s to %s loses packets for seconds at a time: check whether it is faulty"
+                  + " or overloaded.")
+              .formatted(from, to);
       case DROPS_LARGE_PACKETS ->
           "the link from %s to %s drops large packets: correct its MTU.".formatted(from, to);
       default ->
@@ -96,7 +104,7 @@ public final class NetworkFindings {
     for (MemberReport one : running) {
       for (MemberReport other : running) {
         if (one.title().compareTo(other.title()) < 0 && !isBroken(one, other)) {
-          Stream.concat(link(one, other).stream(), link(other, one).stream())
+          linksBetween(one, other)
               .mapToLong(Link::roundTripMicros)
               .filter(micros -> micros > 0)
               .min()

@@ -86,6 +86,18 @@ class NetworkFindingsTest {
     assertTrue(diagnosis.findings().getFirst().startsWith("the link from c to b loses packets"));
   }
 
+  @Test
+  void aMemberWhoseLinksAreInterruptedDoesNotCount() {
+    var link = new Link(Fitness.Quality.INTERRUPTED, "", 1);
+    MemberReport third = member("c", Role.FOLLOWER, false, Map.of("a", link, "b", link));
+    List<MemberReport> members = List.of(A, B, third);
+    Diagnosis diagnosis = Diagnosis.of(members);
+    assertEquals(
+        "At risk: 3 of 3 members reachable. No further member may fail.", diagnosis.headline());
+    assertTrue(diagnosis.findings().getFirst().contains("loses packets for seconds at a time"));
+    assertEquals(List.of(third), Margin.impaired(members));
+  }
+
   private static MemberReport member(
       String name, Role role, boolean isStuck, Map<String, Link> links) {
     var status = new MemberStatus(role, "", Map.of(Figure.APPLIED_INDEX, 1L), Map.of());

@@ -70,10 +70,16 @@ public record Fitness(
     DROPS_LARGE_PACKETS,
     /** The peer's messages arrive, but no connection to it can be opened. */
     ONE_WAY,
-    SILENT;
+    SILENT,
+    /** Messages arrive, but again and again no packet passes for a second or more. */
+    INTERRUPTED;
 
     public boolean isBroken() {
-      return this != SOUND && this != LOSSY;
+      return this != SOUND && !losesPackets();
+    }
+
+    public boolean losesPackets() {
+      return this == LOSSY || this == INTERRUPTED;
     }
 
     /** Returns the name in JSON. */
@@ -96,6 +102,11 @@ public record Fitness(
   public record Link(Quality quality, String error, long roundTripMicros) {
     public boolean isBroken() {
       return quality.isBroken();
+    }
+
+    /** Whether an election or a commit that needs this link may never end. */
+    public boolean isUnreliable() {
+      return isBroken() || quality == Quality.INTERRUPTED;
     }
 
     public boolean isFaulty() {

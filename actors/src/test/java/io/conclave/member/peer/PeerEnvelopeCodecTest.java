@@ -173,7 +173,7 @@ final class PeerEnvelopeCodecTest {
         "[FIT, USABLE, SLOW, STARVED, UNREADY, HUNG, FULL, LAGGING]",
         List.of(Fitness.Condition.values()).toString());
     assertEquals(
-        "[SOUND, LOSSY, DROPS_LARGE_PACKETS, ONE_WAY, SILENT]",
+        "[SOUND, LOSSY, DROPS_LARGE_PACKETS, ONE_WAY, SILENT, INTERRUPTED]",
         List.of(Fitness.Quality.values()).toString());
     assertEquals(
         "[OPERATOR, STOPPING, STORAGE, NO_QUORUM, REACH, SLOWNESS, DISTANCE]",
