@@ -22,8 +22,9 @@ record VerdictCheck(HostedCluster cluster, Row row, List<Host> hit) {
             || (row.kind() == Row.Kind.TOLERATED && !hit.isEmpty());
     for (int left = OBSERVATIONS_MAX; ; left--) {
       Observation seen = Observation.of(cluster, clients);
-      System.out.println(row.name() + ": " + seen.doctor() + " " + seen.alerts());
       List<String> violations = Verdicts.violations(seen, row, hit);
+      System.out.println(
+          row.name() + ": " + seen.doctor() + " " + seen.alerts() + " " + violations);
       if (violations.isEmpty() || left == 1 || (!varies && cluster.term() == recentTerm)) {
         return violations;
       }
