@@ -88,6 +88,11 @@ public final class LinkState {
     interruptions.record(isSuspect && micros > Collections.min(roundTrips) + INTERRUPTION_MICROS);
   }
 
+  /** Records that the connection was given up while TCP was still repeating a probe. */
+  public synchronized void probeAbandoned() {
+    interruptions.record(!dropsLargePackets());
+  }
+
   public synchronized boolean dropsLargePackets() {
     return overtakingPings > OVERTAKING_PINGS;
   }

@@ -52,6 +52,22 @@ final class LinkStateTest {
   }
 
   @Test
+  void abandonedProbesAreInterruptionsUnlessSmallPacketsPass() {
+    var narrow = new LinkState();
+    narrow.probeBegan();
+    for (int pings = 0; pings < 6; pings++) {
+      narrow.measured(MILLI);
+    }
+    for (int probes = 0; probes < 3; probes++) {
+      assertFalse(link.isInterrupted());
+      link.probeAbandoned();
+      narrow.probeAbandoned();
+    }
+    assertTrue(link.isInterrupted());
+    assertFalse(narrow.isInterrupted());
+  }
+
+  @Test
   void onePauseDoesNotChangeTheRoundTrip() {
     link.measured(MILLI);
     link.measured(5000 * MILLI);

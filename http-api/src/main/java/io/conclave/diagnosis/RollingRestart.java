@@ -25,7 +25,7 @@ public final class RollingRestart {
       return "the cluster has fewer than three voters, so writes fail while one of them restarts.";
     }
     if (Margin.mayFail(members) <= 0) {
-      return "do not stop a member yet: a link between the members is broken.";
+      return "do not stop a member yet: a link between the members is broken or interrupted.";
     }
     return new SpareDisks(members).count() <= 0
         ? "it is safe to stop one member now, but writes may then wait for a slow disk."

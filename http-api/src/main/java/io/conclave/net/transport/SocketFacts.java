@@ -1,6 +1,7 @@
 package io.conclave.net.transport;
 
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelException;
 import io.netty.channel.epoll.EpollSocketChannel;
 import java.net.InetSocketAddress;
 
@@ -36,10 +37,16 @@ public final class SocketFacts {
     return Math.clamp(segment - FRAMING_BYTES, 0, JUMBO_BYTES);
   }
 
-  /** Returns how many packets were sent again, or 0 on other systems than Linux. */
+  /**
+   * Returns how many packets were sent again, or 0 after a close and on other systems than Linux.
+   */
   public static long retransmissions(Channel channel) {
-    return channel instanceof EpollSocketChannel linux && linux.isOpen()
-        ? linux.tcpInfo().totalRetrans()
-        : 0;
+    try {
+      return channel instanceof EpollSocketChannel linux && linux.isOpen()
+          ? linux.tcpInfo().totalRetrans()
+          : 0;
+    } catch (ChannelException closedMeanwhile) {
+      return 0;
+    }
   }
 }

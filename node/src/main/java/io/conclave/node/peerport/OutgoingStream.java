@@ -215,7 +215,7 @@ final class OutgoingStream {
 
     private boolean leavesHost;
     private boolean probesWithLonePacket;
-    private long retransmissions;
+    private volatile long retransmissions;
 
     Connection(Channel channel) {
       this.channel = channel;
@@ -307,6 +307,10 @@ final class OutgoingStream {
     }
 
     void end() {
+      // The kernel of a paused peer still acknowledges, so TCP repeats nothing then.
+      if (purpose == Purpose.PROBE && SocketFacts.retransmissions(channel) > retransmissions) {
+        target.traffic().link().probeAbandoned();
+      }
       EventLoops.reset(channel);
     }
 
