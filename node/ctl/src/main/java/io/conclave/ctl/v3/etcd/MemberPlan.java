@@ -15,11 +15,15 @@ import java.util.TreeMap;
 final class MemberPlan {
   private MemberPlan() {}
 
-  /**
-   * A current member. Its name is empty if it has never started.
-   *
-   * @param isReliable whether the diagnosis counts it for the members that may fail
-   */
+  /** Whether the diagnosis counts a member for those that may fail. */
+  enum Standing {
+    RELIABLE,
+    UNRELIABLE,
+    /** It is unreliable because of an interrupted link, with which it can still become ready. */
+    INTERRUPTED
+  }
+
+  /** A current member. Its name is empty if it has never started. */
   record Entry(
       long id,
       String name,
@@ -27,7 +31,7 @@ final class MemberPlan {
       boolean votes,
       boolean responds,
       boolean leads,
-      boolean isReliable) {
+      Standing standing) {
     Entry(
         long id,
         String name,
@@ -35,7 +39,14 @@ final class MemberPlan {
         boolean votes,
         boolean responds,
         boolean leads) {
-      this(id, name, peerUrls, votes, responds, leads, responds);
+      this(
+          id,
+          name,
+          peerUrls,
+          votes,
+          responds,
+          leads,
+          responds ? Standing.RELIABLE : Standing.UNRELIABLE);
     }
 
     String title() {

@@ -9,7 +9,9 @@ import io.conclave.ctl.grpc.Client;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.v3.command.Exit;
 import io.conclave.ctl.v3.etcd.MemberPlan.Entry;
+import io.conclave.ctl.v3.etcd.MemberPlan.Standing;
 import io.conclave.diagnosis.Diagnosis;
+import io.conclave.member.peer.Fitness.Quality;
 import io.conclave.member.recovery.Wait;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -24,6 +26,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The members as several endpoints see them, read without a quorum and without credentials. */
 record MemberSurvey(List<View> views, List<Problem> problems) {
@@ -128,7 +131,7 @@ record MemberSurvey(List<View> views, List<Problem> problems) {
               state.isObject() && !state.at("isLearner").isTrue(),
               RESPONDING.contains(role) && !state.at("isStuck").isTrue(),
               role.equals("leader"),
-              RESPONDING.contains(role) && !state.at("isImpaired").isTrue()));
+              standingOf(state, status)));
       if (RESPONDING.contains(role)) {
         clientUrls.addAll(member.at("clientURLs").texts());
       }
@@ -140,6 +143,20 @@ record MemberSurvey(List<View> views, List<Problem> problems) {
         stateOf(status.at("self").text(), status).at("role").text().equals("leader"),
         members,
         clientUrls);
+  }
+
+  private static Standing standingOf(Json state, Json status) {
+    if (!state.at("isImpaired").isTrue()) {
+      return RESPONDING.contains(state.at("role").text()) ? Standing.RELIABLE : Standing.UNRELIABLE;
+    }
+    Stream<Json> own = state.at("links").fields().values().stream();
+    Stream<Json> ofPeers =
+        status.at("members").items().stream()
+            .map(peer -> peer.at("links").at(state.at("id").text()));
+    return Stream.concat(own, ofPeers)
+            .anyMatch(link -> Quality.of(link.at("quality").text()) == Quality.INTERRUPTED)
+        ? Standing.INTERRUPTED
+        : Standing.UNRELIABLE;
   }
 
   /** The status is cached briefly, so it may lack a learner that has just been added. */

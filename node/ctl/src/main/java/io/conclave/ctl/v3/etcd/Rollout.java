@@ -3,6 +3,7 @@ package io.conclave.ctl.v3.etcd;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.v3.command.Exit;
 import io.conclave.ctl.v3.etcd.MemberPlan.Entry;
+import io.conclave.ctl.v3.etcd.MemberPlan.Standing;
 import io.conclave.raft.core.Membership;
 import java.util.List;
 import java.util.Map;
@@ -61,6 +62,7 @@ record Rollout(
     Set<String> voters = new TreeSet<>();
     Set<String> responding = new TreeSet<>();
     Set<String> serving = new TreeSet<>();
+    Set<String> interrupted = new TreeSet<>();
     for (var pod : wanted.entrySet()) {
       for (Entry member : current) {
         if (member.votes() && member.peerUrls().equals(pod.getValue())) {
@@ -68,8 +70,10 @@ record Rollout(
           if (member.responds()) {
             responding.add(pod.getKey());
           }
-          if (member.isReliable()) {
+          if (member.standing() == Standing.RELIABLE) {
             serving.add(pod.getKey());
+          } else if (member.standing() == Standing.INTERRUPTED) {
+            interrupted.add(pod.getKey());
           }
         }
       }
@@ -83,14 +87,16 @@ record Rollout(
       serving.remove(pod);
       if (!hasQuorum(serving, voters)) {
         List<String> absent =
-            pods.headSet(pod).stream().filter(other -> !serving.contains(other)).toList();
+            pods.stream().filter(other -> !other.equals(pod) && !serving.contains(other)).toList();
         throw Exit.ERROR.because(
             ("a restart of %s would cost the quorum: bring back %s first. If this upgrade is the"
                     + " repair, set allowOutage=true for it")
                 .formatted(pod, String.join(", ", absent)));
       }
       voters.add(pod);
-      serving.add(pod);
+      if (!interrupted.contains(pod)) {
+        serving.add(pod);
+      }
     }
   }
 

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.v3.etcd.MemberPlan.Entry;
+import io.conclave.ctl.v3.etcd.MemberPlan.Standing;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -20,7 +21,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * A pod is a voter that responds (V), a silent voter (s), an impaired one (i), or a learner (l).
+ * A pod is a voter that responds (V), a silent voter (s), an impaired one (i), one whose link is
+ * interrupted (f), or a learner (l).
  */
 final class RolloutTest {
   @ParameterizedTest
@@ -28,6 +30,8 @@ final class RolloutTest {
     "VVV, 3",
     "VVs, 3",
     "VVl, 3",
+    "VVi, 3",
+    "VVVVf, 5",
     "V, 1",
     "V, 3",
     "Vss, 3",
@@ -46,6 +50,7 @@ final class RolloutTest {
     "iVV, 3, p0",
     "sVi, 3, p0",
     "VsV, 3, p1",
+    "VVf, 3, p2",
     "lVV, 3, p0",
     "sVVsV, 5, 'p0, p3'",
     "sVVVV, 3, p0"
@@ -84,7 +89,13 @@ final class RolloutTest {
     for (int pod = 0; pod < pods.length(); pod++) {
       char state = pods.charAt(pod);
       Set<String> urls = Set.of("http://p" + pod + ":1");
-      members.add(new Entry(pod, "p" + pod, urls, state != 'l', state != 's', false, state == 'V'));
+      Standing standing =
+          switch (state) {
+            case 'V' -> Standing.RELIABLE;
+            case 'f' -> Standing.INTERRUPTED;
+            default -> Standing.UNRELIABLE;
+          };
+      members.add(new Entry(pod, "p" + pod, urls, state != 'l', state != 's', false, standing));
     }
     return members;
   }
