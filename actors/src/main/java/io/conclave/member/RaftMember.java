@@ -379,6 +379,7 @@ final class RaftMember implements MemberPort {
     return Optional.of(
         new Fitness.Link(
             isSilent ? Fitness.Quality.SILENT : qualityOf(link),
+            link.isInterrupted(),
             link.error(),
             link.roundTripMicros()));
   }
@@ -390,10 +391,7 @@ final class RaftMember implements MemberPort {
     if (link.dropsLargePackets()) {
       return Fitness.Quality.DROPS_LARGE_PACKETS;
     }
-    if (link.isInterrupted()) {
-      return Fitness.Quality.INTERRUPTED;
-    }
-    return link.isLossy() ? Fitness.Quality.LOSSY : Fitness.Quality.SOUND;
+    return link.isLossy() || link.isInterrupted() ? Fitness.Quality.LOSSY : Fitness.Quality.SOUND;
   }
 
   @Override

@@ -82,13 +82,14 @@ public final class NetworkFindings {
               + " peer port must be open in both directions.")
           .formatted(from, to, link.error());
     }
+    if (link.isInterrupted() && !link.isBroken()) {
+      return ("the link from %s to %s loses packets for seconds at a time: check whether it is"
+              + " faulty or overloaded.")
+          .formatted(from, to);
+    }
     return switch (link.quality()) {
       case LOSSY ->
           "the link from %s to %s loses packets: check whether it is faulty or overloaded."
-              .formatted(from, to);
-      case INTERRUPTED ->
-          ("the link from %s to %s loses packets for seconds at a time: check whether it is faulty"
-                  + " or overloaded.")
               .formatted(from, to);
       case DROPS_LARGE_PACKETS ->
           "the link from %s to %s drops large packets: correct its MTU.".formatted(from, to);

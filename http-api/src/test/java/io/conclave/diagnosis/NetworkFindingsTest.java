@@ -88,7 +88,7 @@ class NetworkFindingsTest {
 
   @Test
   void aMemberWhoseLinksAreInterruptedDoesNotCount() {
-    var link = new Link(Fitness.Quality.INTERRUPTED, "", 1);
+    var link = new Link(Fitness.Quality.LOSSY, true, "", 1);
     MemberReport third = member("c", Role.FOLLOWER, false, Map.of("a", link, "b", link));
     List<MemberReport> members = List.of(A, B, third);
     Diagnosis diagnosis = Diagnosis.of(members);

@@ -47,7 +47,7 @@ public record FitnessTable(
                     || report.links().values().stream()
                         .anyMatch(
                             link ->
-                                link.quality().losesPackets()
+                                link.quality() == Fitness.Quality.LOSSY
                                     || (!link.isBroken() && link.roundTripMicros() > LONG_MICROS)));
   }
 
@@ -105,7 +105,9 @@ public record FitnessTable(
         reachedBy(member, membership.voters()).stream()
             .flatMap(voter -> link(member, voter).stream())
             .mapToLong(
-                link -> link.roundTripMicros() + (link.quality().losesPackets() ? lossMicros : 0))
+                link ->
+                    link.roundTripMicros()
+                        + (link.quality() == Fitness.Quality.LOSSY ? lossMicros : 0))
             .filter(micros -> micros > 0);
     return LongStream.concat(LongStream.of(0), toPeers)
         .sorted()

@@ -70,16 +70,10 @@ public record Fitness(
     DROPS_LARGE_PACKETS,
     /** The peer's messages arrive, but no connection to it can be opened. */
     ONE_WAY,
-    SILENT,
-    /** Messages arrive, but again and again no packet passes for a second or more. */
-    INTERRUPTED;
+    SILENT;
 
     public boolean isBroken() {
-      return this != SOUND && !losesPackets();
-    }
-
-    public boolean losesPackets() {
-      return this == LOSSY || this == INTERRUPTED;
+      return this != SOUND && this != LOSSY;
     }
 
     /** Returns the name in JSON. */
@@ -96,21 +90,34 @@ public record Fitness(
   /**
    * A member's view of its link to one peer.
    *
+   * @param isInterrupted whether again and again no packet passes for a second or more. The quality
+   *     of such a link alternates between lossy and broken.
    * @param error why no connection can be opened, or ""
    * @param roundTripMicros the recent average, or 0 if it is unknown
    */
-  public record Link(Quality quality, String error, long roundTripMicros) {
+  public record Link(Quality quality, boolean isInterrupted, String error, long roundTripMicros) {
+    private static final Link UNKNOWN = new Link(Quality.SOUND, "", 0);
+
+    /** Creates the view of a link without interruptions. */
+    public Link(Quality quality, String error, long roundTripMicros) {
+      this(quality, false, error, roundTripMicros);
+    }
+
     public boolean isBroken() {
       return quality.isBroken();
     }
 
     /** Whether an election or a commit that needs this link may never end. */
     public boolean isUnreliable() {
-      return isBroken() || quality == Quality.INTERRUPTED;
+      return isBroken() || isInterrupted;
     }
 
     public boolean isFaulty() {
       return quality != Quality.SOUND || !error.isEmpty();
+    }
+
+    private boolean isNewsAfter(Link earlier) {
+      return quality != earlier.quality || isInterrupted != earlier.isInterrupted;
     }
   }
 
@@ -126,7 +133,7 @@ public record Fitness(
         || links.entrySet().stream()
             .anyMatch(
                 link ->
-                    link.getValue().quality()
-                        != earlier.linkTo(link.getKey()).map(Link::quality).orElse(Quality.SOUND));
+                    link.getValue()
+                        .isNewsAfter(earlier.links.getOrDefault(link.getKey(), Link.UNKNOWN)));
   }
 }

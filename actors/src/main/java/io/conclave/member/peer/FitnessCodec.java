@@ -20,6 +20,9 @@ final class FitnessCodec {
   /** A report must fit a small packet, because it travels with the heartbeats. */
   private static final int ERROR_CHARS_MAX = 100;
 
+  /** This bit stands beside the number of a link's quality. */
+  private static final int INTERRUPTED = 0x40;
+
   private FitnessCodec() {}
 
   @SuppressWarnings("EnumOrdinal") // A golden file pins the numbers.
@@ -29,7 +32,7 @@ final class FitnessCodec {
         .forEach(
             (peer, link) ->
                 out.writeLong(peer.value())
-                    .writeByte(link.quality().ordinal())
+                    .writeByte(link.quality().ordinal() | (link.isInterrupted() ? INTERRUPTED : 0))
                     .writeText(printable(link.error()))
                     .writeVarint(link.roundTripMicros()));
     for (Set<MemberId> members : List.of(fitness.stuck(), fitness.withoutDisk())) {
@@ -42,12 +45,10 @@ final class FitnessCodec {
   }
 
   static Fitness read(BinaryReader in) {
-    Condition condition = constant(Condition.values(), in);
+    Condition condition = constant(Condition.values(), in.readByte());
     Map<MemberId, Link> links = new TreeMap<>();
     for (int left = in.readCount(Long.BYTES); left > 0; left--) {
-      links.put(
-          new MemberId(in.readLong()),
-          new Link(constant(Quality.values(), in), printable(in.readText()), in.readNatural()));
+      links.put(new MemberId(in.readLong()), readLink(in));
     }
     var fitness =
         new Fitness(
@@ -56,9 +57,19 @@ final class FitnessCodec {
             readMembers(in),
             readMembers(in),
             in.readNatural(),
-            new Fitness.Departure(in.readNatural(), constant(Fitness.Reason.values(), in)));
+            new Fitness.Departure(
+                in.readNatural(), constant(Fitness.Reason.values(), in.readByte())));
     in.skipBytes();
     return fitness;
+  }
+
+  private static Link readLink(BinaryReader in) {
+    int state = in.readByte();
+    return new Link(
+        constant(Quality.values(), state & ~INTERRUPTED),
+        (state & INTERRUPTED) != 0,
+        printable(in.readText()),
+        in.readNatural());
   }
 
   private static Set<MemberId> readMembers(BinaryReader in) {
@@ -73,8 +84,7 @@ final class FitnessCodec {
             .replaceAll("\\P{Print}", "?");
   }
 
-  private static <T> T constant(T[] all, BinaryReader in) {
-    int number = in.readByte();
+  private static <T> T constant(T[] all, int number) {
     if (number >= all.length) {
       throw new MalformedData("unknown state " + number + " in a fitness report");
     }

@@ -173,11 +173,32 @@ final class PeerEnvelopeCodecTest {
         "[FIT, USABLE, SLOW, STARVED, UNREADY, HUNG, FULL, LAGGING]",
         List.of(Fitness.Condition.values()).toString());
     assertEquals(
-        "[SOUND, LOSSY, DROPS_LARGE_PACKETS, ONE_WAY, SILENT, INTERRUPTED]",
+        "[SOUND, LOSSY, DROPS_LARGE_PACKETS, ONE_WAY, SILENT]",
         List.of(Fitness.Quality.values()).toString());
     assertEquals(
         "[OPERATOR, STOPPING, STORAGE, NO_QUORUM, REACH, SLOWNESS, DISTANCE]",
         List.of(Fitness.Reason.values()).toString());
+  }
+
+  @Test
+  void aLinkOfEachQualityCanBeInterrupted() {
+    for (Fitness.Quality quality : Fitness.Quality.values()) {
+      var fitness =
+          new Fitness(
+              Fitness.Condition.FIT,
+              Map.of(ONE, new Fitness.Link(quality, true, "", 5)),
+              Set.of(),
+              Set.of(),
+              7,
+              Fitness.Departure.NONE);
+      var envelope =
+          new PeerEnvelope(
+              new Origin(1, ONE, DATA_DIR, BOOT, 1),
+              new Boot(9, 8),
+              129,
+              new PeerMessage.FitnessReport(fitness));
+      assertEquals(envelope, PeerEnvelopeCodec.decode(PeerEnvelopeCodec.encode(envelope)));
+    }
   }
 
   @Test

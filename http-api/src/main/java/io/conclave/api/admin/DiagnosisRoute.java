@@ -183,6 +183,9 @@ public final class DiagnosisRoute {
     for (var link : links.entrySet()) {
       json.writeObjectFieldStart(link.getKey());
       json.writeStringField("quality", link.getValue().quality().text());
+      if (link.getValue().isInterrupted()) {
+        json.writeBooleanField("isInterrupted", true);
+      }
       json.writeStringField("error", link.getValue().error());
       json.writeNumberField("roundTripMicros", link.getValue().roundTripMicros());
       json.writeEndObject();

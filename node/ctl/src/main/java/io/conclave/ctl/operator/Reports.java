@@ -308,6 +308,7 @@ final class Reports {
                       peer,
                       new Fitness.Link(
                           Fitness.Quality.of(link.at("quality").text()),
+                          link.at("isInterrupted").isTrue(),
                           link.at("error").text(),
                           link.at("roundTripMicros").number())));
     }

@@ -11,7 +11,6 @@ import io.conclave.ctl.v3.command.Exit;
 import io.conclave.ctl.v3.etcd.MemberPlan.Entry;
 import io.conclave.ctl.v3.etcd.MemberPlan.Standing;
 import io.conclave.diagnosis.Diagnosis;
-import io.conclave.member.peer.Fitness.Quality;
 import io.conclave.member.recovery.Wait;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -145,16 +144,16 @@ record MemberSurvey(List<View> views, List<Problem> problems) {
         clientUrls);
   }
 
-  private static Standing standingOf(Json state, Json status) {
-    if (!state.at("isImpaired").isTrue()) {
-      return RESPONDING.contains(state.at("role").text()) ? Standing.RELIABLE : Standing.UNRELIABLE;
+  /** A member is silent during a long interruption, so its peers' reports count too. */
+  static Standing standingOf(Json state, Json status) {
+    if (RESPONDING.contains(state.at("role").text()) && !state.at("isImpaired").isTrue()) {
+      return Standing.RELIABLE;
     }
     Stream<Json> own = state.at("links").fields().values().stream();
     Stream<Json> ofPeers =
         status.at("members").items().stream()
             .map(peer -> peer.at("links").at(state.at("id").text()));
-    return Stream.concat(own, ofPeers)
-            .anyMatch(link -> Quality.of(link.at("quality").text()) == Quality.INTERRUPTED)
+    return Stream.concat(own, ofPeers).anyMatch(link -> link.at("isInterrupted").isTrue())
         ? Standing.INTERRUPTED
         : Standing.UNRELIABLE;
   }
