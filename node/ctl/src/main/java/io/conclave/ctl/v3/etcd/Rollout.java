@@ -87,7 +87,10 @@ record Rollout(
       serving.remove(pod);
       if (!hasQuorum(serving, voters)) {
         List<String> absent =
-            pods.stream().filter(other -> !other.equals(pod) && !serving.contains(other)).toList();
+            pods.stream()
+                .filter(other -> !other.equals(pod) && !serving.contains(other))
+                .map(other -> interrupted.contains(other) ? "the links of " + other : other)
+                .toList();
         throw Exit.ERROR.because(
             ("a restart of %s would cost the quorum: bring back %s first. If this upgrade is the"
                     + " repair, set allowOutage=true for it")

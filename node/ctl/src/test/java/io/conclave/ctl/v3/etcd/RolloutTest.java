@@ -50,7 +50,7 @@ final class RolloutTest {
     "iVV, 3, p0",
     "sVi, 3, p0",
     "VsV, 3, p1",
-    "VVf, 3, p2",
+    "VVf, 3, the links of p2",
     "lVV, 3, p0",
     "sVVsV, 5, 'p0, p3'",
     "sVVVV, 3, p0"
