@@ -69,16 +69,8 @@ final class PeerEnvelopeCodecTest {
     messages.put("lease-response", new PeerMessage.LeaseResponse(300, List.of(60L, -1L), 9));
     messages.put("alarm-report", new PeerMessage.AlarmReport(false, true, false));
     messages.put("fitness-report", new PeerMessage.FitnessReport(true));
-    messages.put(
-        "fitness-details",
-        new PeerMessage.FitnessReport(
-            new Fitness(
-                Fitness.Condition.FULL,
-                Map.of(new MemberId(2), new Fitness.Link(Fitness.Quality.SILENT, "e", 5)),
-                Set.of(new MemberId(2)),
-                Set.of(),
-                7,
-                new Fitness.Departure(9, Fitness.Reason.DISTANCE))));
+    messages.put("fitness-details", reportWithSilentLink(false));
+    messages.put("fitness-interrupted", reportWithSilentLink(true));
     messages.put("compaction-need", new PeerMessage.CompactionNeed(true, 300));
     messages.put(
         "value-request",
@@ -133,6 +125,18 @@ final class PeerEnvelopeCodecTest {
     return samples;
   }
 
+  private static PeerMessage reportWithSilentLink(boolean isInterrupted) {
+    var link = new Fitness.Link(Fitness.Quality.SILENT, isInterrupted, "e", 5);
+    return new PeerMessage.FitnessReport(
+        new Fitness(
+            Fitness.Condition.FULL,
+            Map.of(new MemberId(2), link),
+            Set.of(new MemberId(2)),
+            Set.of(),
+            7,
+            new Fitness.Departure(9, Fitness.Reason.DISTANCE)));
+  }
+
   @Test
   void everyEnvelopeHasTheBytesOfTheGoldenFile() {
     assertEquals(
@@ -178,27 +182,6 @@ final class PeerEnvelopeCodecTest {
     assertEquals(
         "[OPERATOR, STOPPING, STORAGE, NO_QUORUM, REACH, SLOWNESS, DISTANCE]",
         List.of(Fitness.Reason.values()).toString());
-  }
-
-  @Test
-  void aLinkOfEachQualityCanBeInterrupted() {
-    for (Fitness.Quality quality : Fitness.Quality.values()) {
-      var fitness =
-          new Fitness(
-              Fitness.Condition.FIT,
-              Map.of(ONE, new Fitness.Link(quality, true, "", 5)),
-              Set.of(),
-              Set.of(),
-              7,
-              Fitness.Departure.NONE);
-      var envelope =
-          new PeerEnvelope(
-              new Origin(1, ONE, DATA_DIR, BOOT, 1),
-              new Boot(9, 8),
-              129,
-              new PeerMessage.FitnessReport(fitness));
-      assertEquals(envelope, PeerEnvelopeCodec.decode(PeerEnvelopeCodec.encode(envelope)));
-    }
   }
 
   @Test
