@@ -127,6 +127,18 @@ final class HostedCluster implements AutoCloseable {
     return Stream.concat(leaders.stream(), hosts().stream()).distinct().toList();
   }
 
+  /** Whether TCP waits to repeat a packet on an open connection of any host. */
+  boolean hasStalledConnection() throws IOException, InterruptedException {
+    for (Host host : hosts()) {
+      if (new Shell(shell.directory(), host.runner())
+          .run("ss -Htni state established")
+          .contains("backoff:")) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   void delaySyncs(List<Host> some, Duration delay) {
     some.forEach(host -> delays.get(host.number() - 1).set(delay));
   }

@@ -22,6 +22,9 @@ public final class RowRun {
   private static final int STEADY_SECONDS = 20;
   private static final int FAULT_SECONDS = 30;
 
+  /** After a fault of 30 s, TCP repeats a packet within 22 s. */
+  private static final int STALL_SECONDS_MAX = 30;
+
   private final HostedCluster cluster;
   private final boolean checks;
 
@@ -55,6 +58,9 @@ public final class RowRun {
       }
       long electedTerm = cluster.term();
       for (String row : plan.rows) {
+        if (!plan.checks) {
+          run.endStalls();
+        }
         if (cluster.term() != electedTerm) {
           run.forceElection();
           electedTerm = cluster.term();
@@ -63,6 +69,22 @@ public final class RowRun {
         System.out.println(result);
         json.writeValue(home.resolve(row + ".json").toFile(), result);
       }
+    }
+  }
+
+  /**
+   * Keeps an earlier fault out of the next row's figures. etcd 3.5 does not replace a stalled
+   * connection, and one between followers does not delay the recovery.
+   */
+  private void endStalls() throws Exception {
+    for (int waited = 0; cluster.hasStalledConnection(); waited++) {
+      if (waited == STALL_SECONDS_MAX) {
+        System.out.println("Restarting the members, because a connection is still stalled");
+        cluster.close();
+        startAndAwaitService();
+        return;
+      }
+      Thread.sleep(Duration.ofSeconds(1));
     }
   }
 
