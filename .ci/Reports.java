@@ -55,8 +55,11 @@ final class Reports {
       String method = test.getAttribute("name").replaceAll("[(\\[].*", "");
       String name = test.getAttribute("classname") + "#" + method;
       List<Element> skips = elements(test, "skipped");
-      if (!elements(test, "failure").isEmpty() || !elements(test, "error").isEmpty()) {
-        faults.add("Failed: " + name);
+      List<Element> failures =
+          Stream.of("failure", "error").flatMap(kind -> elements(test, kind).stream()).toList();
+      if (!failures.isEmpty()) {
+        String message = failures.getFirst().getTextContent().strip().replaceAll("\\s+", " ");
+        faults.add("Failed: %s: %.600s".formatted(name, message));
       } else if (skips.isEmpty()) {
         passed++;
       } else {

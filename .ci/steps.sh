@@ -82,6 +82,7 @@ conclude() {
   find "$records" -maxdepth 1 -name '*.log' -exec awk -f .ci/times.awk {} +
   printf '\nSteps, of which some run at once:\n'
   cat "$records/steps"
+  passed reports || cat "$records/reports.log" 2>/dev/null || :
   echo "The run took $(($(date +%s) - begun)) s."
   ! grep -q FAILED "$records/steps" || status=1
   exit $status
