@@ -14,7 +14,6 @@ import io.conclave.programs.TestProcess;
 import io.conclave.testkit.deploy.ApplicationExamples.Held;
 import io.etcd.jetcd.Client;
 import java.io.IOException;
-import java.lang.ProcessBuilder.Redirect;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,6 +24,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -202,7 +202,7 @@ final class ApplicationGuideTest {
       List<String> words, IntFunction<String> withPort, String empty) throws Exception {
     List<String> command = new ArrayList<>(words);
     etcd.clientEndpoints().forEach(endpoint -> command.add(endpoint.getAuthority()));
-    Process program = TestProcess.builder(command).redirectError(Redirect.INHERIT).start();
+    Process program = TestProcess.builder(command).redirectErrorStream(true).start();
     try {
       awaitLine(program, empty);
       List<Member> victims = new ArrayList<>(List.of(etcd.leader()));
@@ -223,9 +223,15 @@ final class ApplicationGuideTest {
 
   /** Reads in another thread, because the test's timeout cannot interrupt a read. */
   private void awaitLine(Process program, String line) throws Exception {
-    assertTrue(
-        threads.submit(() -> program.inputReader(UTF_8).lines().anyMatch(line::equals)).get(),
-        "the program ended before it printed " + line);
+    List<String> printed = new CopyOnWriteArrayList<>();
+    Future<Boolean> found =
+        threads.submit(
+            () -> program.inputReader(UTF_8).lines().peek(printed::add).anyMatch(line::equals));
+    try {
+      assertTrue(found.get(), () -> "the program ended before it printed " + line + ": " + printed);
+    } catch (InterruptedException timeout) {
+      throw new AssertionError("the program did not print " + line + ": " + printed, timeout);
+    }
   }
 
   private interface Acquisition {
