@@ -84,7 +84,7 @@ final class MemberSet extends AdminCommand {
       rollout.checkRestarts(survey.newest(View::hasLeader).members());
     } else if (rollout.keepsMembers()) {
       // A quorum may still serve, under other TLS settings than those of this upgrade.
-      rollout.checkRestarts(PodSurvey.members(rollout.wanted()));
+      PodSurvey.checkRestarts(rollout);
       printLines("The size stays, so nothing was changed");
       return;
     } else if (rollout.shrinks() && survey.nothingRuns()) {

@@ -1,18 +1,27 @@
 package io.conclave.ctl.v3.etcd;
 
 import io.conclave.ctl.connection.ReadinessProbe;
+import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.v3.etcd.MemberPlan.Entry;
 import io.conclave.net.http.MemberUrl;
 import java.net.InetSocketAddress;
 import java.net.URI;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.Set;
+import java.util.concurrent.locks.LockSupport;
+import java.util.regex.Pattern;
 
 /** Looks at the chart's pods without a certificate or a password, which an upgrade may change. */
 final class PodSurvey {
   private static final String PROBE_PORT = "2381";
+  private static final Duration OBSERVATION = Duration.ofSeconds(10);
+  private static final Duration PAUSE = Duration.ofMillis(500);
+  private static final Pattern SPARE_VOTERS =
+      Pattern.compile("(?m)^conclave_spare_voters (-?\\d{1,4})");
 
   private PodSurvey() {}
 
@@ -22,15 +31,52 @@ final class PodSurvey {
         .anyMatch(urls -> !new InetSocketAddress(host(urls), 0).isUnresolved());
   }
 
-  /** Returns each pod as a voter, which responds if it is ready. */
-  static List<Entry> members(Map<String, Set<String>> pods) {
+  /**
+   * Refuses the rollout if one of several surveys does. During an interruption of a link, a single
+   * survey would take a pod for dead, or the cluster for one without a quorum.
+   */
+  static void checkRestarts(Rollout rollout) throws Failure {
+    long end = System.nanoTime() + OBSERVATION.toNanos();
+    do {
+      survey(rollout);
+      LockSupport.parkNanos(PAUSE.toNanos());
+    } while (end - System.nanoTime() > 0);
+  }
+
+  /** Takes each pod for a voter, which responds if it is ready. */
+  private static void survey(Rollout rollout) throws Failure {
     List<Entry> members = new ArrayList<>();
-    pods.forEach(
-        (name, urls) -> {
-          URI probe = URI.create(new MemberUrl("http", host(urls), PROBE_PORT) + "/readyz");
-          members.add(new Entry(0, name, urls, true, ReadinessProbe.passes(probe), false));
-        });
-    return members;
+    List<String> metrics = new ArrayList<>();
+    rollout
+        .wanted()
+        .forEach(
+            (name, urls) -> {
+              var base = new MemberUrl("http", host(urls), PROBE_PORT);
+              boolean isReady = ReadinessProbe.passes(URI.create(base + "/readyz"));
+              members.add(new Entry(0, name, urls, true, isReady, false));
+              if (isReady) {
+                ReadinessProbe.read(URI.create(base + "/metrics")).ifPresent(metrics::add);
+              }
+            });
+    rollout.checkRestarts(members);
+    OptionalInt spare = spareVoters(metrics);
+    if (spare.isPresent()) {
+      rollout.checkMargin(metrics.size(), spare.getAsInt());
+    }
+  }
+
+  /**
+   * Returns the median of the pods' counts, because a pod that is cut off or has just started has
+   * its own. Members up to 1.3.0 report none.
+   */
+  static OptionalInt spareVoters(List<String> metrics) {
+    int[] counts =
+        metrics.stream()
+            .flatMap(page -> SPARE_VOTERS.matcher(page).results())
+            .mapToInt(line -> Integer.parseInt(line.group(1)))
+            .sorted()
+            .toArray();
+    return counts.length == 0 ? OptionalInt.empty() : OptionalInt.of(counts[counts.length / 2]);
   }
 
   private static String host(Set<String> peerUrls) {

@@ -20,6 +20,8 @@ import java.util.TreeSet;
  */
 record Rollout(
     Map<String, Set<String>> installed, Map<String, Set<String>> wanted, boolean allowsOutage) {
+  private static final String CONSENT =
+      "If this upgrade is the repair, set allowOutage=true for it";
 
   /**
    * Reads the variables of the chart's Job. They are not flags, because the chart also runs images
@@ -78,8 +80,7 @@ record Rollout(
         }
       }
     }
-    // A single member has no way to restart without an outage.
-    if (allowsOutage || wanted.size() == 1 || !hasQuorum(responding, voters)) {
+    if (acceptsOutage() || !hasQuorum(responding, voters)) {
       return;
     }
     var pods = new TreeSet<>(wanted.keySet());
@@ -92,15 +93,34 @@ record Rollout(
                 .map(other -> interrupted.contains(other) ? "the links of " + other : other)
                 .toList();
         throw Exit.ERROR.because(
-            ("a restart of %s would cost the quorum: bring back %s first. If this upgrade is the"
-                    + " repair, set allowOutage=true for it")
-                .formatted(pod, String.join(", ", absent)));
+            "a restart of %s would cost the quorum: bring back %s first. %s"
+                .formatted(pod, String.join(", ", absent), CONSENT));
       }
       voters.add(pod);
       if (!interrupted.contains(pod)) {
         serving.add(pod);
       }
     }
+  }
+
+  /**
+   * Refuses restarts if no voter may fail and the pods that are not ready do not explain that. The
+   * counts do not tell which of the ready pods is impaired.
+   */
+  void checkMargin(int readyPods, int spareVoters) throws Failure {
+    int quorum = Membership.quorumOf(wanted.size());
+    boolean hasImpairedPod = readyPods > quorum + spareVoters;
+    if (!acceptsOutage() && readyPods >= quorum && spareVoters <= 0 && hasImpairedPod) {
+      throw Exit.ERROR.because(
+          "a restart could cost the quorum, because a ready pod or one of its links is impaired:"
+              + " repair what conclavectl doctor reports first. "
+              + CONSENT);
+    }
+  }
+
+  /** A single member has no way to restart without an outage. */
+  private boolean acceptsOutage() {
+    return allowsOutage || wanted.size() == 1;
   }
 
   private static boolean hasQuorum(Set<String> serving, Set<String> voters) {

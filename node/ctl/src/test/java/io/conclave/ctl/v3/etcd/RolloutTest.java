@@ -62,6 +62,22 @@ final class RolloutTest {
     rollout("allow-outage", "", size).checkRestarts(members(pods));
   }
 
+  @ParameterizedTest
+  @CsvSource({"3, 3, 1", "3, 2, 0", "3, 1, -2", "1, 1, -1", "5, 5, 1", "5, 3, 0"})
+  void aMarginThatSufficesOrThatAbsentPodsExplainPasses(int size, int ready, int spare) {
+    assertDoesNotThrow(() -> rollout("keep-quorum", "", size).checkMargin(ready, spare));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"3, 3, 0", "3, 2, -1", "5, 5, 0", "5, 4, 0"})
+  void aReadyButImpairedPodWithoutAMarginNeedsConsent(int size, int ready, int spare)
+      throws Failure {
+    Rollout guarded = rollout("keep-quorum", "", size);
+    var refusal = assertThrows(Failure.class, () -> guarded.checkMargin(ready, spare));
+    assertTrue(refusal.getMessage().contains("conclavectl doctor"), refusal.getMessage());
+    rollout("allow-outage", "", size).checkMargin(ready, spare);
+  }
+
   @Test
   void theVariablesDescribeTheChange() throws Failure {
     assertEquals(Optional.empty(), Rollout.of(Map.of(), Map.of()));
