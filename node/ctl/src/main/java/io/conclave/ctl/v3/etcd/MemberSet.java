@@ -1,5 +1,6 @@
 package io.conclave.ctl.v3.etcd;
 
+import io.conclave.ctl.connection.ReadinessProbe;
 import io.conclave.ctl.grpc.CallFailure;
 import io.conclave.ctl.grpc.Client;
 import io.conclave.ctl.process.Console;
@@ -84,7 +85,7 @@ final class MemberSet extends AdminCommand {
       rollout.checkRestarts(survey.newest(View::hasLeader).members());
     } else if (rollout.keepsMembers()) {
       // A quorum may still serve, under other TLS settings than those of this upgrade.
-      PodSurvey.checkRestarts(rollout);
+      PodSurvey.checkRestarts(rollout, ReadinessProbe::read);
       printLines("The size stays, so nothing was changed");
       return;
     } else if (rollout.shrinks() && survey.nothingRuns()) {

@@ -1,6 +1,7 @@
 package io.conclave.ctl.v3.etcd;
 
-import io.conclave.ctl.connection.ReadinessProbe;
+import static java.util.Objects.requireNonNull;
+
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.v3.etcd.MemberPlan.Entry;
 import io.conclave.net.http.MemberUrl;
@@ -10,15 +11,20 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 
 /** Looks at the chart's pods without a certificate or a password, which an upgrade may change. */
 final class PodSurvey {
   private static final String PROBE_PORT = "2381";
   private static final Duration OBSERVATION = Duration.ofSeconds(10);
+  private static final int SURVEYS_MIN = 5;
   private static final Duration PAUSE = Duration.ofMillis(500);
   private static final Pattern SPARE_VOTERS =
       Pattern.compile("(?m)^conclave_spare_voters (-?\\d{1,4})");
@@ -34,35 +40,47 @@ final class PodSurvey {
   /**
    * Refuses the rollout if one of several surveys does. During an interruption of a link, a single
    * survey would take a pod for dead, or the cluster for one without a quorum.
+   *
+   * @param probe returns the body of a URL that responds with 200
    */
-  static void checkRestarts(Rollout rollout) throws Failure {
+  static void checkRestarts(Rollout rollout, Function<URI, Optional<String>> probe) throws Failure {
     long end = System.nanoTime() + OBSERVATION.toNanos();
-    do {
-      survey(rollout);
+    for (int surveys = 0; surveys < SURVEYS_MIN || end - System.nanoTime() > 0; surveys++) {
+      survey(rollout, probe);
       LockSupport.parkNanos(PAUSE.toNanos());
-    } while (end - System.nanoTime() > 0);
+    }
   }
 
   /** Takes each pod for a voter, which responds if it is ready. */
-  private static void survey(Rollout rollout) throws Failure {
+  private static void survey(Rollout rollout, Function<URI, Optional<String>> probe)
+      throws Failure {
+    Map<String, CompletableFuture<Optional<String>>> responses = new TreeMap<>();
+    for (var pod : rollout.wanted().entrySet()) {
+      responses.put(
+          pod.getKey(),
+          CompletableFuture.supplyAsync(
+              () -> metricsIfReady(host(pod.getValue()), probe), Thread::startVirtualThread));
+    }
     List<Entry> members = new ArrayList<>();
     List<String> metrics = new ArrayList<>();
-    rollout
-        .wanted()
-        .forEach(
-            (name, urls) -> {
-              var base = new MemberUrl("http", host(urls), PROBE_PORT);
-              boolean isReady = ReadinessProbe.passes(URI.create(base + "/readyz"));
-              members.add(new Entry(0, name, urls, true, isReady, false));
-              if (isReady) {
-                ReadinessProbe.read(URI.create(base + "/metrics")).ifPresent(metrics::add);
-              }
-            });
+    for (var pod : rollout.wanted().entrySet()) {
+      Optional<String> page = requireNonNull(responses.get(pod.getKey())).join();
+      members.add(new Entry(0, pod.getKey(), pod.getValue(), true, page.isPresent(), false));
+      page.ifPresent(metrics::add);
+    }
     rollout.checkRestarts(members);
     OptionalInt spare = spareVoters(metrics);
     if (spare.isPresent()) {
       rollout.checkMargin(metrics.size(), spare.getAsInt());
     }
+  }
+
+  private static Optional<String> metricsIfReady(
+      String host, Function<URI, Optional<String>> probe) {
+    var base = new MemberUrl("http", host, PROBE_PORT);
+    return probe
+        .apply(URI.create(base + "/readyz"))
+        .map(ready -> probe.apply(URI.create(base + "/metrics")).orElse(""));
   }
 
   /**
