@@ -35,9 +35,10 @@ final class SampledProcess {
     this.measuresHeap = measuresHeap;
   }
 
-  /** Takes a sample and returns it as a line. The heap's histogram stays in the directory. */
+  /** Takes a sample and returns it as a line. The histogram and the map stay in the directory. */
   String sample(Path directory) throws IOException, InterruptedException {
     add(Resource.RESIDENT, ServerUsage.of(pid).residentBytes() / MIB);
+    saveMemoryMap(directory.resolve(name + ".map"));
     add(Resource.THREADS, count("task"));
     add(Resource.DESCRIPTORS, count("fd"));
     add(Resource.DISK, ServerUsage.diskBytes(data) / MIB);
@@ -78,6 +79,12 @@ final class SampledProcess {
     try (Stream<Path> entries = Files.list(Path.of("/proc", Long.toString(pid), kind))) {
       return Math.toIntExact(entries.count());
     }
+  }
+
+  /** The map shows whether the heap, the compiled code, files or native memory have grown. */
+  private void saveMemoryMap(Path file) throws IOException {
+    List<String> lines = Files.readAllLines(Path.of("/proc", Long.toString(pid), "smaps"));
+    Files.write(file, lines.stream().filter(line -> line.matches("(Rss:|[0-9a-f]+-).*")).toList());
   }
 
   /** The histogram's total includes the fillers with which the collector covers dead objects. */

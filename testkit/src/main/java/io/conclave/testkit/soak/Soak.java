@@ -31,8 +31,8 @@ import picocli.CommandLine.Option;
           + " the last third of the run is compared with the second. One wrong response or lost"
           + " event ends the run. It needs Linux and openssl.",
       "",
-      "The exit code is 0 if it passes. Otherwise it is 1, and the data, the logs and the"
-          + " histograms of the heaps are kept.",
+      "The exit code is 0 if it passes. Otherwise it is 1, and the data, the logs, the"
+          + " histograms of the heaps and the maps of the resident memory are kept.",
       ""
     })
 public final class Soak implements Callable<Integer> {
