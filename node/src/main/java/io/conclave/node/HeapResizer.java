@@ -1,6 +1,7 @@
 package io.conclave.node;
 
 import com.sun.management.HotSpotDiagnosticMXBean;
+import com.sun.management.ThreadMXBean;
 import com.sun.management.VMOption;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryPoolMXBean;
@@ -11,7 +12,8 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
 /**
- * Keeps the heap at 1.5 to 2 times the live data, however large its maximum is.
+ * Keeps the heap at 1.5 to 2 times the live data, however large its maximum is. Under a light load,
+ * it keeps the heap at the lower end, without extra room for new objects.
  *
  * <p>G1 resizes the heap when it has marked it, by the share that is free at that moment. But it
  * marks when the heap is nearly full, whether of garbage or of live data. So fixed ratios either
@@ -39,6 +41,25 @@ final class HeapResizer {
   /** Room for new objects: {@code MaxNewSize} in {@code deploy/tuning-jvm.options}. */
   private static final long YOUNG_BYTES = 48 << 20;
 
+  /** Below this rate of allocation, a small heap is marked seldom enough. */
+  private static final long LIGHT_BYTES_PER_INTERVAL = 10 << 20;
+
+  /** The rate is a moving average, so that one snapshot does not count as a heavy load. */
+  private static final int AVERAGED_INTERVALS = 10;
+
+  /** The least and the greatest percentage of free heap after a marking. */
+  record Ratios(int freeMin, int freeMax) {
+    /**
+     * Returns the ratios at which the live data fills 65 % of the heap, whatever its size was. G1
+     * counts the garbage in {@code oldBytes} as used, and lets more of it accumulate while the
+     * machine is busy. With a range of ratios, the heap would grow then and keep that size.
+     */
+    static Ratios underLightLoad(long liveBytes, long oldBytes) {
+      int free = Math.clamp(100 - 65 * oldBytes / liveBytes, 0, 35);
+      return new Ratios(free, free);
+    }
+  }
+
   /** A direction, with the percentages of free heap that make G1 take it. */
   enum Resize {
     /**
@@ -49,18 +70,16 @@ final class HeapResizer {
     KEEP(5, 50),
     SHRINK(5, 15),
     /**
-     * Returns all free heap, because the garbage alone will leave enough room. Under a light load,
-     * G1 marks with less free heap than {@link #SHRINK} keeps. The regions that G1 adds whenever a
-     * busy machine lengthens its pauses would then never be returned.
+     * Returns all free heap, because the garbage alone will leave enough room. Under a moderate
+     * load, G1 marks with less free heap than {@link #SHRINK} keeps. The regions that G1 adds
+     * whenever a busy machine lengthens its pauses would then never be returned.
      */
     SHRINK_TO_USED(0, 0);
 
-    private final int freeMin;
-    private final int freeMax;
+    private final Ratios ratios;
 
     Resize(int freeMin, int freeMax) {
-      this.freeMin = freeMin;
-      this.freeMax = freeMax;
+      ratios = new Ratios(freeMin, freeMax);
     }
 
     /** Chooses the direction. {@code oldBytes} includes the garbage among the old objects. */
@@ -113,24 +132,37 @@ final class HeapResizer {
   }
 
   private void steer(HotSpotDiagnosticMXBean jvm, MemoryPoolMXBean old) {
-    for (Optional<Resize> current = Optional.empty();
+    var threads = ManagementFactory.getPlatformMXBean(ThreadMXBean.class);
+    long allocatedBefore = 0;
+    long bytesPerInterval = 0;
+    for (Optional<Ratios> current = Optional.empty();
         !thread.isInterrupted();
         LockSupport.parkNanos(INTERVAL.toNanos())) {
-      long liveBytes = old.getCollectionUsage().getUsed(); // 0 before the first marking
-      Resize usual =
-          liveBytes == 0
-              ? Resize.KEEP
-              : Resize.of(liveBytes, old.getUsage().getUsed(), Runtime.getRuntime().totalMemory());
-      Resize next =
-          recovers.getAsBoolean() && Runtime.getRuntime().totalMemory() < RECOVERY_HEAP_MAX
-              ? Resize.RECOVER
-              : usual;
+      long allocated = threads.getTotalThreadAllocatedBytes();
+      bytesPerInterval += (allocated - allocatedBefore - bytesPerInterval) / AVERAGED_INTERVALS;
+      allocatedBefore = allocated;
+      Ratios next = choose(old, bytesPerInterval < LIGHT_BYTES_PER_INTERVAL);
       if (!current.equals(Optional.of(next))) {
         jvm.setVMOption(FREE_MIN, "0"); // the minimum must never exceed the maximum
-        jvm.setVMOption(FREE_MAX, Integer.toString(next.freeMax));
-        jvm.setVMOption(FREE_MIN, Integer.toString(next.freeMin));
+        jvm.setVMOption(FREE_MAX, Integer.toString(next.freeMax()));
+        jvm.setVMOption(FREE_MIN, Integer.toString(next.freeMin()));
         current = Optional.of(next);
       }
     }
+  }
+
+  private Ratios choose(MemoryPoolMXBean old, boolean isLoadLight) {
+    long heapBytes = Runtime.getRuntime().totalMemory();
+    if (recovers.getAsBoolean() && heapBytes < RECOVERY_HEAP_MAX) {
+      return Resize.RECOVER.ratios;
+    }
+    long liveBytes = old.getCollectionUsage().getUsed();
+    if (liveBytes == 0) { // before the first marking
+      return Resize.KEEP.ratios;
+    }
+    long oldBytes = old.getUsage().getUsed();
+    return isLoadLight
+        ? Ratios.underLightLoad(liveBytes, oldBytes)
+        : Resize.of(liveBytes, oldBytes, heapBytes).ratios;
   }
 }
