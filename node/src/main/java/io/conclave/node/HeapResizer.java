@@ -12,8 +12,8 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
 /**
- * Keeps the heap at 1.5 to 2 times the live data, however large its maximum is. Under a light load,
- * it keeps the heap at the lower end, without extra room for new objects.
+ * Keeps the heap at 1.5 to 2 times the live data plus room for new objects, however large its
+ * maximum is. Under a light load, the whole heap is about 1.5 times the live data.
  *
  * <p>G1 resizes the heap when it has marked it, by the share that is free at that moment. But it
  * marks when the heap is nearly full, whether of garbage or of live data. So fixed ratios either
@@ -41,21 +41,25 @@ final class HeapResizer {
   /** Room for new objects: {@code MaxNewSize} in {@code deploy/tuning-jvm.options}. */
   private static final long YOUNG_BYTES = 48 << 20;
 
-  /** Below this rate of allocation, a small heap is marked seldom enough. */
+  /** Below this rate of allocation, marking a small heap takes little processor time. */
   private static final long LIGHT_BYTES_PER_INTERVAL = 10 << 20;
 
-  /** The rate is a moving average, so that one snapshot does not count as a heavy load. */
+  /** The rate is a moving average, so that a small burst does not count as a heavy load. */
   private static final int AVERAGED_INTERVALS = 10;
+
+  /** The share of the heap that the live data fills under a light load. */
+  private static final int LIGHT_LIVE_PERCENT = 65;
 
   /** The least and the greatest percentage of free heap after a marking. */
   record Ratios(int freeMin, int freeMax) {
     /**
-     * Returns the ratios at which the live data fills 65 % of the heap, whatever its size was. G1
-     * counts the garbage in {@code oldBytes} as used, and lets more of it accumulate while the
-     * machine is busy. With a range of ratios, the heap would grow then and keep that size.
+     * Returns the ratios that give the live data its share, or else leave no free heap. G1 counts
+     * the garbage in {@code oldBytes} as used, and lets more of it accumulate while the machine is
+     * busy. With a range of ratios, the heap would grow then and keep that size.
      */
     static Ratios underLightLoad(long liveBytes, long oldBytes) {
-      int free = Math.clamp(100 - 65 * oldBytes / liveBytes, 0, 35);
+      int free =
+          Math.clamp(100 - LIGHT_LIVE_PERCENT * oldBytes / liveBytes, 0, 100 - LIGHT_LIVE_PERCENT);
       return new Ratios(free, free);
     }
   }
