@@ -27,7 +27,7 @@ public final class ReleasedBuild {
    * Builds the release or takes it from the cache, unless the system property {@code
    * conclave.released} names the {@code bin/conclave} of an installed one.
    */
-  static LaunchCommand member() throws IOException, InterruptedException {
+  public static LaunchCommand member() throws IOException, InterruptedException {
     return LaunchCommand.installed(launcher())
         .under(List.of("env", "JAVA_OPTS=-Xms32m -Xmx256m -XX:TieredStopAtLevel=1"));
   }

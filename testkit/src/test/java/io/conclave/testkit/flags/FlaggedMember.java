@@ -108,14 +108,14 @@ public final class FlaggedMember implements AutoCloseable {
   }
 
   /** Reads a metric that has no labels. */
-  static double metric(URI member, String name) throws IOException {
+  public static double metric(URI member, String name) throws IOException {
     String all = WireConnection.exchange(member, WireRequest.get("/metrics"), PATIENCE).text();
     String line = all.lines().filter(one -> one.startsWith(name + " ")).findAny().orElseThrow();
     return Double.parseDouble(line.substring(name.length()));
   }
 
   /** Polls until the fact holds. An exception fails the test. */
-  static void await(String what, Callable<Boolean> fact) {
+  public static void await(String what, Callable<Boolean> fact) {
     Deadline.after(PATIENCE).await(what, fact);
   }
 

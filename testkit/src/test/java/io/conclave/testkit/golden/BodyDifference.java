@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
  * time to live may be a second off, and shorter by as much as the replay is slower than the
  * recording was.
  */
-final class BodyDifference {
+public final class BodyDifference {
   private static final Pattern TTL = Pattern.compile("<ttl:(-?\\d+)>");
   private static final int SHOWN_MAX = 300;
 
@@ -42,7 +42,7 @@ final class BodyDifference {
   }
 
   /** The text with the times to live of the other where they are close, one by one. */
-  static String withTtlsOf(String want, String got, long lagSeconds) {
+  public static String withTtlsOf(String want, String got, long lagSeconds) {
     List<MatchResult> wanted = TTL.matcher(want).results().toList();
     Matcher matcher = TTL.matcher(got);
     StringBuilder unified = new StringBuilder();

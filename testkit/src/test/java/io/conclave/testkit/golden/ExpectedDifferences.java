@@ -55,7 +55,7 @@ public final class ExpectedDifferences {
     return new ExpectedDifferences(both);
   }
 
-  Optional<String> reason(String scenario, int step) {
+  public Optional<String> reason(String scenario, int step) {
     return Optional.ofNullable(reasons.get(new StepId(scenario, step)));
   }
 }

@@ -9,7 +9,7 @@ import java.util.TreeSet;
  * that the recording has and this server refused on purpose leave holes in the offsets; those that
  * only this server has done have none.
  */
-final class IndexOffsets {
+public final class IndexOffsets {
   private final long start;
   private final SortedSet<Long> skipped = new TreeSet<>();
   private final SortedSet<Long> surplus = new TreeSet<>();
@@ -19,12 +19,12 @@ final class IndexOffsets {
    *
    * @param start X-Etcd-Index of the fresh server
    */
-  IndexOffsets(long start) {
+  public IndexOffsets(long start) {
     this.start = start;
   }
 
   /** Takes the write recorded at that offset out of the arithmetic of all that follows. */
-  void skip(long offset) {
+  public void skip(long offset) {
     skipped.add(offset);
   }
 
@@ -34,7 +34,7 @@ final class IndexOffsets {
   }
 
   /** This server's index of the write recorded at that offset. */
-  long indexAt(long offset) {
+  public long indexAt(long offset) {
     long index = start + offset - skipped.headSet(offset).size();
     for (long ours : surplus) {
       if (index >= ours) {
@@ -45,7 +45,7 @@ final class IndexOffsets {
   }
 
   /** The offset at which the write with that index of this server was recorded. */
-  long offsetOf(long index) {
+  public long offsetOf(long index) {
     long offset = index - start - surplus.headSet(index + 1).size();
     for (long hole : skipped) {
       if (offset >= hole) {
@@ -56,7 +56,7 @@ final class IndexOffsets {
   }
 
   /** Returns the recording's notation of an index; empty for 0, which is no index. */
-  Optional<String> placeholder(long index) {
+  public Optional<String> placeholder(long index) {
     return index == 0 ? Optional.empty() : Optional.of("<idx:%+d>".formatted(offsetOf(index)));
   }
 

@@ -5,7 +5,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /** JSON that remembers the order of fields and the spelling of every leaf. */
-sealed interface Json {
+public sealed interface Json {
 
   /** The compact text, each leaf spelled as it was read. */
   String text();
@@ -16,14 +16,14 @@ sealed interface Json {
       members = List.copyOf(members);
     }
 
-    Optional<Json> find(String name) {
+    public Optional<Json> find(String name) {
       return members.stream()
           .filter(member -> member.name().equals(name))
           .map(Member::value)
           .findFirst();
     }
 
-    boolean has(String name) {
+    public boolean has(String name) {
       return find(name).isPresent();
     }
 

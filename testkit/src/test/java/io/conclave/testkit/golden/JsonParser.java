@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
  * <idx:+1>} in the place of numbers: Jackson is shown as many digits, and each leaf is spelled as
  * in the text.
  */
-final class JsonParser {
+public final class JsonParser {
   private static final Pattern STRING_OR_PLACEHOLDER =
       Pattern.compile("\"(?:[^\"\\\\]++|\\\\.)*+\"|(<[a-zA-Z0-9]+(?::[+-]?\\d+)?>)");
   private static final JsonFactory JACKSON =
@@ -42,7 +42,7 @@ final class JsonParser {
    *
    * @throws IllegalArgumentException when it is not JSON
    */
-  static Json parse(String text) {
+  public static Json parse(String text) {
     JsonParser parser = new JsonParser(text);
     Json value = parser.next();
     if (!text.substring(parser.at).isBlank()) {

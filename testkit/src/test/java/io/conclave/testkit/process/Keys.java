@@ -19,23 +19,23 @@ import java.util.function.Supplier;
  * @param logTail returns the end of the member's log, for messages about failures
  * @param timeout of one request
  */
-record Keys(URI url, Supplier<String> logTail, Duration timeout) {
+public record Keys(URI url, Supplier<String> logTail, Duration timeout) {
   private static final ObjectMapper JSON = new ObjectMapper();
 
-  Keys(MemberProcess member, Duration timeout) {
+  public Keys(MemberProcess member, Duration timeout) {
     this(member.clientUrl(), member::logTail, timeout);
   }
 
-  static Keys of(MemberProcess member) {
+  public static Keys of(MemberProcess member) {
     return new Keys(member, ProcessCluster.PATIENCE);
   }
 
-  static Keys of(Member member) {
+  public static Keys of(Member member) {
     return new Keys(member.clientEndpoint(), () -> "", ProcessCluster.PATIENCE);
   }
 
   /** Sets a key and asserts that the write is acknowledged. */
-  void set(String key, String value) throws IOException {
+  public void set(String key, String value) throws IOException {
     WireResponse response = trySet(key, value);
     int status = response.head().status();
     if (status != 200 && status != 201) {
@@ -43,7 +43,7 @@ record Keys(URI url, Supplier<String> logTail, Duration timeout) {
     }
   }
 
-  WireResponse trySet(String key, String value) throws IOException {
+  public WireResponse trySet(String key, String value) throws IOException {
     return answered(WireRequest.form("PUT", "/v2/keys/" + key, "value=" + value));
   }
 
@@ -60,7 +60,7 @@ record Keys(URI url, Supplier<String> logTail, Duration timeout) {
   }
 
   /** Whether the member holds it by now, as far as it knows. */
-  boolean holds(String key, String value) {
+  public boolean holds(String key, String value) {
     try {
       return get(key, "").equals(Optional.of(value));
     } catch (IOException notNow) {
@@ -69,7 +69,7 @@ record Keys(URI url, Supplier<String> logTail, Duration timeout) {
   }
 
   /** Returns the value in the member's first response, as soon as it accepts connections. */
-  Optional<String> firstAnswer(String key) throws IOException, InterruptedException {
+  public Optional<String> firstAnswer(String key) throws IOException, InterruptedException {
     while (true) {
       try {
         return get(key, "");
@@ -80,7 +80,7 @@ record Keys(URI url, Supplier<String> logTail, Duration timeout) {
   }
 
   /** A linearizable read. */
-  Optional<String> quorumGet(String key) throws IOException {
+  public Optional<String> quorumGet(String key) throws IOException {
     return get(key, "?quorum=true");
   }
 

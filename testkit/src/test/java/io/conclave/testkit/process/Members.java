@@ -13,29 +13,29 @@ import java.util.List;
 import java.util.Optional;
 
 /** The members API, asked at one member. */
-record Members(MemberProcess asked) {
+public record Members(MemberProcess asked) {
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final String PATH = "/v2/members";
 
-  static Members of(MemberProcess asked) {
+  public static Members of(MemberProcess asked) {
     return new Members(asked);
   }
 
   /** Adds a member that has not been started yet. */
-  void add(MemberProcess member) throws IOException {
+  public void add(MemberProcess member) throws IOException {
     expect(201, tryAdd(member.peerUrl()));
   }
 
-  void remove(MemberProcess member) throws IOException {
+  public void remove(MemberProcess member) throws IOException {
     expect(204, tryRemove(id(member)));
   }
 
   /** Updates the peer URL of a member. */
-  void move(MemberProcess member, URI peerUrl) throws IOException {
+  public void move(MemberProcess member, URI peerUrl) throws IOException {
     expect(204, withUrl("PUT", PATH + "/" + id(member), peerUrl));
   }
 
-  WireResponse tryAdd(URI peerUrl) throws IOException {
+  public WireResponse tryAdd(URI peerUrl) throws IOException {
     return withUrl("POST", PATH, peerUrl);
   }
 
@@ -49,11 +49,11 @@ record Members(MemberProcess asked) {
             Optional.of(Bytes.utf8(body))));
   }
 
-  WireResponse tryRemove(String id) throws IOException {
+  public WireResponse tryRemove(String id) throws IOException {
     return exchange(new WireRequest("DELETE", PATH + "/" + id, List.of(), Optional.empty()));
   }
 
-  String id(MemberProcess member) throws IOException {
+  public String id(MemberProcess member) throws IOException {
     String list = exchange(WireRequest.get(PATH)).body().utf8();
     for (JsonNode known : JSON.readTree(list).path("members")) {
       if (known.path("peerURLs").path(0).asText().equals(member.peerUrl().toString())) {

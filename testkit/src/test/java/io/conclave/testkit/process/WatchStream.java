@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** A streaming watch on a directory, read by a thread of its own until one side ends it. */
-final class WatchStream implements AutoCloseable {
+public final class WatchStream implements AutoCloseable {
   private static final ObjectMapper JSON = new ObjectMapper();
 
   private final WireConnection connection;
@@ -21,8 +21,8 @@ final class WatchStream implements AutoCloseable {
    *
    * @param value none for a key that is gone
    */
-  record Seen(long index, String key, String value) {
-    static Seen of(String event) throws IOException {
+  public record Seen(long index, String key, String value) {
+    public static Seen of(String event) throws IOException {
       JsonNode node = JSON.readTree(event).path("node");
       return new Seen(
           node.path("modifiedIndex").asLong(),
@@ -42,7 +42,7 @@ final class WatchStream implements AutoCloseable {
   }
 
   /** Returns when the member has begun to answer, so that no later event is missed. */
-  static WatchStream open(MemberProcess member, String directory, long waitIndex)
+  public static WatchStream open(MemberProcess member, String directory, long waitIndex)
       throws IOException {
     WireConnection connection = WireConnection.open(member.clientUrl(), ProcessCluster.PATIENCE);
     String query = "?wait=true&recursive=true&stream=true&waitIndex=" + waitIndex;
@@ -53,12 +53,12 @@ final class WatchStream implements AutoCloseable {
     return stream;
   }
 
-  synchronized List<Seen> seen() {
+  public synchronized List<Seen> seen() {
     return List.copyOf(seen);
   }
 
   /** The member ended it, in order or not. */
-  synchronized boolean hasEnded() {
+  public synchronized boolean hasEnded() {
     return ended;
   }
 

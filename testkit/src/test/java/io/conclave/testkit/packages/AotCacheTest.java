@@ -1,0 +1,80 @@
+package io.conclave.testkit.packages;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.conclave.loopback.FreePort;
+import io.conclave.node.RunningMember;
+import io.conclave.testkit.process.ShellScript;
+import io.conclave.testkit.process.ShellScript.Outcome;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledForJreRange;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The caches that the build makes for the launchers. */
+@Tag("slow")
+@EnabledForJreRange(minVersion = 25, disabledReason = "AOT caches need Java 25")
+final class AotCacheTest {
+  /** Makes the JVM exit with code 1 if the cache does not fit, instead of continuing without it. */
+  private static final String NEEDED = "-XX:AOTMode=on";
+
+  @TempDir private Path directory;
+
+  @BeforeEach
+  void requirePackages() {
+    assumeTrue(
+        RunningMember.class
+            .getProtectionDomain()
+            .getCodeSource()
+            .getLocation()
+            .getPath()
+            .endsWith(".jar"),
+        "mvn test makes no packages and no cache");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"conclave --version", "conclave --proxy on --version", "conclavectl"})
+  void fitWhatTheLaunchersStart(String command) throws Exception {
+    Outcome outcome = run(command, "-Xlog:class+load");
+    assertEquals(0, outcome.exitCode(), outcome.output());
+    assertTrue(
+        Pattern.compile("io\\.conclave\\.\\S+ source: shared objects file")
+            .matcher(outcome.output())
+            .find(),
+        "no class comes from the cache");
+  }
+
+  @Test
+  void aGetLoadsNeitherASignedJarNorLogback() throws Exception {
+    String get = "conclavectl --endpoints http://127.0.0.1:" + FreePort.take() + " get /a";
+    String loaded = run(get, "-Xlog:class+load").output();
+    assertTrue(loaded.contains("io.conclave.client.ClusterClient source"));
+    assertFalse(loaded.contains("org.bouncycastle"));
+    assertFalse(loaded.contains("ch.qos.logback"));
+  }
+
+  @Test
+  void thatDoesNotFitIsIgnored() throws Exception {
+    Path other = Files.writeString(directory.resolve("other.aot"), "of another JDK");
+    assertEquals(1, run("conclave --version", NEEDED + " -XX:AOTCache=" + other).exitCode());
+    assertEquals(0, run("conclave --version", "-XX:AOTCache=" + other).exitCode());
+  }
+
+  private Outcome run(String command, String javaOpts) throws Exception {
+    List<String> words = new ArrayList<>(List.of(command.split(" ")));
+    words.set(0, ShellScript.root().resolve("deploy/bin").resolve(words.getFirst()).toString());
+    return ShellScript.run(words, directory, Map.of("JAVA_OPTS", javaOpts));
+  }
+}
