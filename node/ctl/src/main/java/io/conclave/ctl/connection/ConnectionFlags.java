@@ -110,6 +110,9 @@ public class ConnectionFlags {
       description = "token to authenticate with; overrides --user")
   public String token = "";
 
+  /** See {@link CallOptions#isTokenOptional}. */
+  public boolean isTokenOptional;
+
   @Option(
       names = "--max-request-bytes",
       scope = INHERIT,
@@ -224,11 +227,14 @@ public class ConnectionFlags {
       return Optional.of(
           "--max-request-bytes and --max-recv-bytes must not be negative; 0 allows any size");
     }
-    if (!token.isEmpty() && (token.length() > TOKEN_LENGTH_MAX || !token.matches("[ -~]*"))) {
-      return Optional.of(
-          "--auth-jwt-token must be one line of at most " + TOKEN_LENGTH_MAX + " ASCII characters");
-    }
-    return Optional.empty();
+    return problemOfToken(token).map(problem -> "--auth-jwt-token " + problem);
+  }
+
+  /** Returns why a token cannot be sent, as a text that follows the name of its flag. */
+  public static Optional<String> problemOfToken(String token) {
+    return token.isEmpty() || (token.length() <= TOKEN_LENGTH_MAX && token.matches("[ -~]*"))
+        ? Optional.empty()
+        : Optional.of("must be one line of at most " + TOKEN_LENGTH_MAX + " ASCII characters");
   }
 
   public final ConnectionSettings settings(
@@ -242,6 +248,6 @@ public class ConnectionFlags {
         keepAliveTime,
         keepAliveTimeout,
         debug ? Optional.of(console.err()) : Optional.empty(),
-        new CallOptions(token, requestBytesMax, responseBytesMax));
+        new CallOptions(token, isTokenOptional, requestBytesMax, responseBytesMax));
   }
 }

@@ -129,7 +129,10 @@ public final class Client implements AutoCloseable {
     long given = options.responseBytesMax();
     var limited =
         new CallOptions(
-            options.token(), options.requestBytesMax(), given > 0 ? Math.min(given, bytes) : bytes);
+            options.token(),
+            options.isTokenOptional(),
+            options.requestBytesMax(),
+            given > 0 ? Math.min(given, bytes) : bytes);
     var copy = new Client(endpoints(), settings.withOptions(limited));
     copy.current = current;
     copy.tokenOrNull = tokenOrNull;
@@ -330,7 +333,7 @@ public final class Client implements AutoCloseable {
    * @throws CallFailure the given failure, if another attempt would not help
    */
   public void recover(CallFailure failure) throws CallFailure {
-    if (failure.isAboutToken() && settings.credentials().isPresent()) {
+    if (failure.isAboutToken() && canDropToken()) {
       tokenOrNull = null;
     } else if (failure.isTemporary() && !Thread.currentThread().isInterrupted()) {
       current = (current + 1) % addresses.size();
@@ -380,7 +383,7 @@ public final class Client implements AutoCloseable {
         return result;
       } catch (CallFailure failure) {
         connection.close();
-        if (failure.isAboutToken() && settings.credentials().isPresent() && !renewed) {
+        if (failure.isAboutToken() && canDropToken() && !renewed) {
           tokenOrNull = null;
           renewed = true;
         } else if (failure.code() == Code.UNAVAILABLE && (repeatable || !sent)
@@ -395,6 +398,11 @@ public final class Client implements AutoCloseable {
         timer.complete(false);
       }
     }
+  }
+
+  /** Returns whether a call may succeed with a new token, or without one. */
+  private boolean canDropToken() {
+    return settings.credentials().isPresent() || (options.isTokenOptional() && tokenOrNull != null);
   }
 
   private CallFailure timedOut(Map<Address, String> problems) {

@@ -57,6 +57,7 @@ public final class Cluster {
   private static final Pattern WANTS_HTTPS = Pattern.compile("speaks HTTPS|to an HTTPS server");
 
   private final boolean given;
+  private final ConnectionOptions options;
   private final EndpointOrder endpoints;
   private final Transport transport;
   private String serverError = "";
@@ -77,13 +78,66 @@ public final class Cluster {
     }
   }
 
-  private Cluster(Arguments arguments, Console console, ErrorFormat errorFormat) throws Failure {
-
+  private Cluster(Arguments arguments, ConnectionOptions options, ErrorFormat errorFormat)
+      throws Failure {
     this.given = arguments.is(Option.NO_SYNC);
-    var options = new ConnectionOptions(arguments, console);
+    this.options = options;
     this.endpoints = new EndpointOrder(options.endpoints());
     boolean secured = endpoints.inOrder().stream().anyMatch(endpoint -> endpoint.url().isHttps());
     this.transport = new Transport(options.settings(secured), errorFormat, secured);
+  }
+
+  /**
+   * Creates a client for the given endpoints, and prints nothing. The TLS variables of etcdctl 3
+   * are left out if no endpoint responds with them, and one does without them.
+   */
+  public static Cluster of(Arguments arguments, Console console, ErrorFormat errorFormat)
+      throws Failure {
+    var options = new ConnectionOptions(arguments, console);
+    Optional<ConnectionOptions> fallback = options.withoutDoubtfulTls();
+    if (fallback.isEmpty()) {
+      return new Cluster(arguments, options, errorFormat);
+    }
+    Cluster preferred;
+    try {
+      preferred = new Cluster(arguments, options, errorFormat);
+    } catch (Failure unreadableFile) {
+      return ifResponds(arguments, fallback.get(), errorFormat).orElseThrow(() -> unreadableFile);
+    }
+    return preferred.responds()
+        ? preferred
+        : ifResponds(arguments, fallback.get(), errorFormat).orElse(preferred);
+  }
+
+  private static Optional<Cluster> ifResponds(
+      Arguments arguments, ConnectionOptions options, ErrorFormat errorFormat) throws Failure {
+    var cluster = new Cluster(arguments, options, errorFormat);
+    return cluster.responds() ? Optional.of(cluster) : Optional.empty();
+  }
+
+  /** Returns whether any endpoint responds in HTTP to a request without credentials. */
+  private boolean responds() {
+    Transport probe = transport.with(transport.settings.forProbe());
+    probe.expireAfter(transport.settings.commandTimeout());
+    for (Endpoint endpoint : endpoints.inOrder()) {
+      try {
+        Request version = Request.get(endpoint.path() + "/version");
+        if (!wantsHttps(probe.client(endpoint, probe.nextTimeout()).send(version))) {
+          return true;
+        }
+      } catch (NoResponse | Failure silent) {
+        // Try the next endpoint.
+      }
+    }
+    return false;
+  }
+
+  private static Cluster reporting(Arguments arguments, Console console, ErrorFormat errorFormat)
+      throws Failure {
+    Cluster cluster = of(arguments, console, errorFormat);
+    cluster.options.reportIgnored();
+    cluster.restartDeadline();
+    return cluster;
   }
 
   /**
@@ -92,7 +146,7 @@ public final class Cluster {
    */
   public static Cluster connect(Arguments arguments, Console console, ErrorFormat errorFormat)
       throws Failure {
-    var cluster = new Cluster(arguments, console, errorFormat);
+    Cluster cluster = reporting(arguments, console, errorFormat);
     if (!cluster.given) {
       cluster.sync();
     }
@@ -103,7 +157,7 @@ public final class Cluster {
   /** Creates a client for the given endpoints only. */
   public static Cluster given(Arguments arguments, Console console, ErrorFormat errorFormat)
       throws Failure {
-    var cluster = new Cluster(arguments, console, errorFormat);
+    Cluster cluster = reporting(arguments, console, errorFormat);
     cluster.trace("Cluster-Endpoints: " + cluster.list(", "));
     return cluster;
   }
@@ -111,6 +165,7 @@ public final class Cluster {
   private Cluster(Cluster other, ConnectionSettings settings) {
 
     this.given = other.given;
+    this.options = other.options;
     this.endpoints = other.endpoints.copy();
     this.transport = other.transport.with(settings);
   }
@@ -268,9 +323,12 @@ public final class Cluster {
 
   /** Sends a request to one URL only, and returns the response whatever its status. */
   public Response sendTo(String url, Request request) throws IOException, Failure {
-    return transport
-        .client(Endpoint.parse(url), transport.settings.dialTimeout())
-        .send(transport.prepared(Endpoint.parse(url), request));
+    return sendTo(Endpoint.parse(url), request, transport.settings.dialTimeout());
+  }
+
+  private Response sendTo(Endpoint endpoint, Request request, Duration timeout)
+      throws IOException, Failure {
+    return transport.send(endpoint, request, transport.client(endpoint, timeout)::send);
   }
 
   /**
@@ -281,9 +339,7 @@ public final class Cluster {
     Duration timeout =
         Collections.max(
             List.of(transport.settings.dialTimeout(), transport.settings.commandTimeout()));
-    return transport
-        .client(Endpoint.parse(url), timeout)
-        .send(transport.prepared(Endpoint.parse(url), request));
+    return sendTo(Endpoint.parse(url), request, timeout);
   }
 
   /**

@@ -15,6 +15,7 @@ import io.conclave.net.http.MemberUrl;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -23,6 +24,9 @@ import java.util.stream.Stream;
 /**
  * Fills the {@link ConnectionFlags} of a command that picocli does not parse, from its options and
  * the variables of both versions of etcdctl, and with the defaults of etcdctl 2.
+ *
+ * <p>Scripts for etcdctl 2 run in shells that are set up for etcdctl 3, perhaps for another
+ * cluster. So a variable of etcdctl 3 is ignored where it could only make the command fail.
  */
 public final class ConnectionOptions {
   static final String DEFAULT_ENDPOINTS = "http://127.0.0.1:2379,http://127.0.0.1:4001";
@@ -30,6 +34,9 @@ public final class ConnectionOptions {
   private static final Duration TIMEOUT = Duration.ofSeconds(1);
   private static final Duration TOTAL_TIMEOUT = Duration.ofSeconds(5);
   private static final Duration KEEP_ALIVE = Duration.ofSeconds(10);
+
+  /** A command that has just started needs this long for its first request on a busy machine. */
+  private static final Duration USABLE_TIME_MIN = Duration.ofSeconds(1);
 
   private static final Set<Command> DIAGNOSING =
       Set.of(
@@ -42,6 +49,9 @@ public final class ConnectionOptions {
   private final Arguments arguments;
   private final Console console;
   private final ConnectionFlags flags = new ConnectionFlags();
+
+  /** Each ignored variable with the reason. */
+  private final Set<String> ignored = new LinkedHashSet<>();
 
   /**
    * Whether the variables of etcdctl 3 win over those of etcdctl 2, and turn on TLS for an endpoint
@@ -62,9 +72,8 @@ public final class ConnectionOptions {
     flags.serviceName = text(Option.DISCOVERY_SRV_NAME, true);
     flags.insecureDiscovery = isOn(Option.INSECURE_DISCOVERY, true).orElse(true);
     // A password works with every server, and a token in these commands only with Conclave.
-    boolean hasUser =
-        !arguments.text(Option.USERNAME).orElse(console.variable("ETCDCTL_USER")).isEmpty();
-    flags.token = text(Option.AUTH_JWT_TOKEN, !hasUser);
+    flags.token = text(Option.AUTH_JWT_TOKEN, !hasUser());
+    flags.isTokenOptional = arguments.text(Option.AUTH_JWT_TOKEN).orElse("").isEmpty();
     flags.requestBytesMax = size(Option.MAX_REQUEST_BYTES);
     flags.responseBytesMax = size(Option.MAX_RECV_BYTES);
     flags.dialTimeout = duration(Option.TIMEOUT, TIMEOUT);
@@ -77,6 +86,10 @@ public final class ConnectionOptions {
     if (problem.isPresent()) {
       throw Failure.usage(problem.get());
     }
+  }
+
+  private boolean hasUser() {
+    return !arguments.text(Option.USERNAME).orElse(console.variable("ETCDCTL_USER")).isEmpty();
   }
 
   private void readTls(boolean withV3Variables) throws Failure {
@@ -103,11 +116,73 @@ public final class ConnectionOptions {
         List.of(option.v2Variable(), withV3Variable ? option.v3Variable() : "");
     for (String variable : prefersV3 ? variables.reversed() : variables) {
       if (given.isEmpty() && !console.variable(variable).isEmpty()) {
-        given = console.variable(variable);
-        option.check(variable, given);
+        given = usableValue(option, variable);
       }
     }
     return given;
+  }
+
+  /** Returns the value of a variable, or an empty string if the command ignores it. */
+  private String usableValue(Option option, String variable) throws Failure {
+    String value = console.variable(variable);
+    if (prefersV3 && (option == Option.TIMEOUT || option == Option.TOTAL_TIMEOUT)) {
+      option.check(variable, value);
+      return value;
+    }
+    Optional<String> problem = option.problem(value).or(() -> reasonToIgnore(option, value));
+    problem.ifPresent(text -> ignored.add(variable + " " + text));
+    return problem.isPresent() ? "" : value;
+  }
+
+  private static Optional<String> reasonToIgnore(Option option, String value) {
+    return switch (option) {
+      case TIMEOUT, TOTAL_TIMEOUT, KEEPALIVE_TIMEOUT ->
+          Optional.of("is below 1s; for a shorter time, use " + option.dashed())
+              .filter(reason -> TypedDuration.parse(value).compareTo(USABLE_TIME_MIN) < 0);
+      case MAX_REQUEST_BYTES, MAX_RECV_BYTES ->
+          Optional.of("is for the v3 commands; use " + option.dashed());
+      case AUTH_JWT_TOKEN -> ConnectionFlags.problemOfToken(value);
+      default -> Optional.empty();
+    };
+  }
+
+  /** Names the ignored variables at a terminal or with {@code --debug}, but not to a script. */
+  void reportIgnored() {
+    if (!ignored.isEmpty() && (flags.debug || System.console() != null)) {
+      ignored.forEach(text -> console.err().println("Ignored: " + text));
+    }
+  }
+
+  /**
+   * Returns these options without the TLS variables of etcdctl 3 that may be meant for another
+   * cluster, or empty if no such variable has an effect.
+   */
+  Optional<ConnectionOptions> withoutDoubtfulTls() throws Failure {
+    List<String> doubtful =
+        doubtfulTls().stream()
+            .map(Option::v3Variable)
+            .filter(variable -> !console.variable(variable).isEmpty())
+            .toList();
+    if (doubtful.isEmpty()) {
+      return Optional.empty();
+    }
+    var other = new ConnectionOptions(arguments, console.without(doubtful));
+    doubtful.forEach(variable -> other.ignored.add(variable + " does not fit the endpoints"));
+    boolean differs =
+        prefersV3
+            ? flags.asksForTls() != other.flags.asksForTls()
+            : !hasTlsFilesOfV2() && endpoints().stream().anyMatch(one -> one.url().isHttps());
+    return differs ? Optional.of(other) : Optional.empty();
+  }
+
+  private List<Option> doubtfulTls() {
+    if (!prefersV3) {
+      return List.of(Option.CA_FILE, Option.CERT_FILE, Option.KEY_FILE);
+    }
+    // A user who demands TLS must be sure that no password or token is sent without it.
+    return hasUser() || !flags.token.isEmpty()
+        ? List.of(Option.INSECURE_SKIP_TLS_VERIFY)
+        : List.of(Option.INSECURE_SKIP_TLS_VERIFY, Option.INSECURE_TRANSPORT);
   }
 
   private Optional<Boolean> isOn(Option option, boolean withV3Variable) throws Failure {

@@ -6,6 +6,7 @@ import io.conclave.client.ClusterClient.Request;
 import io.conclave.client.ClusterClient.Response;
 import io.conclave.client.ClusterClient.Settings;
 import io.conclave.client.Exchange;
+import io.conclave.ctl.connection.CallOptions;
 import io.conclave.ctl.connection.ConnectionSettings;
 import io.conclave.ctl.http.Cluster.ErrorFormat;
 import io.conclave.ctl.process.Failure;
@@ -21,6 +22,12 @@ final class Transport {
   private static final String DEADLINE_EXCEEDED = "context deadline exceeded";
   private static final int RESPONSE_BYTES_MAX = 1 << 30;
   private static final int REDIRECTS_MAX = 10;
+  private static final int UNAUTHORIZED = 401;
+
+  @FunctionalInterface
+  interface Sender {
+    Response send(Request request) throws NoResponse, Failure;
+  }
 
   final ConnectionSettings settings;
   final ErrorFormat errorFormat;
@@ -57,16 +64,45 @@ final class Transport {
       boolean continued)
       throws NoResponse, Failure {
     Duration left = nextTimeout();
-    return client(List.of(endpoint.url()), left, headerTimeout.isZero() ? left : headerTimeout)
-        .open(at(endpoint, request, !continued), readTimeout);
+    ClusterClient client =
+        client(List.of(endpoint.url()), left, headerTimeout.isZero() ? left : headerTimeout);
+    Request anonymous = at(endpoint, request, !continued);
+    Exchange exchange = client.open(prepared(endpoint, anonymous), readTimeout);
+    if (!repeatsWithoutToken(exchange.status())) {
+      return exchange;
+    }
+    exchange.close();
+    return client.open(anonymous, readTimeout);
+  }
+
+  /**
+   * Sends a request with the user's token. If an optional token is refused, a guest or a client
+   * certificate may still have the permission.
+   */
+  Response send(Endpoint endpoint, Request request, Sender sender) throws NoResponse, Failure {
+    Response response = sender.send(prepared(endpoint, request));
+    if (!repeatsWithoutToken(response.status())) {
+      return response;
+    }
+    Response anonymous = sender.send(request);
+    return anonymous.status() == UNAUTHORIZED ? response : anonymous;
+  }
+
+  private boolean repeatsWithoutToken(int status) {
+    CallOptions options = settings.options();
+    return status == UNAUTHORIZED && options.isTokenOptional() && !options.token().isEmpty();
   }
 
   Response follow(Endpoint endpoint, Request request) throws NoResponse, Failure {
     Endpoint at = endpoint;
     Request asked = at(endpoint, request, true);
     for (int redirects = 0; ; redirects++) {
-      Duration whole = Duration.ofNanos(deadlineNanos - System.nanoTime());
-      Response response = client(at, nextTimeout()).send(asked, whole);
+      ClusterClient client = client(at, nextTimeout());
+      Response response =
+          send(
+              at,
+              asked,
+              one -> client.send(one, Duration.ofNanos(deadlineNanos - System.nanoTime())));
       String location = response.headers().getOrDefault("location", "");
       if (response.status() / 100 != 3 || location.isEmpty() || redirects == REDIRECTS_MAX) {
         return response;
@@ -78,12 +114,11 @@ final class Transport {
         at = Endpoint.parse(path < 0 ? location : location.substring(0, path));
       }
       String target = path < 0 ? "/" : location.substring(path);
-      asked =
-          prepared(at, new Request(request.method(), target, request.headers(), request.body()));
+      asked = new Request(request.method(), target, request.headers(), request.body());
     }
   }
 
-  private Request at(Endpoint endpoint, Request request, boolean shown) throws Failure {
+  private Request at(Endpoint endpoint, Request request, boolean shown) {
     String target = endpoint.path() + request.target();
     if (settings.debug().isPresent() && shown) {
       String body = request.body().utf8().replace("\\", "\\\\").replace("\"", "\\\"");
@@ -94,12 +129,11 @@ final class Transport {
           .get()
           .println("cURL Command: " + curl + (hasBody ? " -d \"" + body + "\"" : ""));
     }
-    return prepared(
-        endpoint, new Request(request.method(), target, request.headers(), request.body()));
+    return new Request(request.method(), target, request.headers(), request.body());
   }
 
   /** Checks the size of a request, and adds the user's token. */
-  Request prepared(Endpoint endpoint, Request request) throws Failure {
+  private Request prepared(Endpoint endpoint, Request request) throws Failure {
     Optional<String> refusal = settings.options().requestRefusal(request.body().length());
     if (refusal.isPresent()) {
       throw errorFormat.failure(refusal.get());

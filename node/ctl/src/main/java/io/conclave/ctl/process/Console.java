@@ -49,6 +49,13 @@ public record Console(
     return new Console(in, out, err, all, true);
   }
 
+  /** Returns this console without some of its variables. */
+  public Console without(List<String> names) {
+    Map<String, String> others = new HashMap<>(variables);
+    names.forEach(others::remove);
+    return new Console(in, out, err, others, isEtcd37);
+  }
+
   /** Returns an environment variable, or an empty string if it is not set. */
   public String variable(String name) {
     return variables.getOrDefault(name, "");

@@ -5,6 +5,7 @@ import io.conclave.ctl.process.Failure;
 import io.conclave.go.GoText;
 import io.conclave.go.TypedDuration;
 import java.util.Locale;
+import java.util.Optional;
 
 /**
  * The command-line options of {@code conclavectl}. An option has the same meaning in every command
@@ -279,8 +280,16 @@ public enum Option {
    * @param name the option or variable that has the value
    */
   public void check(String name, String value) throws Failure {
-    if (!kind.accepts(value)) {
-      throw Failure.usage(name + " takes " + kind.meaning + ", not '" + value + "'");
+    Optional<String> problem = problem(value);
+    if (problem.isPresent()) {
+      throw Failure.usage(name + " " + problem.get());
     }
+  }
+
+  /** Returns why the value is not valid for this option, as a text that follows its name. */
+  public Optional<String> problem(String value) {
+    return kind.accepts(value)
+        ? Optional.empty()
+        : Optional.of("takes " + kind.meaning + ", not '" + value + "'");
   }
 }

@@ -10,9 +10,7 @@ import io.conclave.ctl.syntax.Command;
 import io.conclave.ctl.syntax.Option;
 import io.conclave.ctl.v3.Root;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
@@ -84,7 +82,7 @@ public final class ApiChoice {
     Arguments anonymous = arguments.without(Option.DEBUG);
     anonymous.options().put(Option.USERNAME, List.of("")); // overrides ETCDCTL_USER too
     Cluster cluster =
-        Cluster.given(
+        Cluster.of(
             anonymous,
             withoutTlsOfV3(console),
             isAboutKeys ? ErrorFormat.IN_DETAIL : ErrorFormat.IN_SHORT);
@@ -102,10 +100,7 @@ public final class ApiChoice {
 
   /** A server that only the variables of v3 can reach gets the v3 command. */
   private static Console withoutTlsOfV3(Console console) {
-    Map<String, String> others = new HashMap<>(console.variables());
-    V3_TLS_VARIABLES.forEach(others::remove);
-    others.remove("ETCDCTL_KEY");
-    return new Console(console.in(), console.out(), console.err(), others, console.isEtcd37());
+    return console.without(V3_TLS_VARIABLES).without(List.of("ETCDCTL_KEY"));
   }
 
   public static boolean isV3(List<String> words, Console console) throws Failure {

@@ -21,6 +21,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -71,6 +72,61 @@ final class ConnectionOptionsTest {
         new Credentials("root", chosen), options(words, variables).credentials().orElseThrow());
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "2, 5, 5",
+    "2, 1ms, 5",
+    "2, -3s, 5",
+    "2, 2s, 2",
+    "'', 5, 5",
+    "'', 1m, 60",
+    "3, 1ms, 0"
+  })
+  void aV2CommandObeysOnlyAUsableTimeoutOfV3(String api, String timeout, int seconds)
+      throws Failure {
+    var options = options("ls", Map.of("ETCDCTL_API", api, "ETCDCTL_COMMAND_TIMEOUT", timeout));
+    assertEquals(seconds, options.settings(false).commandTimeout().toSeconds());
+  }
+
+  @Test
+  void aMalformedTimeoutIsRefusedIfV3IsPreferred() {
+    assertThrows(Failure.class, () -> options("doctor", Map.of("ETCDCTL_DIAL_TIMEOUT", "5")));
+  }
+
+  @Test
+  void debugNamesTheIgnoredVariablesWithoutAToken() throws Failure {
+    var printed = new ByteArrayOutputStream();
+    var err = new PrintStream(printed, true, UTF_8);
+    var variables = Map.of("ETCDCTL_DIAL_TIMEOUT", "5", "ETCDCTL_AUTH_JWT_TOKEN", "top\nsecret");
+    var console = new Console(InputStream.nullInputStream(), err, err, variables);
+
+    new ConnectionOptions(Arguments.parse(List.of("ls", "--debug")), console).reportIgnored();
+
+    assertEquals(
+        """
+        Ignored: ETCDCTL_AUTH_JWT_TOKEN must be one line of at most 15000 ASCII characters
+        Ignored: ETCDCTL_DIAL_TIMEOUT takes a time such as 500ms, 3s or 1m, not '5'
+        """,
+        printed.toString(UTF_8));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "ls, INSECURE_SKIP_TLS_VERIFY, true, true",
+    "ls -u a:b, INSECURE_SKIP_TLS_VERIFY, true, true",
+    "ls --insecure-skip-tls-verify, INSECURE_SKIP_TLS_VERIFY, true, false",
+    "ls --cacert ca.crt, INSECURE_SKIP_TLS_VERIFY, true, false",
+    "ls, INSECURE_TRANSPORT, false, true",
+    "ls -u a:b, INSECURE_TRANSPORT, false, false",
+    "ls --auth-jwt-token t, INSECURE_TRANSPORT, false, false",
+    "ls, CACERT, ca.crt, false"
+  })
+  void onlyAnInsecureVariableAllowsPlainHttpInsteadOfTls(
+      String words, String variable, String value, boolean isAllowed) throws Failure {
+    var options = options(words, Map.of("ETCDCTL_API", "3", "ETCDCTL_" + variable, value));
+    assertEquals(isAllowed, options.withoutDoubtfulTls().isPresent());
+  }
+
   @Test
   void tlsFilesOfV2ExcludeTheVariablesOfV3(@TempDir Path home) {
     String ofV2 = home.resolve("of-v2.crt").toString();
@@ -109,6 +165,7 @@ final class ConnectionOptionsTest {
     "root,       '',       variable, value,       variable, value",
     "root:given, app,      variable, value,       given,    value"
   })
+  @Tag("gate")
   void theVariablesOfAnotherUserYieldToAPipedPassword(
       String flag, String user, String password, String input, String chosen, String unread)
       throws Failure {
