@@ -1,5 +1,40 @@
-# Derives a member's heap from its memory and its quota. Sourced by deploy/bin/conclave; POSIX sh, no other effects.
+# Derives a member's heap from its memory and its quota. Sourced by the launchers; POSIX sh, no other effects.
 # The member derives its budgets from the heap. docs/sizing.md has the results.
+
+# user_sets PATTERN...: do the user's options for the JVM contain one of the patterns? The JVM reads three of the
+# variables itself, and each may name files with further options.
+user_sets() {
+  conclave_given="${JAVA_TOOL_OPTIONS-} ${JDK_JAVA_OPTIONS-} ${JAVA_OPTS-} ${_JAVA_OPTIONS-}"
+  for conclave_word in $conclave_given; do
+    case $conclave_word in
+      @*) conclave_word=${conclave_word#@} ;;
+      -XX:Flags=* | -XX:VMOptionsFile=*) conclave_word=${conclave_word#*=} ;;
+      *) continue ;;
+    esac
+    [ ! -f "$conclave_word" ] || conclave_given="$conclave_given $(sed 's/#.*//' <"$conclave_word" || :)"
+  done
+  for conclave_word; do
+    case $conclave_given in *$conclave_word*) return 0 ;; esac
+  done
+  return 1
+}
+
+# user_sets_small_heap: may the user's maximum be below 64 MiB? The JVM would refuse a larger -Xms.
+user_sets_small_heap() {
+  user_sets '-Xmx[1-9][mM]' '-Xmx[1-6][0-9][mM]'
+}
+
+# free_ratios MIN MAX: sets conclave_ratios to the options for the free share of the heap, as far as the user leaves
+# them open. The JVM refuses a minimum above the maximum.
+free_ratios() {
+  if user_sets MinHeapFreeRatio= -Xminf; then
+    conclave_ratios=
+  elif user_sets MaxHeapFreeRatio= -Xmaxf; then
+    conclave_ratios=-XX:MinHeapFreeRatio=0
+  else
+    conclave_ratios="-XX:MinHeapFreeRatio=$1 -XX:MaxHeapFreeRatio=$2"
+  fi
+}
 
 # quota_in_file FILE: the value of quota-backend-bytes in a configuration file, in YAML or JSON; of several, the last.
 # A pipe is left alone, because the member could not read it again.
@@ -110,10 +145,8 @@ fixed_need_options() {
     echo -XX:TieredStopAtLevel=1
     # The heap stays close to the live data, so that its maximum is a reserve for bursts and for larger existing stores.
     echo -Xms32m -XX:MaxNewSize=8m
-    case ${JAVA_OPTS-} in
-      *HeapFreeRatio=*) ;; # The JVM would refuse a minimum above our maximum.
-      *) echo -XX:MinHeapFreeRatio=0 -XX:MaxHeapFreeRatio=10 ;;
-    esac
+    free_ratios 0 10
+    echo "$conclave_ratios"
     # The program's files are read page by page, so that only the pages in use take memory (MappedFiles).
     echo -Dconclave.memory.read-ahead=false
     # Each marking would otherwise read all classes, which could then never leave the page cache.
@@ -164,8 +197,5 @@ heap_options() {
     conclave_mib=$(least "$conclave_mib" "$conclave_heap")
   fi
   echo "-XX:ErgoHeapSizeLimit=${conclave_mib}m"
-  # The JVM would refuse a maximum below the -Xms of jvm.options.
-  case ${JAVA_OPTS-} in
-    *-Xmx[1-6][0-9][mM]*) echo -Xms8m ;;
-  esac
+  ! user_sets_small_heap || echo -Xms8m
 }
