@@ -85,7 +85,7 @@ final class PageBench implements Callable<Integer> {
     }
     Optional<Path> release =
         previous.isEmpty()
-            ? Optional.of(ReleasedBuild.completeLauncher())
+            ? Optional.of(ReleasedBuild.launcher())
             : previous.filter(path -> !path.toString().equals("none")).map(Path::toAbsolutePath);
     // A wrong program is reported before the first measurement.
     Map<Section, Origin> origins = new LinkedHashMap<>();

@@ -8,16 +8,18 @@ import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** Builds the member of the previous release from this repository's history. */
+/** Builds the programs of the previous release from this repository's history. */
 public final class ReleasedBuild {
-  public static final String VERSION = "1.3.0";
+  public static final String VERSION = "1.4.0";
 
-  /** The commit of that release. A clone need not have tags. */
-  private static final String COMMIT = "0f6bf0831912f1e1b4658e904604382588e2b8c2";
+  // Some tests need the faults or the formats of a certain release.
+  public static final String COMMIT_1_3_0 = "0f6bf0831912f1e1b4658e904604382588e2b8c2";
+  public static final String COMMIT_1_4_0 = "a0642cc43757ffd666eb5864d76fe379790e69a6";
+
+  /** The commit of the previous release. A clone need not have tags. */
+  private static final String COMMIT = COMMIT_1_4_0;
 
   private static final String JDK = System.getProperty("java.home");
 
@@ -25,40 +27,27 @@ public final class ReleasedBuild {
 
   /**
    * Builds the release or takes it from the cache, unless the system property {@code
-   * conclave.released} names the {@code bin/conclave} of an installed one.
+   * conclave.released} names the {@code bin/conclave} of an installed one. Returns that launcher.
    */
-  public static LaunchCommand member() throws IOException, InterruptedException {
-    return LaunchCommand.installed(launcher())
-        .under(List.of("env", "JAVA_OPTS=-Xms32m -Xmx256m -XX:TieredStopAtLevel=1"));
-  }
-
-  /** Returns the launcher that {@link #member} runs. */
   public static Path launcher() throws IOException, InterruptedException {
     String installed = System.getProperty("conclave.released", "");
-    return installed.isBlank()
-        ? cached("release-", "-Dconclave.aot.skip", "-pl", "node")
-        : Path.of(installed);
+    return installed.isBlank() ? launcherOf(COMMIT) : Path.of(installed);
   }
 
-  /** Returns the launcher of a build that also has the command line and the AOT caches. */
-  public static Path completeLauncher() throws IOException, InterruptedException {
-    return cached("complete-release-", "-pl", "node,node/ctl");
-  }
-
-  /** Returns the launcher of the cached build, which all checkouts of this user share. */
-  private static synchronized Path cached(String prefix, String... mavenOptions)
+  /** Returns the launcher of a commit's cached build, which all checkouts of this user share. */
+  public static synchronized Path launcherOf(String commit)
       throws IOException, InterruptedException {
     String configured = System.getenv().getOrDefault("XDG_CACHE_HOME", "");
     String home = System.getenv().getOrDefault("HOME", System.getProperty("user.home"));
     Path caches = configured.isEmpty() ? Path.of(home, ".cache") : Path.of(configured);
-    Path cache = caches.toAbsolutePath().resolve("conclave-ci/" + prefix + COMMIT);
+    Path cache = caches.toAbsolutePath().resolve("conclave-ci/release-" + commit);
     Path tree = Files.createDirectories(cache.resolve("tree"));
-    Path complete = tree.resolve("complete");
+    Path complete = tree.resolve("is-built");
     try (var lock = FileChannel.open(cache.resolve("lock"), CREATE, WRITE)) {
       lock.lock();
       if (Files.notExists(complete)) {
         DurableFiles.deleteTree(tree);
-        build(Files.createDirectory(tree), mavenOptions);
+        build(commit, Files.createDirectory(tree));
         Files.createFile(complete);
       }
     }
@@ -67,6 +56,11 @@ public final class ReleasedBuild {
 
   /** Writes the source tree of the release into an existing directory. */
   public static void unpack(Path directory) throws IOException, InterruptedException {
+    unpack(COMMIT, directory);
+  }
+
+  private static void unpack(String commit, Path directory)
+      throws IOException, InterruptedException {
     String root = LaunchCommand.projectRoot().toString();
     String sources = directory.resolve("sources.tar").toString();
     run(
@@ -78,19 +72,16 @@ public final class ReleasedBuild {
         "archive",
         "-o",
         sources,
-        COMMIT);
+        commit);
     run(directory, "The sources of the release could not be unpacked.", "tar", "xf", sources);
   }
 
-  private static void build(Path directory, String... mavenOptions)
+  private static void build(String commit, Path directory)
       throws IOException, InterruptedException {
-    unpack(directory);
-    List<String> maven =
-        new ArrayList<>(
-            List.of("mvn", "-B", "-ntp", "-Dmaven.test.skip", "-Dconclave.licenses.skip"));
-    maven.addAll(List.of(mavenOptions));
-    maven.addAll(List.of("-am", "package"));
-    run(directory, "The build of the release failed.", maven.toArray(String[]::new));
+    unpack(commit, directory);
+    String maven =
+        "mvn -B -ntp -Dmaven.test.skip -Dconclave.licenses.skip -pl node,node/ctl -am package";
+    run(directory, "The build of the release failed.", maven.split(" ", -1));
   }
 
   private static void run(Path directory, String failure, String... command)
@@ -103,7 +94,7 @@ public final class ReleasedBuild {
     builder.environment().merge("MAVEN_OPTS", " -XX:TieredStopAtLevel=1", String::concat);
     Process process = builder.redirectErrorStream(true).redirectOutput(output.toFile()).start();
     try {
-      if (!process.waitFor(10, TimeUnit.MINUTES)) {
+      if (!process.waitFor(15, TimeUnit.MINUTES)) {
         throw new IOException(command[0] + " has not ended");
       }
     } finally {

@@ -10,8 +10,10 @@ import io.conclave.testkit.process.RealEtcd;
 import io.conclave.testkit.process.ReleasedBuild;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
@@ -33,12 +35,14 @@ final class FaultTableTest {
 
   @Test
   @Tag("nightly")
+  @Timeout(value = 2, unit = TimeUnit.HOURS)
   void verdictsAreTrueInAllRows() throws Exception {
     assertEquals(List.of(), untrue(new FaultTable(List.of(), 3, 2, true), LaunchCommand.member()));
   }
 
   @Test
   @Tag("nightly")
+  @Timeout(value = 2, unit = TimeUnit.HOURS)
   void verdictsAreTrueWithFiveMembers() throws Exception {
     var rows =
         List.of("no-fault", "isolated-minority", "cut-followers", "mtu-leader", "hung-disk-leader");
@@ -47,10 +51,15 @@ final class FaultTableTest {
 
   @Test
   @Tag("nightly")
-  void theCheckFindsTheFalseVerdictsOfThePreviousRelease() throws Exception {
+  @Timeout(value = 2, unit = TimeUnit.HOURS)
+  void theCheckFindsTheFalseVerdictsOfRelease130() throws Exception {
     var table = new FaultTable(List.of("mtu-leader", "cut-followers"), 3, 1, true);
     String found =
-        untrue(table, LaunchCommand.member(ReleasedBuild.launcher(), List.of())).toString();
+        untrue(
+                table,
+                LaunchCommand.member(
+                    ReleasedBuild.launcherOf(ReleasedBuild.COMMIT_1_3_0), List.of()))
+            .toString();
     assertTrue(found.contains("although no write commits"), found);
     assertTrue(found.contains("no write commits without"), found);
   }
@@ -58,6 +67,7 @@ final class FaultTableTest {
   /** Prints the figures. A row ends only when every member serves a put again. */
   @Test
   @Tag("nightly")
+  @Timeout(value = 2, unit = TimeUnit.HOURS)
   @Needs(Program.ETCD_3_5)
   void allRowsRunAgainstEtcd35() throws Exception {
     List<List<RowResult>> results =

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.conclave.base.Bytes;
+import io.conclave.keyspace.CommandCodec;
 import io.conclave.node.flags.BuildVersion;
 import io.conclave.programs.TestProcess;
 import io.conclave.testkit.process.Certificates;
@@ -39,6 +40,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
@@ -48,6 +50,8 @@ import org.junit.jupiter.api.parallel.ResourceLock;
  */
 @Order(1)
 @Tag("campaign")
+@Tag("gate")
+@Timeout(value = 20, unit = TimeUnit.MINUTES) // It may have to build the release.
 @ResourceLock(Certificates.DEFAULT_CONTEXT)
 final class UpgradeFromReleaseTest {
   private static final ObjectMapper JSON = new ObjectMapper();
@@ -79,9 +83,23 @@ final class UpgradeFromReleaseTest {
 
   @Test
   void bothWaysBackKeepEveryAcknowledgedWrite() throws Exception {
+    upgradeAndGoBack(
+        ReleasedBuild.launcher(), CommandCodec.VERSION > CommandCodec.PREVIOUS_RELEASE_VERSION);
+  }
+
+  @Test
+  @Tag("nightly")
+  void bothWaysBackAlsoLeadToRelease130() throws Exception {
+    upgradeAndGoBack(ReleasedBuild.launcherOf(ReleasedBuild.COMMIT_1_3_0), true);
+  }
+
+  /**
+   * @param hasOlderFormats whether the release cannot read the formats of this build
+   */
+  private void upgradeAndGoBack(Path release, boolean hasOlderFormats) throws Exception {
     certificates = Certificates.generate(home.resolve("certificates"));
     certificates.use();
-    LaunchCommand released = ReleasedBuild.member().secured(certificates);
+    LaunchCommand released = LaunchCommand.member(release, List.of()).secured(certificates);
     LaunchCommand current = LaunchCommand.member().secured(certificates);
     found(released);
     Path file = home.resolve("saved.db");
@@ -114,11 +132,13 @@ final class UpgradeFromReleaseTest {
     requireAgreement("history/changes", "{'key':'AA==','range_end':'AA==','limit':10000}");
     requireKeysEndWithTheirLease();
 
-    // Without the hold, the cluster has switched to formats that the release refuses.
+    // Without the hold, the cluster has switched to the formats of this build.
     restart(0, released, Map.of());
-    Polling.await(
-        () -> "the refusal" + members.getFirst().logTail(), () -> !members.getFirst().isAlive());
-    restart(0, current, Map.of());
+    if (hasOlderFormats) {
+      Polling.await(
+          () -> "the refusal" + members.getFirst().logTail(), () -> !members.getFirst().isAlive());
+      restart(0, current, Map.of());
+    }
     awaitReadiness();
     requireAgreement("kv/range", ALL_KEYS);
     requireAgreement("quota/list", "{}");

@@ -12,12 +12,15 @@ import io.conclave.testkit.process.ShellScript;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Installs this build's Debian package over that of the previous release, whose services run. */
 @Tag("nightly")
+@Timeout(value = 2, unit = TimeUnit.HOURS)
 @Needs({Program.HOST_TREE, Program.CGROUPS, Program.NAMESPACES, Program.DNSMASQ, Program.CC})
 final class PackageUpgradeTest {
   private static final String RUNS = "systemctl show --value -p InvocationID ";
@@ -77,8 +80,7 @@ final class PackageUpgradeTest {
         install -D /dev/null checkout/node/ctl/target/licenses/THIRD-PARTY.txt
         """;
     ShellScript.Outcome copied =
-        ShellScript.run(
-            List.of("-ec", copy, ReleasedBuild.completeLauncher().toString()), home, Map.of());
+        ShellScript.run(List.of("-ec", copy, ReleasedBuild.launcher().toString()), home, Map.of());
     assertEquals(0, copied.exitCode(), copied.output());
     Packages.make(home.resolve("checkout"), ReleasedBuild.VERSION, home);
     return Packages.only("*.deb", home);
