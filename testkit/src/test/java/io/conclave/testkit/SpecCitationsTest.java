@@ -39,7 +39,8 @@ final class SpecCitationsTest {
       Pattern.compile("\\bdivergences? (\\d+)(?: and (\\d+))?");
   private static final Pattern ROW = Pattern.compile("^\\| (\\d+) \\|", Pattern.MULTILINE);
   private static final Pattern ARCHITECTURE = Pattern.compile("(?i:architecture), \"([^\"]+)\"");
-  private static final Pattern RECORDING = Pattern.compile("\\b([cekrtw]\\d\\d)\\b");
+  private static final Pattern RECORDING = Pattern.compile("\\b((?:[acekrtw]|v1-)\\d\\d)\\b");
+  private static final Pattern TEST = Pattern.compile("`(\\w+Test)`");
 
   private static final Pattern LINK = Pattern.compile("\\]\\(([^)\\s]+)\\)");
   private static final Pattern ALERT = Pattern.compile("`(Conclave\\w+)`");
@@ -113,7 +114,8 @@ final class SpecCitationsTest {
   void everyRecordingThatTheDocumentNamesIsThere() throws IOException {
     Set<String> files = new HashSet<>();
     try (Stream<Path> recordings = Files.list(Path.of("src/test/resources/golden"))) {
-      recordings.forEach(file -> files.add(file.getFileName().toString().split("-")[0]));
+      recordings.forEach(
+          file -> files.add(file.getFileName().toString().replaceFirst("(?<=\\d\\d)-.*", "")));
     }
     Set<String> named = new TreeSet<>();
     Matcher recording = RECORDING.matcher(Files.readString(ROOT.resolve("docs/spec.md")));
@@ -121,6 +123,25 @@ final class SpecCitationsTest {
     assertFalse(named.isEmpty(), NO_MATCH);
     named.removeAll(files);
     assertEquals(Set.of(), named);
+  }
+
+  /** A citation then leads to something that fails when the behaviour changes. */
+  @Test
+  void everyRowOfTheDocumentNamesARecordingOrATest() throws IOException {
+    List<String> rows =
+        Files.readAllLines(ROOT.resolve("docs/spec.md")).stream()
+            .filter(ROW.asPredicate())
+            .toList();
+    assertFalse(rows.isEmpty(), NO_MATCH);
+    for (String row : rows) {
+      String evidence = row.substring(row.lastIndexOf(" | "));
+      List<String> tests = TEST.matcher(evidence).results().map(found -> found.group(1)).toList();
+      assertTrue(!tests.isEmpty() || RECORDING.matcher(evidence).find(), row);
+      for (String test : tests) {
+        assertTrue(
+            SOURCES.stream().anyMatch(source -> source.contains("class " + test + " ")), row);
+      }
+    }
   }
 
   @Test

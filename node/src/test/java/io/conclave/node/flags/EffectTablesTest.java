@@ -10,18 +10,25 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** Checks that every obeyed flag and every setting names an existing test of its effect. */
+/** Checks that every obeyed flag and every setting names a test that runs in CI and sets it. */
 final class EffectTablesTest {
   private static final Path ROOT = Path.of("..");
   private static final Path TABLES = ROOT.resolve("testkit/src/test/resources/effects");
   private static final List<Path> SOURCES = new ArrayList<>();
+  private static final String NIGHTLY = "@Tag(\"nightly\")";
+
+  /** {@code ProcessCluster} gives these flags to the members that it starts. */
+  private static final List<String> SET_BY_HELPERS =
+      List.of("initial-cluster", "initial-cluster-state");
 
   @BeforeAll
   static void findSources() throws IOException {
@@ -35,16 +42,17 @@ final class EffectTablesTest {
 
   @Test
   void everyObeyedFlagNamesATest() throws Exception {
-    for (String test : read("flags.txt", obeyedFlags()).values()) {
-      assertExists(test);
+    for (var row : read("flags.txt", obeyedFlags()).entrySet()) {
+      // The tests of TLS derive the flags for peers and for files from a common stem.
+      assertSets(row.getValue(), row.getKey().replaceAll("^--(peer-)?|-file$", ""));
     }
   }
 
   @Test
   void everySettingNamesATestOrAnObeyedFlag() throws IOException {
-    for (String test : read("settings.txt", settings()).values()) {
-      if (!obeyedFlags().contains(test)) {
-        assertExists(test);
+    for (var row : read("settings.txt", settings()).entrySet()) {
+      if (!obeyedFlags().contains(row.getValue())) {
+        assertSets(row.getValue(), row.getKey().substring(row.getKey().lastIndexOf('.') + 1));
       }
     }
   }
@@ -87,17 +95,24 @@ final class EffectTablesTest {
   }
 
   /** Searches the sources, because no module has all tests on its class path. */
-  private static void assertExists(String test) throws IOException {
+  private static void assertSets(String test, String name) throws IOException {
     assertTrue(test.matches("\\w+Test#\\w+"), test + " is not of the form SomeTest#method");
     String[] parts = test.split("#", -1);
-    Pattern declaration = Pattern.compile("(?s)@(?:Parameterized)?Test\\b.*?\\bvoid\\s+(\\w+)\\(");
+    Pattern declaration =
+        Pattern.compile("(?s)@(?:Parameterized)?Test\\b(.*?)\\bvoid\\s+(\\w+)\\(");
     for (Path file : SOURCES) {
-      if (file.endsWith(parts[0] + ".java")
-          && declaration
-              .matcher(Files.readString(file))
-              .results()
-              .anyMatch(method -> method.group(1).equals(parts[1]))) {
-        return;
+      String source = file.endsWith(parts[0] + ".java") ? Files.readString(file) : "";
+      for (MatchResult method : declaration.matcher(source).results().toList()) {
+        if (method.group(2).equals(parts[1])) {
+          assertFalse(
+              method.group(1).contains(NIGHTLY) || source.contains("\n" + NIGHTLY),
+              test + " does not run in CI");
+          assertTrue(
+              SET_BY_HELPERS.contains(name)
+                  || source.toLowerCase(Locale.ROOT).replace('_', '-').contains(name),
+              parts[0] + " never sets " + name);
+          return;
+        }
       }
     }
     fail(test + " is named in " + TABLES + ", but there is no such test");

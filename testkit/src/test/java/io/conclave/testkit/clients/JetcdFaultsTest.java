@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.junit.ConclaveExtension;
 import io.conclave.junit.Member;
+import io.conclave.testkit.wire.JetcdErrors;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.KV;
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests what a jetcd client sees while the leader is killed or isolated. */
 @Tag("campaign")
+@Tag("gate")
 @Timeout(180)
 @SuppressWarnings("try") // some resources exist only to be closed
 @Tag("ecosystem")
@@ -190,7 +192,7 @@ final class JetcdFaultsTest {
       try {
         return request.get().get();
       } catch (ExecutionException failure) {
-        if (attempt == ATTEMPTS) {
+        if (attempt == ATTEMPTS || JetcdErrors.isRefusal(failure)) {
           throw failure;
         }
         etcd.awaitLeader();

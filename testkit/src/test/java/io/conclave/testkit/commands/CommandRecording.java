@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * A recording of the output and exit status of etcdctl 2.3.8, command by command. The file has one
@@ -26,6 +27,11 @@ import java.util.regex.Pattern;
 record CommandRecording(
     String scenario, int servers, Map<String, String> variables, List<Step> steps) {
   private static final Duration PATIENCE = Duration.ofMinutes(2);
+
+  /** Healthy means that a majority confirms within this time. */
+  private static final Duration HEALTH_TIMEOUT = Duration.ofSeconds(1);
+
+  private static final Pattern TIME_LIMIT = Pattern.compile("-(?:ttl|timeout)[ =]([1-9]\\d*)(ms)?");
 
   /** One line of the file. The first field that the replay knows determines the kind of step. */
   record Step(int number, Json.Obj line) {
@@ -49,9 +55,23 @@ record CommandRecording(
       return CommandRecording.variables(line);
     }
 
-    /** Whether this step is a health check, which can be repeated. */
+    /** Whether this step is a health check. */
     boolean isAboutHealth() {
       return has("expect") && has("program") && arguments().contains("cluster-health");
+    }
+
+    /** Returns the shortest TTL or timeout that this step sets or is subject to. */
+    Optional<Duration> timeLimit() {
+      return Stream.concat(
+              TIME_LIMIT
+                  .matcher(String.join(" ", arguments()))
+                  .results()
+                  .map(
+                      found ->
+                          Duration.parse("PT" + found.group(1) + "S")
+                              .dividedBy(found.group(2) == null ? 1 : 1000)),
+              isAboutHealth() ? Stream.of(HEALTH_TIMEOUT) : Stream.empty())
+          .min(Duration::compareTo);
     }
 
     /** The store's index after it, as an offset. */
@@ -104,12 +124,6 @@ record CommandRecording(
     int servers = Integer.parseInt(header.find("servers").orElseThrow().text());
     return new CommandRecording(
         text(header, "scenario"), servers, variables(header), List.copyOf(steps));
-  }
-
-  /** Whether the recording depends on timing. */
-  boolean isTimed() {
-    return steps.stream()
-        .anyMatch(step -> step.has("sleepMs") || step.line().text().matches(".*--(ttl|timeout).*"));
   }
 
   /** Lists how an outcome differs from the recorded one. TTLs may lag by {@code lagSeconds}. */

@@ -33,6 +33,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Runs the commands of a recording with our command line, and compares their output. Commands that
@@ -43,7 +44,6 @@ final class CommandReplay implements AutoCloseable {
   private static final Pattern WATCHERS = Pattern.compile("\"watchers\":(\\d+)");
   private static final Duration PATIENCE = Duration.ofMinutes(2);
   private static final int POLL_MILLIS = 20;
-  private static final int LOOKS_AT_HEALTH = 10;
 
   /** Begins the reason of a step that also may come out as recorded. */
   private static final String MAY_DIFFER = "may differ";
@@ -60,6 +60,7 @@ final class CommandReplay implements AutoCloseable {
   private final CommandPlaceholders placeholders;
   private final Map<String, Background> background = new HashMap<>();
   private final long startNanos = System.nanoTime();
+  private boolean wasLate;
 
   /** The members that the commands are sent to. */
   interface Members {
@@ -104,13 +105,18 @@ final class CommandReplay implements AutoCloseable {
     int matched = 0;
     int listed = 0;
     long written = 0;
+    Optional<Deadline> ofPrevious = Optional.empty();
     for (Step step : recording.steps()) {
-      Outcome got = play(step);
-      // Healthy means that a majority confirms within a second, which may fail on a busy machine.
-      for (int i = 1; i < LOOKS_AT_HEALTH && step.isAboutHealth() && differs(step, got); i++) {
-        Thread.sleep(POLL_MILLIS);
-        got = play(step);
+      if (step.isAboutHealth() && step.expects(0)) {
+        Deadline.after(PATIENCE).await("a leader", this::allThatRunAreHealthy);
       }
+      Optional<Deadline> own = step.timeLimit().map(Deadline::after);
+      Outcome got = play(step);
+      if (mismatches.isEmpty()) {
+        wasLate = Stream.concat(own.stream(), ofPrevious.stream()).anyMatch(Deadline::hasPassed);
+      }
+      // The next step may read a key whose TTL this one has set.
+      ofPrevious = own.filter(limit -> step.describe().contains("-ttl"));
       if (step.has("expect")) {
         long lagSeconds = Duration.ofNanos(System.nanoTime() - startNanos).toSeconds();
         List<String> differences = CommandRecording.differences(step, got, lagSeconds);
@@ -133,8 +139,16 @@ final class CommandReplay implements AutoCloseable {
     return new ReplayResult(recording.scenario(), matched, listed, mismatches);
   }
 
-  private static boolean differs(Step step, Outcome got) {
-    return !CommandRecording.differences(step, got, 0).isEmpty();
+  /**
+   * Returns whether the first step that differed has outlasted a TTL or timeout of the recording.
+   * The machine may then be the cause.
+   */
+  boolean wasLate() {
+    return wasLate;
+  }
+
+  private boolean allThatRunAreHealthy() {
+    return members.clientUrls().stream().noneMatch(url -> ask(url, "/health").contains("false"));
   }
 
   private Outcome play(Step step) throws Exception {

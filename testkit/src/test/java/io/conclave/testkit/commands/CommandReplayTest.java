@@ -66,7 +66,7 @@ class CommandReplayTest {
           "ctl-timeout",
           "ctl-user");
 
-  /** The attempts for a recording in which a second matters, such as one with a TTL of 1. */
+  /** A recording is replayed again only if the step that differed was late. */
   private static final int ATTEMPTS_IN_TIME = 3;
 
   private static final Pattern MEMBER =
@@ -109,16 +109,18 @@ class CommandReplayTest {
     assumeTrue(
         Files.exists(Path.of("../node/ctl/target/jdk.properties")),
         "node is not packaged, and the launcher would start a build within this one");
-    int attempts = recording.isTimed() ? ATTEMPTS_IN_TIME : 1;
-    ReplayResult result = replayOnce(recording, expected);
-    for (int i = 1; i < attempts && !result.mismatches().isEmpty(); i++) {
-      System.out.println("replayed again, it may have been late: " + result.describe());
-      result = replayOnce(recording, expected);
+    Replayed replayed = replayOnce(recording, expected);
+    for (int i = 1; i < ATTEMPTS_IN_TIME && replayed.differsByDelay(); i++) {
+      System.out.println(
+          "replayed again, because a step was late: " + replayed.result().describe());
+      replayed = replayOnce(recording, expected);
     }
-    assertEquals(List.of(), result.mismatches(), result::describe);
+    assertEquals(List.of(), replayed.result().mismatches(), replayed.result()::describe);
   }
 
-  private static ReplayResult replayOnce(CommandRecording recording, ExpectedDifferences expected)
+  private record Replayed(ReplayResult result, boolean differsByDelay) {}
+
+  private static Replayed replayOnce(CommandRecording recording, ExpectedDifferences expected)
       throws Exception {
     Path own = Files.createTempDirectory(home, recording.scenario()).toRealPath();
     if (recording.servers() <= 1 && !ALONE.contains(recording.scenario())) {
@@ -132,7 +134,7 @@ class CommandReplayTest {
     }
   }
 
-  private static ReplayResult replay(
+  private static Replayed replay(
       CommandRecording recording,
       ExpectedDifferences expected,
       Members members,
@@ -153,7 +155,8 @@ class CommandReplayTest {
         new CommandPlaceholders(own, members.clientUrls(), peerUrls, ids, new IndexOffsets(start));
     members.dataDirectory().ifPresent(path -> placeholders.name("<dataDir>", path));
     try (var replay = new CommandReplay(recording, members, own, placeholders)) {
-      return replay.replay(expected);
+      ReplayResult result = replay.replay(expected);
+      return new Replayed(result, !result.mismatches().isEmpty() && replay.wasLate());
     }
   }
 

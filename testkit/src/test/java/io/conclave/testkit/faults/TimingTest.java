@@ -15,20 +15,27 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Measures Raft's timers against the wall clock. A busy machine spoils some measurements, but a
- * timer with the wrong rate spoils all, so each is repeated until one is within its bounds.
+ * Measures Raft's timers against the wall clock. Elections are random, and a busy machine spoils
+ * some measurements, so the median of several is judged.
  */
 @Tag("campaign")
 @Isolated
+@Timeout(value = 10, unit = TimeUnit.MINUTES)
 final class TimingTest {
-  private static final int ATTEMPTS = 20;
+  private static final int HEARTBEAT_MEASUREMENTS = 5;
+
+  /** With fewer, the median of a timeout that is 50 % too long would sometimes fit. */
+  private static final int ELECTION_MEASUREMENTS = 21;
+
   private static final String HEARTBEATS = "etcd_raft_heartbeats_received_total";
   private static final String DROPPED = "etcd_raft_ticks_dropped_total";
 
@@ -40,14 +47,16 @@ final class TimingTest {
     var cluster = ProcessCluster.prepare(LaunchCommand.member(), 3, home);
     try (cluster) {
       cluster.form("--heartbeat-interval=" + heartbeat, "--election-timeout=" + election);
-      assertReaches(
+      assertMedian(
           "heartbeat interval",
+          HEARTBEAT_MEASUREMENTS,
           0.85 * heartbeat,
           1.15 * heartbeat,
           () -> heartbeatMillis(cluster, Duration.ofMillis(20L * heartbeat)));
       // Each follower waits for one to two timeouts after the last heartbeat.
-      assertReaches(
+      assertMedian(
           "replacement of the leader",
+          ELECTION_MEASUREMENTS,
           election - heartbeat,
           1.7 * election,
           () -> replacementMillis(cluster));
@@ -56,18 +65,19 @@ final class TimingTest {
     }
   }
 
-  private static void assertReaches(
-      String what, double min, double max, Callable<Double> measurement) throws Exception {
-    List<Long> missed = new ArrayList<>();
-    while (missed.size() < ATTEMPTS) {
-      double millis = measurement.call();
-      System.out.println(what + ": " + Math.round(millis) + " ms");
-      if (min <= millis && millis <= max) {
-        return;
+  /** Ends early when the remaining measurements cannot move the median out of its bounds. */
+  private static void assertMedian(
+      String what, int count, double min, double max, Callable<Double> measurement)
+      throws Exception {
+    List<Long> all = new ArrayList<>();
+    while (all.stream().filter(millis -> millis >= min).count() <= count / 2
+        || all.stream().filter(millis -> millis <= max).count() <= count / 2) {
+      if (all.size() == count) {
+        fail("the median %s is not %.0f to %.0f ms: %s".formatted(what, min, max, all));
       }
-      missed.add(Math.round(millis));
+      all.add(Math.round(measurement.call()));
     }
-    fail("the %s took %s ms, and never %.0f to %.0f".formatted(what, missed, min, max));
+    System.out.println(what + ": " + all + " ms");
   }
 
   private static double heartbeatMillis(ProcessCluster cluster, Duration window) throws Exception {

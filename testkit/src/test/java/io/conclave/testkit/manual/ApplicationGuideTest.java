@@ -13,6 +13,7 @@ import io.conclave.programs.Program;
 import io.conclave.programs.TestProcess;
 import io.conclave.testkit.manual.ApplicationExamples.Held;
 import io.conclave.testkit.process.ShellScript;
+import io.conclave.testkit.wire.JetcdErrors;
 import io.etcd.jetcd.Client;
 import java.io.IOException;
 import java.net.URI;
@@ -299,7 +300,7 @@ final class ApplicationGuideTest {
       try {
         return request.call();
       } catch (ExecutionException failed) {
-        if (attempt == ATTEMPTS) {
+        if (attempt == ATTEMPTS || JetcdErrors.isRefusal(failed)) {
           throw failed;
         }
         Thread.sleep(500);

@@ -9,8 +9,10 @@ import io.conclave.testkit.process.MemberProcess;
 import io.conclave.testkit.process.ProcessCluster;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
+import io.conclave.waiting.Deadline;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -30,6 +32,8 @@ import org.junit.jupiter.api.io.TempDir;
 class ClusterProcessTest {
   private static final int STOPPED = 143;
   private static final String SHOW_ROLES = "--log-package-levels=raft=DEBUG";
+
+  private static final Duration HANDOVER_TIMEOUT = Duration.ofMillis(300);
 
   /** Shared by all tests. Stopped members are restarted before each test. */
   private static ProcessCluster cluster;
@@ -59,6 +63,7 @@ class ClusterProcessTest {
   /** Without Pekko Cluster loaded, everything relies on Raft alone. */
   @Test
   @Tag("campaign")
+  @Tag("gate")
   void pekkoClusterIsNotNeeded() throws Exception {
     LaunchCommand command = LaunchCommand.member(List.of("-Dconclave.cluster=off"));
     try (ProcessCluster without = ProcessCluster.prepare(command, 3, home.resolve("without"))) {
@@ -69,6 +74,7 @@ class ClusterProcessTest {
 
   @Test
   @Tag("campaign")
+  @Tag("gate")
   void aNewClusterTakesV3WritesBeforeItsLastFounderHasStarted() throws Exception {
     try (var late = ProcessCluster.prepare(LaunchCommand.member(), 3, home.resolve("late"))) {
       List<MemberProcess> quorum = late.others(late.member(3));
@@ -115,6 +121,7 @@ class ClusterProcessTest {
 
   @Test
   @Tag("campaign")
+  @Tag("gate")
   void afterAllWereKilledTwoInAnyOrderAreEnough() throws Exception {
     for (int i = 0; i < 30; i++) {
       Keys.of(cluster.member(1 + i % 3)).set("k" + i, "v" + i);
@@ -137,7 +144,7 @@ class ClusterProcessTest {
     cluster.awaitFact("the third to catch up", () -> Keys.of(third).holds("after", "restart"));
   }
 
-  /** Retries, because a handover can time out when the machine stalls. */
+  /** Retries only after a stop that took long enough for the handover to time out. */
   @Test
   void aStoppingLeaderHandsOver() throws Exception {
     for (int stops = 1; !handsOver(); stops++) {
@@ -151,13 +158,17 @@ class ClusterProcessTest {
     Keys.of(leader).set("before", "1");
     List<MemberProcess> survivors = cluster.others(leader);
     long told = survivors.stream().mapToLong(ClusterProcessTest::timesTold).sum();
+    var handover = Deadline.after(HANDOVER_TIMEOUT);
     assertEquals(STOPPED, leader.terminate());
+    boolean wasLate = handover.hasPassed();
     for (MemberProcess survivor : survivors) {
       Keys.of(survivor).set("after-" + survivor.name(), "2");
       assertEquals(Optional.of("1"), Keys.of(survivor).quorumGet("before"));
     }
-    return leader.log().contains("node: stopped")
-        && survivors.stream().mapToLong(ClusterProcessTest::timesTold).sum() > told;
+    assertTrue(leader.log().contains("node: stopped"), leader::logTail);
+    boolean handedOver = survivors.stream().mapToLong(ClusterProcessTest::timesTold).sum() > told;
+    assertTrue(handedOver || wasLate, cluster::lastWords);
+    return handedOver;
   }
 
   /**

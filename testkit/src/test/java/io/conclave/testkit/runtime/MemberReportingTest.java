@@ -10,6 +10,7 @@ import io.conclave.testkit.process.Polling;
 import io.conclave.testkit.process.ProcessCluster;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
+import io.conclave.waiting.Deadline;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class MemberReportingTest {
   private static final Duration PATIENCE = Duration.ofMinutes(3);
 
+  private final Deadline deadline = Deadline.after(PATIENCE);
   @TempDir private Path home;
 
   @Test
@@ -45,10 +47,12 @@ final class MemberReportingTest {
       assertEquals(index + 1, sample(member, "etcd_wal_last_index_saved"));
       assertEquals(index + 1, sample(member, "etcd_server_proposals_committed_total"));
       while (sample(member, "etcd_server_proposals_applied_total") <= index) {
+        deadline.check(member::logTail);
         member.requireAlive(); // counted after the response, with the next message
       }
       assertTrue(sample(member, "etcd_journal_appended_bytes_total") > bytes + 1000);
       while (sample(member, "etcd_snapshot_save_total_durations_seconds_count") == 0) {
+        deadline.check(member::logTail);
         member.requireAlive();
         put(member, "y"); // until the log is long enough for a snapshot
       }
@@ -65,6 +69,7 @@ final class MemberReportingTest {
       member.start(List.of("--log-package-levels", "pekko=ERROR"));
       member.awaitReady();
       while (!member.log().contains("a request was slow method=PUT path=/v2/keys/")) {
+        deadline.check(member::logTail);
         member.requireAlive();
         put(member, "confidential");
       }
@@ -73,6 +78,7 @@ final class MemberReportingTest {
           WireRequest.form("PUT", "/config/local/log", "{\"Level\":\"DEBUG\"}"),
           ProcessCluster.PATIENCE);
       while (!member.log().contains("a request ended method=PUT path=/v2/keys/")) {
+        deadline.check(member::logTail);
         member.requireAlive();
         put(member, "confidential");
       }
@@ -104,6 +110,7 @@ final class MemberReportingTest {
       member.start(List.of("--name", "two"));
       member.awaitReady();
       while (!get(member, "/v2/members").contains("\"name\":\"two\"")) {
+        deadline.check(member::logTail);
         member.requireAlive();
       }
       assertTrue(
