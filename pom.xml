@@ -81,10 +81,14 @@
     <conclave.coverage.agent/>
     <!-- The scripts in .ci collect the reports of all modules in one directory. -->
     <conclave.reports>${project.build.directory}/surefire-reports</conclave.reports>
-    <!-- Tags of tests to leave out: CONTRIBUTING.md explains "slow", "campaign" and "nightly". -->
-    <excludedGroups>campaign | nightly</excludedGroups>
-    <!-- true: the modules of the product skip their tests, because .ci/run runs those beside the build -->
-    <conclave.tests.apart>false</conclave.tests.apart>
+    <!-- Tags of tests to leave out; see docs/testing.md. -->
+    <excludedGroups>campaign | gate | nightly</excludedGroups>
+    <!-- .ci/run narrows this to the packages of an area. -->
+    <conclave.tests.included>**/*Test.java,**/*Properties.java</conclave.tests.included>
+    <!-- The long classes start first. .ci/run shuffles the campaigns of which it may leave some out. -->
+    <conclave.tests.order>org.junit.jupiter.api.ClassOrderer$OrderAnnotation</conclave.tests.order>
+    <!-- The time after which a test without its own @Timeout fails, in seconds (s) or minutes (m). -->
+    <conclave.tests.timeout>5m</conclave.tests.timeout>
     <!-- Test classes at once. Most of them wait: for elections, disks, members that start. -->
     <conclave.tests.at-once>4</conclave.tests.at-once>
     <!-- Campaigns start more processes. Those that measure how long something takes are @Isolated. -->
@@ -284,7 +288,11 @@
                 junit.jupiter.execution.parallel.mode.default = same_thread
                 junit.jupiter.execution.parallel.mode.classes.default = concurrent
                 junit.jupiter.execution.parallel.config.strategy = fixed
-                junit.jupiter.testclass.order.default = org.junit.jupiter.api.ClassOrderer$OrderAnnotation
+                junit.jupiter.testclass.order.default = ${conclave.tests.order}
+                junit.jupiter.execution.timeout.default = ${conclave.tests.timeout}
+                junit.jupiter.execution.timeout.mode = disabled_on_debug
+                # An interrupt alone would end neither a loop nor a read from a socket.
+                junit.jupiter.execution.timeout.thread.mode.default = SEPARATE_THREAD
               </configurationParameters>
             </properties>
             <systemPropertyVariables>
@@ -302,9 +310,9 @@
               <pekko.actor.testkit.typed.system-shutdown-default>60 s</pekko.actor.testkit.typed.system-shutdown-default>
             </systemPropertyVariables>
             <includes>
-              <include>**/*Test.java</include>
-              <include>**/*Properties.java</include>
+              <include>${conclave.tests.included}</include>
             </includes>
+            <runOrder>alphabetical</runOrder>
             <reportsDirectory>${conclave.reports}</reportsDirectory>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
@@ -433,54 +441,19 @@
           </execution>
         </executions>
       </plugin>
-      <!-- The format check runs once, with the root project, and only from the phase verify on. -->
+      <!-- The analysis and the campaigns of .ci/run use the build through this file. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
           <execution>
-            <id>fetch-formatter</id>
-            <inherited>false</inherited>
-            <phase>pre-integration-test</phase>
-            <goals>
-              <goal>copy</goal>
-            </goals>
-            <configuration>
-              <artifactItems>
-                <artifactItem>
-                  <groupId>com.google.googlejavaformat</groupId>
-                  <artifactId>google-java-format</artifactId>
-                  <version>${google.java.format.version}</version>
-                  <classifier>all-deps</classifier>
-                  <destFileName>google-java-format.jar</destFileName>
-                </artifactItem>
-              </artifactItems>
-              <outputDirectory>${project.build.directory}</outputDirectory>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>exec-maven-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>format</id>
-            <inherited>false</inherited>
+            <id>test-class-path</id>
             <phase>verify</phase>
             <goals>
-              <goal>exec</goal>
+              <goal>build-classpath</goal>
             </goals>
             <configuration>
-              <executable>java</executable>
-              <arguments>
-                <argument>@${project.basedir}/.ci/compiler.options</argument>
-                <argument>-classpath</argument>
-                <argument>${project.build.directory}/google-java-format.jar</argument>
-                <argument>${project.basedir}/.ci/Format.java</argument>
-                <argument>${conclave.format}</argument>
-                <argument>${project.basedir}</argument>
-              </arguments>
+              <outputFile>${project.build.directory}/test-classpath</outputFile>
             </configuration>
           </execution>
         </executions>
@@ -794,7 +767,7 @@
         </plugins>
       </build>
     </profile>
-    <!-- Checks the dependencies. The module .ci then analyzes the code. -->
+    <!-- Checks the dependencies and the format. The module .ci then analyzes the code. -->
     <profile>
       <id>checks</id>
       <modules>
@@ -821,19 +794,54 @@
               </execution>
             </executions>
           </plugin>
+          <!-- The format check runs once, with the root project, and only from the phase verify on. -->
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-dependency-plugin</artifactId>
             <executions>
               <execution>
-                <id>class-path-for-analysis</id>
-                <!-- The file also tells .ci/run that the module's tests can start. -->
-                <phase>process-test-classes</phase>
+                <id>fetch-formatter</id>
+                <inherited>false</inherited>
+                <phase>pre-integration-test</phase>
                 <goals>
-                  <goal>build-classpath</goal>
+                  <goal>copy</goal>
                 </goals>
                 <configuration>
-                  <outputFile>${project.build.directory}/test-classpath</outputFile>
+                  <artifactItems>
+                    <artifactItem>
+                      <groupId>com.google.googlejavaformat</groupId>
+                      <artifactId>google-java-format</artifactId>
+                      <version>${google.java.format.version}</version>
+                      <classifier>all-deps</classifier>
+                      <destFileName>google-java-format.jar</destFileName>
+                    </artifactItem>
+                  </artifactItems>
+                  <outputDirectory>${project.build.directory}</outputDirectory>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>format</id>
+                <inherited>false</inherited>
+                <phase>verify</phase>
+                <goals>
+                  <goal>exec</goal>
+                </goals>
+                <configuration>
+                  <executable>java</executable>
+                  <arguments>
+                    <argument>@${project.basedir}/.ci/compiler.options</argument>
+                    <argument>-classpath</argument>
+                    <argument>${project.build.directory}/google-java-format.jar</argument>
+                    <argument>${project.basedir}/.ci/Format.java</argument>
+                    <argument>${conclave.format}</argument>
+                    <argument>${project.basedir}</argument>
+                  </arguments>
                 </configuration>
               </execution>
             </executions>
@@ -875,12 +883,24 @@
         </plugins>
       </build>
     </profile>
+    <!-- A class that -Dtest names also runs those of its tests that are in the gate only for their length. -->
+    <profile>
+      <id>named-tests</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <properties>
+        <excludedGroups>campaign | nightly</excludedGroups>
+      </properties>
+    </profile>
     <!-- Runs only the campaigns: faults under load, client libraries, demos and packages. -->
     <profile>
       <id>campaigns</id>
       <properties>
         <conclave.sbom.phase>prepare-package</conclave.sbom.phase>
-        <groups>campaign</groups>
+        <groups>campaign | gate</groups>
         <excludedGroups>nightly</excludedGroups>
         <conclave.tests.at-once>${conclave.campaigns.at-once}</conclave.tests.at-once>
       </properties>

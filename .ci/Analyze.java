@@ -23,7 +23,7 @@ final class Analyze {
   private static final Path UNCHECKED = Path.of(".ci/unchecked.txt");
   private static final Path FINDINGS = Path.of("target/findings.txt");
 
-  /** The profile writes this file in each module. */
+  /** The build writes this file in each module. */
   private static final String CLASS_PATH_FILE = "target/test-classpath";
 
   private static final String TOOLS = System.getProperty("java.class.path");

@@ -2,7 +2,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import javax.xml.parsers.DocumentBuilderFactory;
@@ -12,13 +15,22 @@ import org.w3c.dom.NodeList;
 import org.xml.sax.SAXException;
 
 /**
- * Counts the tests in Surefire's reports. Exits with 1 if a test failed, if one was skipped
- * unexpectedly, or if none ran.
+ * Summarizes Surefire's reports: the slowest classes, those that were left out, and the failures.
+ * Exits with 1 if a test failed, if one was skipped unexpectedly, or if none ran.
  *
  * <p>The arguments are the directory of the reports and the list of expected skips.
  */
 final class Reports {
+  /** {@code LateStart} gives this reason. */
+  private static final String LEFT_OUT = "The run has no time left";
+
+  private static final int SLOWEST_SHOWN = 30;
+
+  private record Timed(double seconds, String name) {}
+
   private final List<String> expectedSkips;
+  private final List<Timed> times = new ArrayList<>();
+  private final Set<String> leftOut = new TreeSet<>();
   private final List<String> faults = new ArrayList<>();
   private int passed;
   private int skipped;
@@ -33,12 +45,26 @@ final class Reports {
     var parser = DocumentBuilderFactory.newInstance().newDocumentBuilder();
     try (Stream<Path> files = Files.walk(Path.of(args[0]))) {
       for (Path file : files.filter(one -> one.toString().endsWith(".xml")).sorted().toList()) {
-        reports.addClass(parser.parse(file.toFile()).getDocumentElement());
+        reports.addClass(
+            parser.parse(file.toFile()).getDocumentElement(), file.getParent().getFileName());
       }
     }
     if (reports.passed == 0 && reports.faults.isEmpty()) {
       reports.faults.add("No test ran. A class that -Dtest names must belong to a chosen part.");
     }
+    System.out.println("The slowest classes, of which several run at once:");
+    reports.times.stream()
+        .sorted(Comparator.comparingDouble(Timed::seconds).reversed())
+        .limit(SLOWEST_SHOWN)
+        .forEach(one -> System.out.printf("%8.1f s  %s%n", one.seconds(), one.name()));
+    if (!reports.leftOut.isEmpty()) {
+      System.out.printf(
+          "%nLeft out, apart from their tests in the gate: %d campaigns. '.ci/run AREA' runs"
+              + " them.%n",
+          reports.leftOut.size());
+      reports.leftOut.forEach(name -> System.out.println("  " + name));
+    }
+    System.out.println();
     reports.faults.forEach(System.out::println);
     System.out.printf(
         "%d passed, %d failed, %d skipped%n",
@@ -46,7 +72,9 @@ final class Reports {
     System.exit(reports.faults.isEmpty() ? 0 : 1);
   }
 
-  private void addClass(Element suite) {
+  private void addClass(Element suite, Path step) {
+    double seconds = Double.parseDouble(suite.getAttribute("time"));
+    times.add(new Timed(seconds, suite.getAttribute("name") + " in " + step));
     List<Element> tests = elements(suite, "testcase");
     if (tests.isEmpty()) {
       addSkip(suite.getAttribute("name"), "The class ran no test.");
@@ -71,7 +99,9 @@ final class Reports {
   }
 
   private void addSkip(String name, String reason) {
-    if (expectedSkips.contains(name)) {
+    if (reason.startsWith(LEFT_OUT)) {
+      leftOut.add(name.replaceFirst("#.*", ""));
+    } else if (expectedSkips.contains(name)) {
       skipped++;
     } else {
       faults.add("Skipped, but not listed in .ci/expected-skips.txt: " + name + ": " + reason);

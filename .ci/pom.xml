@@ -20,7 +20,7 @@
   <build>
     <plugins>
       <!-- Runs tests of the built module in the directory conclave.module. .ci/run supplies its class path.
-           Maven's lifecycle would rewrite files of the build, which tests of other parts are using. -->
+           Maven's lifecycle would build again for each area, and rewrite the jars on which the AOT caches depend. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>

@@ -6,7 +6,7 @@ if ! flock -n 8; then
   exit 1
 fi
 
-begun=$(date +%s)
+begun=${begun:-$(date +%s)}
 records=$PWD/target/${records_name:-ci}
 rm -rf "$records"
 mkdir -p "$records/reports"
@@ -32,34 +32,33 @@ passed() {
   [ -e "$records/$1.passed" ]
 }
 
-# maven ARGUMENT...: runs Maven within a step, at the niceness $priority.
+# maven ARGUMENT...: runs Maven within a step.
 maven() {
-  nice -n "${priority:-0}" mvn -B "$@" -ntp -Dorg.slf4j.simpleLogger.showDateTime=true \
-    "-Dconclave.reports=$records/reports/$step"
+  mvn -B "$@" -ntp "-Dconclave.reports=$records/reports/$step"
 }
 
-# build MAVEN'S OPTION...: also writes the class paths and the SBOM, which the other parts need.
 build() {
-  maven verify -Pchecks -pl '!.ci' -Dconclave.sbom.phase=prepare-package ${test_timeout:+"$test_timeout"} "$@"
+  maven verify -DskipTests "$@"
 }
 
-# test_module MODULE MAVEN'S OPTION...: runs tests of a compiled module, and changes nothing in the build.
-test_module() {
-  directory=$PWD/$1
-  shift
-  maven -f .ci/pom.xml validate surefire:test@built "-Dconclave.module=$directory" "-DtempDir=surefire-$step" \
-    "-Dmaven.test.additionalClasspath=$(tr : , <"$directory/target/test-classpath")" ${test_timeout:+"$test_timeout"} "$@"
+# check_dependencies: runs Maven Enforcer, and writes the SBOM that the packages need. It changes no jar.
+check_dependencies() {
+  maven validate -Pchecks -pl '!.ci' -Dconclave.sbom.phase=validate
 }
 
-# test_tagged TAG MAVEN'S OPTION...: runs test_module for each module that has a test with this tag.
+# test_tagged TAGS DIRECTORIES MAVEN'S OPTION...: runs tests in each built module that has a tag of the regular
+# expression in one of these directories below io/conclave. It changes nothing in the build.
 test_tagged() {
-  tag=$1
-  shift
+  pattern="@Tag\(\"($1)\"\)"
+  directories=$2
+  shift 2
   failures=0
   for classpath in */target/test-classpath */*/target/test-classpath; do
-    module=${classpath%/target/*}
-    grep -rqsF "@Tag(\"$tag\")" "$module/src/test/java" || continue
-    test_module "$module" "$@" || failures=1
+    module=$PWD/${classpath%/target/*}
+    # shellcheck disable=SC2086 # Each directory is a word.
+    (cd "$module/src/test/java/io/conclave" && grep -rqsE "$pattern" $directories) 2>/dev/null || continue
+    maven -f .ci/pom.xml validate surefire:test@built "-Dconclave.module=$module" \
+      "-Dmaven.test.additionalClasspath=$(tr : , <"$classpath")" "$@" || failures=1
   done
   return $failures
 }
@@ -79,10 +78,8 @@ end_children() {
 
 conclude() {
   status=$?
-  find "$records" -maxdepth 1 -name '*.log' -exec awk -f .ci/times.awk {} +
-  printf '\nSteps, of which some run at once:\n'
+  printf '\nSteps:\n'
   cat "$records/steps"
-  passed reports || cat "$records/reports.log" 2>/dev/null || :
   echo "The run took $(($(date +%s) - begun)) s."
   ! grep -q FAILED "$records/steps" || status=1
   exit $status

@@ -15,7 +15,6 @@
   <properties>
     <!-- Nearly all that takes long here waits, for a timeout or an election. -->
     <conclave.tests.at-once>8</conclave.tests.at-once>
-    <skipTests>${conclave.tests.apart}</skipTests>
   </properties>
 
   <dependencies>

@@ -12,10 +12,6 @@
   <name>Conclave :: http-api</name>
   <description>Conclave's implementation of etcd's v1, v2 and v3 APIs.</description>
 
-  <properties>
-    <skipTests>${conclave.tests.apart}</skipTests>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>io.conclave</groupId>

@@ -12,10 +12,6 @@
   <name>Conclave :: node</name>
   <description>The Conclave server, and RunningMember for embedding a member.</description>
 
-  <properties>
-    <skipTests>${conclave.tests.apart}</skipTests>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>io.conclave</groupId>

@@ -12,10 +12,6 @@
   <name>Conclave :: persistence</name>
   <description>The journal, the snapshots and the value files of a Conclave member.</description>
 
-  <properties>
-    <skipTests>${conclave.tests.apart}</skipTests>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>io.conclave</groupId>

@@ -32,7 +32,8 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [static, simulation, processes, ecosystem]
+        # Together with verify, these are .ci/run all. AreasTest checks that no area is missing.
+        part: [static, storage, membership, faults, simulation, moves, clients, runtime, commands, manual, packages]
     uses: ./.github/workflows/debian.yml
     with:
       command: .ci/run --no-build ${{ matrix.part }} ${{ inputs.options }}

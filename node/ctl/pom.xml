@@ -13,10 +13,6 @@
   <name>Conclave :: command line</name>
   <description>conclavectl, which also runs as etcdctl and etcdutl.</description>
 
-  <properties>
-    <skipTests>${conclave.tests.apart}</skipTests>
-  </properties>
-
   <dependencies>
     <!-- The AOT cache cannot hold its Java 5 classes. It comes first, so that a command opens no other jar. -->
     <dependency>

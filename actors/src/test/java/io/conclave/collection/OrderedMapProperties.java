@@ -99,6 +99,7 @@ final class OrderedMapProperties {
   /** The map grows to three levels and shrinks to nothing, so inner nodes split and join too. */
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3})
+  @Tag("gate")
   void weightsAgreeWithSummingInEveryVersion(long seed) {
     RandomGenerator random = RandomGeneratorFactory.of("L64X128MixRandom").create(seed);
     Weights weights = new Weights();
@@ -169,6 +170,7 @@ final class OrderedMapProperties {
   @Tag("slow")
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 63, 64, 65, 4096, 4097, 300_000})
+  @Tag("gate")
   void aMapMadeOfSortedEntriesEqualsOneGrownByAppending(int size) {
     List<String> entries = new ArrayList<>();
     OrderedMap<String> grown = OrderedMap.empty(TEXT);

@@ -23,6 +23,7 @@ import io.conclave.keyspace.state.KeySpace;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A large delete stays in the history, while its values leave the heap. */
@@ -64,6 +65,7 @@ final class LargeDeleteTest {
   }
 
   @Test
+  @Tag("gate")
   void theDeletedKeysReadTheSameAtEachStepOfPackingAndAfterARestart() {
     store.apply(new Command.Grant(-7, 60));
     for (int i = 0; i < KEYS; i++) {

@@ -35,6 +35,7 @@ final class TreeCodecTest {
   }
 
   @Test
+  @Tag("gate")
   void aLargeTreeComesBackInBlocksOfBoundedSize() {
     KeySpace large = large(50_000);
     List<Bytes> chunks = write(large);
@@ -115,6 +116,7 @@ final class TreeCodecTest {
   @Tag("slow")
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3})
+  @Tag("gate")
   void whateverWasAppliedIsReadBack(long seed) {
     RandomGenerator random = RandomGeneratorFactory.of("L64X128MixRandom").create(seed);
     KeySpace tree = KeySpace.initial(100);
@@ -151,6 +153,7 @@ final class TreeCodecTest {
   }
 
   @Test
+  @Tag("gate")
   void anyFlippedBitIsRefusedOrStillATree() {
     Bytes whole = joined(write(large(12)));
     for (int bit = 0; bit < 8 * whole.length(); bit++) {

@@ -37,6 +37,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @Tag("slow")
 @Execution(ExecutionMode.CONCURRENT)
 @Order(1)
+@Tag("gate")
 final class ClusterFaultTest {
   private static final String QUICK =
       "conclave.raft.restarts { max = 3, backoff-min = 10 ms, backoff-max = 20 ms }\n";

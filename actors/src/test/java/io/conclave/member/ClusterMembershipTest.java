@@ -20,6 +20,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @Execution(ExecutionMode.CONCURRENT)
 final class ClusterMembershipTest {
   @Test
+  @Tag("gate")
   void aNewMemberLearnsThenVotes() {
     try (LoopbackCluster cluster = new LoopbackCluster(1, "").start()) {
       LoopbackMember first = cluster.get(1);
@@ -56,6 +57,7 @@ final class ClusterMembershipTest {
   }
 
   @Test
+  @Tag("gate")
   void aRemovedFollowerEndsByItself() {
     try (LoopbackCluster cluster = new LoopbackCluster(3, "").start()) {
       LoopbackMember gone = cluster.follower();
@@ -68,6 +70,7 @@ final class ClusterMembershipTest {
   }
 
   @Test
+  @Tag("gate")
   void aLeaderThatIsRemovedAnswersHandsOverAndEnds() {
     try (LoopbackCluster cluster = new LoopbackCluster(3, "").start()) {
       LoopbackMember gone = cluster.leader();
@@ -81,6 +84,7 @@ final class ClusterMembershipTest {
   }
 
   @Test
+  @Tag("gate")
   void aMemberRemovedWhileItWasDownIsToldSo() {
     try (LoopbackCluster cluster = new LoopbackCluster(3, "").start()) {
       LoopbackMember gone = cluster.follower();
@@ -92,6 +96,7 @@ final class ClusterMembershipTest {
   }
 
   @Test
+  @Tag("gate")
   void aWipedMemberIsRefusedAndComesBackOnlyUnderAnotherId() {
     try (LoopbackCluster cluster = new LoopbackCluster(3, "").start()) {
       LoopbackMember wiped = cluster.follower();
@@ -114,6 +119,7 @@ final class ClusterMembershipTest {
   }
 
   @Test
+  @Tag("gate")
   void whatCanNotBeIsRefusedAlsoThroughAFollower() {
     try (LoopbackCluster cluster = new LoopbackCluster(3, "").start()) {
       LoopbackMember follower = cluster.follower();

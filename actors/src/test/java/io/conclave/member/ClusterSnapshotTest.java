@@ -13,6 +13,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 /** Tests a member that has missed more entries than the leader's log still holds. */
 @Tag("slow")
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("gate")
 final class ClusterSnapshotTest {
   /** State checks add a varying number of entries, which would shift the snapshots. */
   private static final String SMALL_LOG =

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @Tag("slow")
 @Execution(ExecutionMode.CONCURRENT)
 @Order(1)
+@Tag("gate")
 final class ClusterTest {
   @Test
   void whatIsWrittenThroughAnyMemberIsReadThroughAll() {

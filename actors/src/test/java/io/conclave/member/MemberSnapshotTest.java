@@ -65,6 +65,7 @@ final class MemberSnapshotTest {
 
   @Tag("slow")
   @Test
+  @Tag("gate")
   void aFailedSnapshotIsTriedAgainLater() {
     MemberRig rig =
         MemberRig.start(kit, "conclave.raft.snapshot { count = 6, catch-up-entries = 0 }");

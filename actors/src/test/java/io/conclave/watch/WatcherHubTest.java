@@ -26,6 +26,7 @@ import java.util.stream.LongStream;
 import org.apache.pekko.actor.testkit.typed.javadsl.BehaviorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestInbox;
 import org.apache.pekko.actor.typed.PostStop;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 final class WatcherHubTest {
@@ -260,6 +261,7 @@ final class WatcherHubTest {
   }
 
   @Test
+  @Tag("gate")
   void aBulkDeleteEndsOnlyTheWatchesOfItsKeys() {
     KeySpaceBatch batch = tree.get().batch();
     batch.apply(new Command.RaiseVersion(CommandVersion.LARGE_DELETE.number), Stamp.ZERO);

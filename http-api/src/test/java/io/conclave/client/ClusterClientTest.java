@@ -37,6 +37,7 @@ import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -289,6 +290,7 @@ final class ClusterClientTest {
   }
 
   @Test
+  @Tag("gate")
   void httpsTakesTheContextGivenAndChecksTheName(@TempDir Path directory) throws Exception {
     SSLContext context = selfSigned(directory.resolve("store"));
     var settings = new Settings(PATIENCE, PATIENCE, 9, Optional.of(context), Optional.empty());

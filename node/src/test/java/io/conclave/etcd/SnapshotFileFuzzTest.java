@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -79,6 +80,7 @@ final class SnapshotFileFuzzTest {
   /** Without the hash, damage may go unnoticed. The result must then be a tree that loads. */
   @Test
   @Timeout(300)
+  @Tag("gate")
   void damageWithoutAHashIsRefusedOrGivesAUsableTree() throws IOException {
     ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
     read(sound); // Class loading allocates too.

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 import scala.concurrent.Promise;
 
 @Tag("slow")
+@Tag("gate")
 final class ArteryShutdownTest {
   @Test
   @Timeout(180)

@@ -64,6 +64,7 @@ final class EmbeddedHostTest {
   }
 
   @Test
+  @Tag("gate")
   void aMemberServesWithoutChangingTheLogAndHasEndedAfterClose() throws Exception {
     var root = rootLogger();
     RunningMember member = RunningMember.start(flags("", "--log-level=debug"));
@@ -118,11 +119,13 @@ final class EmbeddedHostTest {
   }
 
   @Test
+  @Tag("gate")
   void aHostWithItsOwnPekkoSettingsAndWithoutLogbackIsUnchanged() throws Exception {
     assertEquals(List.of("ready", "changed {}", "provider local"), hostWithout("logback-"));
   }
 
   @Test
+  @Tag("gate")
   void aMissingClassEndsTheMemberButNotTheHost() throws Exception {
     assertEquals(
         List.of("MemberEnded NoClassDefFoundError", "changed {}", "provider local"),

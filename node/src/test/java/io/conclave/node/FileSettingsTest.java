@@ -31,6 +31,7 @@ final class FileSettingsTest {
   @TempDir Path directory;
 
   @Test
+  @Tag("gate")
   void filesHaveTheConfiguredEngineAndSizes() throws Exception {
     String settings =
         "persistence { engine = java, segment-size = 64 KiB, values.file-size = 128 KiB }";
@@ -79,6 +80,7 @@ final class FileSettingsTest {
 
   @Test
   @ExpectsRepair("repaired_value")
+  @Tag("gate")
   void theScrubReachesDamageAtItsRate() throws Exception {
     String settings =
         """
@@ -112,6 +114,7 @@ final class FileSettingsTest {
 
   @Test
   @ExpectsRepair("repaired_value")
+  @Tag("gate")
   void theScrubRepeatsAfterItsInterval() throws Exception {
     String settings =
         "persistence.values { file-size = 64 KiB, cache-size = 0, scrub-interval = 1 s }";
@@ -128,6 +131,7 @@ final class FileSettingsTest {
   }
 
   @Test
+  @Tag("gate")
   void liveValuesAreRewrittenAtTheRate() throws Exception {
     String settings =
         """
@@ -155,6 +159,7 @@ final class FileSettingsTest {
   }
 
   @Test
+  @Tag("gate")
   void entriesForAnAbsentMemberAreKeptUpToTheLimit() throws Exception {
     String settings =
         "raft.snapshot { growth-max = 0, catch-up-entries = 0, lagging-bytes-max = 300 KiB }";

@@ -93,6 +93,7 @@ final class RequestSettingsTest {
   }
 
   @Test
+  @Tag("gate")
   void aStopWaitsForARequestInProgress() throws Exception {
     try (var member = ConfiguredMember.start(directory, "http.stop-grace = 1m");
         var socket =
@@ -121,6 +122,7 @@ final class RequestSettingsTest {
   }
 
   @Test
+  @Tag("gate")
   void withoutPekkoClusterAMemberLacksTheStatusOfOthers() throws Exception {
     String first = ConfiguredMember.freeUrl();
     String second = ConfiguredMember.freeUrl();

@@ -62,6 +62,7 @@ final class FullDiskJournalTest {
   }
 
   @Test
+  @Tag("gate")
   void whatIsWrittenOnAFullDiskIsWrittenWhenThereIsRoom() {
     ActorRef writer = writer();
     persist(writer, 1);
@@ -93,6 +94,7 @@ final class FullDiskJournalTest {
   }
 
   @Test
+  @Tag("gate")
   void aWriterThatStartsAgainNeverMeetsAWriteThatItHasNotRead() {
     ActorRef writer = writer();
     persist(writer, 100);
@@ -112,6 +114,7 @@ final class FullDiskJournalTest {
   }
 
   @Test
+  @Tag("gate")
   void stopsAtOnceAndLosesOnlyWhatWasNeverConfirmed() throws IOException {
     ActorRef writer = writer();
     persist(writer, 100);

@@ -31,6 +31,7 @@ import org.junit.jupiter.api.Test;
 @Tag("slow")
 final class RaftJournalExitTest extends JournalRig {
   @Test
+  @Tag("gate")
   void commitBehindTheLogIsDamageAndStaysNoted() throws Exception {
     start();
     appendEntries(1, LogPosition.ORIGIN, 5, 10);

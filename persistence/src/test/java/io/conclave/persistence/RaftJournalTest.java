@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the journal actor on real files: after a restart it recovers what it was sent. */
@@ -247,6 +248,7 @@ final class RaftJournalTest extends JournalRig {
   }
 
   @Test
+  @Tag("gate")
   void aSaveReportsProgressWhileItWritesAndWhileItVerifies() {
     start();
     appendEntries(1, LogPosition.ORIGIN, 3, 100);

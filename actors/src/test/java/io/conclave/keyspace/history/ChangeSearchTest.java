@@ -29,6 +29,7 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -81,6 +82,7 @@ final class ChangeSearchTest {
   }
 
   @Test
+  @Tag("gate")
   void everyOrderAndLimitGivesTheChangesThatAWatchGets() {
     for (int seed = 0; seed < 4; seed++) {
       Random random = new Random(seed);
@@ -232,6 +234,7 @@ final class ChangeSearchTest {
   }
 
   @Test
+  @Tag("gate")
   void knowsFromWhichRevisionDeletesHaveTheTtlsOfDirectories() {
     apply(new Command.RaiseVersion(CommandVersion.ORIGIN.number));
     apply(new Command.Set(KeyPath.of("/a"), Bytes.EMPTY, true, new Ttl.Seconds(99), false));

@@ -24,6 +24,7 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 final class UsageSearchTest {
@@ -54,6 +55,7 @@ final class UsageSearchTest {
   }
 
   @Test
+  @Tag("gate")
   void everyPrefixAndPermissionGivesTheChildrenOfTheModelInBothOrders() {
     for (int seed = 0; seed < 15; seed++) {
       Random random = new Random(seed);
@@ -159,6 +161,7 @@ final class UsageSearchTest {
   }
 
   @Test
+  @Tag("gate")
   void theLargestOfVeryManyChildrenHaveExactFiguresWhateverTheSizeOfTheSketch() {
     for (int i = 0; i < 25_000; i++) {
       put(Bytes.utf8("/d/" + i), 10);
@@ -178,6 +181,7 @@ final class UsageSearchTest {
   }
 
   @Test
+  @Tag("gate")
   void veryLongNamesShortenAPageButAreAllListed() {
     for (int i = 0; i < 5; i++) {
       put(Bytes.utf8("/" + i + "x".repeat(1 << 20)), 1);

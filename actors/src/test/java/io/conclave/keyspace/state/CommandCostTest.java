@@ -149,6 +149,7 @@ final class CommandCostTest {
   @Tag("slow")
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3})
+  @Tag("gate")
   void noCommandCostsMoreThanWhatItBringsAndRemoves(long seed) {
     RandomGenerator random = RandomGeneratorFactory.of("L64X128MixRandom").create(seed);
     for (int i = 0; i < 1_500; i++) {

@@ -37,6 +37,7 @@ import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 import java.util.random.RandomGeneratorFactory;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -45,6 +46,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * parent, child or sibling of others.
  */
 @Order(1)
+@Tag("gate")
 final class FlatKeyProperties {
   private static final String ALPHABET = "//!-ab0._\u0001\u00ff";
   private static final int ROUNDS = 1_500;

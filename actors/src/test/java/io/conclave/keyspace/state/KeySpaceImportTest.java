@@ -24,6 +24,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 final class KeySpaceImportTest {
@@ -33,6 +34,7 @@ final class KeySpaceImportTest {
   private KeySpaceImport store = new KeySpaceImport(0, ValueKeeper.IN_HEAP);
 
   @Test
+  @Tag("gate")
   void keepsEveryRevisionOfARandomHistoryThroughASnapshot() {
     for (int seed = 0; seed < 20; seed++) {
       Random random = new Random(seed);

@@ -18,12 +18,14 @@ import java.util.OptionalLong;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import java.util.random.RandomGeneratorFactory;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Compares the key space with {@link KeySpaceModel}: every outcome, every event and the whole tree.
  */
+@Tag("gate")
 final class KeySpaceProperties {
   private static final List<String> NAMES = List.of("a", "b", "c", "dd", "_h", "a1");
   private static final int COMMANDS = 4_000;

@@ -36,6 +36,7 @@ import java.lang.management.ManagementFactory;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -104,6 +105,7 @@ final class LargeRangesTest {
     "DESCEND, CREATE, 3, 90000",
     "ASCEND, KEY, 500, 90000"
   })
+  @Tag("gate")
   void sortsAndFiltersLikeAListInMemory(Order order, SortTarget target, int limit, long modMax) {
     Comparator<KeyValue> ascending =
         switch (target) {
@@ -136,6 +138,7 @@ final class LargeRangesTest {
   }
 
   @Test
+  @Tag("gate")
   void comparisonsMayVisitAllKeysSeveralTimesButNotWithoutEnd() {
     Compare compare = new Compare(MANY, Target.VERSION, Relation.EQUAL, 1, Bytes.EMPTY);
     List<KeyOperation> write = List.of(put("/a", 0));
@@ -148,6 +151,7 @@ final class LargeRangesTest {
   }
 
   @Test
+  @Tag("gate")
   void aPrefixOfAnySizeIsDeletedWithItsPreviousValues() {
     KeySpace.Result result = operate(new DeleteRange(MANY, true));
     var deleted = (KeyResult.Deleted) ((Outcome.Operated) result.outcome()).result().resolved();
@@ -158,6 +162,7 @@ final class LargeRangesTest {
   }
 
   @Test
+  @Tag("gate")
   void aLeaseWithAnyNumberOfKeysEnds() {
     KeySpace after = FULL.apply(new Command.Revoke(LEASE), Stamp.ZERO).after();
     assertTrue(after.lease(LEASE).isEmpty());

@@ -29,6 +29,7 @@ import io.conclave.raft.core.Stamp;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests keys with a lease, written through either API. */
@@ -192,6 +193,7 @@ final class LeaseTest {
 
   /** Members of the previous release refuse them, and all members must apply an entry alike. */
   @Test
+  @Tag("gate")
   void takesOnlySoManyKeysBeforeAllMembersAreUpgraded() {
     for (int i = 0; !tree.lease(LEASE).orElseThrow().isLarge(); i++) {
       put("/many/" + i, LEASE);

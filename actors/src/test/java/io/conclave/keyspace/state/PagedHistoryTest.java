@@ -40,6 +40,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -206,6 +207,7 @@ final class PagedHistoryTest {
    */
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3})
+  @Tag("gate")
   void pastRevisionsAreAsTheyWereWhenTheyWereCurrent(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     NavigableMap<Long, KeySpace> past = new TreeMap<>();

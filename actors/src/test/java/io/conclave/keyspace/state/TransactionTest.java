@@ -31,6 +31,7 @@ import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.key.Revisions;
 import io.conclave.raft.core.Stamp;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests how v2 and v3 see each other's writes, and the guarantees of a transaction. */
@@ -180,6 +181,7 @@ final class TransactionTest {
 
   /** Members of the previous release refuse it, and all members must apply an entry alike. */
   @Test
+  @Tag("gate")
   void whatLooksAtTooManyKeysIsRefusedBeforeAllMembersAreUpgraded() {
     tree = FlatKeyProperties.ofCommandVersion(CommandVersion.LEASE.number);
     KeySpaceBatch batch = tree.batch();

@@ -14,6 +14,7 @@ import java.util.Objects;
 import java.util.TreeSet;
 import java.util.random.RandomGenerator;
 import java.util.random.RandomGeneratorFactory;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -21,6 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Compares counting with walking and with a sorted set. The keys are bare or not, are parents of
  * other keys, and have bytes on both sides of the slash.
  */
+@Tag("gate")
 final class KeyCountProperties {
   private record Version(Directory root, NavigableSet<Bytes> keys) {}
 

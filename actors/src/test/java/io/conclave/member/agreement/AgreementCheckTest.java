@@ -10,6 +10,7 @@ import io.conclave.keyspace.key.KeyPath;
 import io.conclave.member.agreement.Agreement.Verdict;
 import io.conclave.member.agreement.DivergingCluster.Member;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 final class AgreementCheckTest {
@@ -34,6 +35,7 @@ final class AgreementCheckTest {
   }
 
   @Test
+  @Tag("gate")
   void aMinorityGetsTheStateOfTheMajority() {
     for (int seed = 0; seed < 30; seed++) {
       var cluster = agreeing(seed % 3 == 0 ? 5 : 3, seed);

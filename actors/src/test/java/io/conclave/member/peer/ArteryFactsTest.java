@@ -115,6 +115,7 @@ final class ArteryFactsTest {
   }
 
   @Test
+  @Tag("gate")
   void onlySelectionsReachTheSuccessorOfAPeerThatStoppedGracefully() throws Exception {
     PeerSystem one = start(0);
     PeerSystem two = PeerSystem.start(0);
@@ -188,6 +189,7 @@ final class ArteryFactsTest {
   }
 
   @Test
+  @Tag("gate")
   void aTargetWithAnotherTextForTheSameHostIsNotReached() throws Exception {
     PeerSystem one = start(0);
     PeerSystem two = start(0);

@@ -25,6 +25,7 @@ import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs the handshakes of whole clusters in memory, and checks which members stop. */
@@ -44,6 +45,7 @@ final class DisputesTest {
   private record Disk(int member, Incarnation incarnation, long boots, long seq, Pins pins) {}
 
   @Test
+  @Tag("gate")
   void staleMembersStopAndTheRestoredMajorityContinuesInAnyOrderOfStarts() {
     for (int round = 0; round < RUNS; round++) {
       size = 3 + round % 3;
@@ -130,6 +132,7 @@ final class DisputesTest {
   }
 
   @Test
+  @Tag("gate")
   void onlyTheNewestCopyOfARollingBackupRemainsHoweverOftenTheyStart() {
     for (int round = 0; round < RUNS; round++) {
       form();

@@ -75,6 +75,7 @@ final class PeerTransportTest {
   }
 
   @Test
+  @Tag("gate")
   void nobodyIsBelievedWhileTheDiskIsFullAndEverybodyAfterwards() throws Exception {
     Member one = start(1, CLUSTER);
     one.diskIsFull = true;
@@ -98,6 +99,7 @@ final class PeerTransportTest {
   }
 
   @Test
+  @Tag("gate")
   void theSuccessorOfAPeerIsMetByItsNewBoot() throws Exception {
     Member one = start(1, CLUSTER);
     Member two = start(2, CLUSTER);
@@ -112,6 +114,7 @@ final class PeerTransportTest {
 
   /** Artery itself takes a quarantine back only when one of the two starts again. */
   @Test
+  @Tag("gate")
   void aQuarantineBetweenTwoThatLiveHeals() throws Exception {
     Member one = start(1, CLUSTER);
     Member two = start(2, CLUSTER);
@@ -126,6 +129,7 @@ final class PeerTransportTest {
 
   /** Like a connection that the network has dropped, a quarantine lasts until a reconnect. */
   @Test
+  @Tag("gate")
   void aJoiningMemberReconnectsBeforeItHasAConfiguration() throws Exception {
     Member leader = start(1, CLUSTER);
     Member joining = start(2, CLUSTER);
@@ -139,6 +143,7 @@ final class PeerTransportTest {
   }
 
   @Test
+  @Tag("gate")
   void aMemberThatLostItsJournalIsToldSo() throws Exception {
     Member one = start(1, CLUSTER);
     Member two = start(2, CLUSTER, 0, 1, 700, Pins.NONE);
@@ -188,6 +193,7 @@ final class PeerTransportTest {
   }
 
   @Test
+  @Tag("gate")
   void aBootOvertakenElsewhereIsNotBelievedAnyMore() throws Exception {
     Member one = start(1, CLUSTER);
     Member two = start(2, CLUSTER);

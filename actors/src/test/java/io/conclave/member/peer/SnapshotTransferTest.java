@@ -22,6 +22,7 @@ import java.util.Optional;
 import java.util.Random;
 import org.apache.pekko.actor.testkit.typed.javadsl.BehaviorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestInbox;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Two {@link SnapshotTransferActor}s together; the test is the network. */
@@ -64,6 +65,7 @@ final class SnapshotTransferTest {
   }
 
   @Test
+  @Tag("gate")
   void whileBytesComeOffersAreIgnored() {
     SnapshotOffer first = offer(10, 9 * WINDOW * CHUNK);
     toFollower.send(PeerLane.SNAPSHOT_RECEIVER, first);

@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.Random;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The repair protocol, the scrub and the survey, on trees with fake value files. */
@@ -109,6 +110,7 @@ final class ValueRepairTest implements ValueFetcher.Port {
   }
 
   @Test
+  @Tag("gate")
   void keysPagesRemovalsAndEventsAreRepairedAlthoughTheirChecksumsAreEqual() {
     fill("/old/", 400, 1500);
     fill("/k", 300, 1500);
@@ -143,6 +145,7 @@ final class ValueRepairTest implements ValueFetcher.Port {
   }
 
   @Test
+  @Tag("gate")
   void aRoundWithMoreValuesThanOneWalkNamesIsCompleted() {
     fill("/k", 17_000, 1024);
 

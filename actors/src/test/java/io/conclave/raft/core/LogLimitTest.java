@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The log is bounded in bytes of memory, and no request waits for ever because of that. */
@@ -159,6 +160,7 @@ final class LogLimitTest {
   }
 
   @Test
+  @Tag("gate")
   void belowAGenerousLimitTheLogFollowsTheSizeOfTheSnapshot() {
     var compaction = new RaftOptions.Compaction(1_000_000, 1 << 30, 0, 0, 1 << 30);
     core =

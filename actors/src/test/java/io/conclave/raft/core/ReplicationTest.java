@@ -12,10 +12,12 @@ import java.util.Deque;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests a leader of nine members, whose followers receive its messages at arbitrary speeds. */
+@Tag("gate")
 final class ReplicationTest {
   private static final int MEMBERS = 9;
   private static final int STEPS = 3_000;

@@ -28,6 +28,7 @@ import java.util.random.RandomGenerator;
 import java.util.random.RandomGeneratorFactory;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -218,6 +219,7 @@ final class WatchStreamTest {
   /** Whatever is written, and whenever they read: all of it, once, in order. */
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4})
+  @Tag("gate")
   void slowReadersMissNothing(long seed) {
     RandomGenerator random = RandomGeneratorFactory.of("L64X128MixRandom").create(seed);
     tree = tree.withHistory(new HistoryLimits(10, 200_000));

@@ -30,6 +30,7 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -37,6 +38,7 @@ import org.junit.jupiter.api.Test;
  * etcd 3's rule: a key is revealed or changed only if a granted range contains it. {@code
  * -Dconclave.seed} and {@code -Dconclave.rounds} select other runs.
  */
+@Tag("gate")
 final class PermissionPropertyTest {
   private static final List<String> PATHS =
       List.of("/a", "/a/b", "/a/b/c", "/a/_h", "/a/d", "/ab", "/e", "/e/f");

@@ -115,6 +115,7 @@ final class Http2Test {
   }
 
   @Test
+  @Tag("gate")
   void stalledStreamsAndIdleConnectionsTimeOutButWatchesDoNot() throws Exception {
     AtomicLong now = new AtomicLong();
     try (var server = TestServer.start("", () -> now.get());
@@ -157,6 +158,7 @@ final class Http2Test {
   }
 
   @Test
+  @Tag("gate")
   void aClientThatIgnoresThePingIsDisconnected() throws Exception {
     String limits = "conclave.http { streams-max = 7, ping-interval = 1s, ping-timeout = 1s }";
     try (var server = TestServer.start(limits);

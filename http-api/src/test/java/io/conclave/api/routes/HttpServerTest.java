@@ -76,6 +76,7 @@ final class HttpServerTest {
   }
 
   @Test
+  @Tag("gate")
   void idleConnectionsAreClosedAndWatchesAreNotIdle() throws IOException {
     try (TestServer server = TestServer.start("conclave.http.idle-timeout = 1s", clock::nanos);
         WireConnection watch =
@@ -94,6 +95,7 @@ final class HttpServerTest {
 
   @Tag("slow")
   @Test
+  @Tag("gate")
   void whoReadsNoAnswersLosesItsConnection() throws IOException {
     try (TestServer server = TestServer.start("conclave.http.idle-timeout = 1s", clock::nanos)) {
       WireConnection.askForm(
@@ -113,6 +115,7 @@ final class HttpServerTest {
 
   @Tag("slow")
   @Test
+  @Tag("gate")
   void thousandsOfPipelinedRequestsAreAnsweredInOrder() throws IOException {
     try (TestServer server = TestServer.start("pekko.jvm-exit-on-fatal-error = off");
         WireConnection wire = WireConnection.to(server.clientPort())) {

@@ -71,6 +71,7 @@ final class LargeAnswersTest {
   }
 
   @Test
+  @Tag("gate")
   void whoTakesNothingOfAnAnswerLosesItsPlace() throws IOException {
     String settings = "conclave.http { answers-bytes-max = 64 MiB, idle-timeout = 1s }";
     try (TestServer server = TestServer.start(settings, clock::nanos)) {
@@ -99,6 +100,7 @@ final class LargeAnswersTest {
   }
 
   @Test
+  @Tag("gate")
   void errorsThatNobodyReadsAreCounted() throws IOException {
     try (TestServer server = TestServer.start("conclave.http.answers-bytes-max = 64 MiB")) {
       put(server, "/v2/keys/a", "\u0001".repeat(2 << 20));
@@ -117,6 +119,7 @@ final class LargeAnswersTest {
   }
 
   @Test
+  @Tag("gate")
   void aPlaceIsKeptUntilTheLastByteIsTaken() throws IOException {
     try (TestServer server = TestServer.start("conclave.http.answers-bytes-max = 64 MiB")) {
       put(server, "/v2/keys/a", "x".repeat(8 << 20));

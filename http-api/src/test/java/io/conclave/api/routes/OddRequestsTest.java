@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -34,6 +35,7 @@ final class OddRequestsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"/version", "/v2/keys/a", "/nope"})
+  @Tag("gate")
   void anUnknownExpectationFailsWhateverIsAsked(String target) throws IOException {
     try (WireConnection wire = WireConnection.to(port)) {
       wire.request("GET", target, "Expect: foo", "Origin: " + ORIGIN);

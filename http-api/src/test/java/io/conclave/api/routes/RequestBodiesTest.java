@@ -64,6 +64,7 @@ public final class RequestBodiesTest {
   }
 
   @Test
+  @Tag("gate")
   void aBodyOfWhichTheRestDoesNotComeIsAnsweredSo() throws IOException {
     try (TestServer server = TestServer.start("conclave.http.idle-timeout = 1s", clock::nanos);
         WireConnection stalled = WireConnection.to(server.clientPort())) {
@@ -81,6 +82,7 @@ public final class RequestBodiesTest {
 
   @Tag("slow")
   @Test
+  @Tag("gate")
   void aRequestOfWhichTheRestDoesNotComeIsAnsweredSo() throws IOException {
     try (TestServer server = TestServer.start("conclave.http.idle-timeout = 1s", clock::nanos);
         WireConnection small = WireConnection.to(server.clientPort());

@@ -42,6 +42,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
@@ -125,6 +126,7 @@ final class ValuesOnDiskTest {
   }
 
   @Test
+  @Tag("gate")
   void listsAboveTheBudgetStreamAndReadEachValueOnce() throws Exception {
     List<String> all = new ArrayList<>();
     StringBuilder nodes = new StringBuilder();
@@ -159,6 +161,7 @@ final class ValuesOnDiskTest {
   }
 
   @Test
+  @Tag("gate")
   void aLongListIsSortedByValueWithFewReads() throws Exception {
     List<String> all = new ArrayList<>();
     for (int i = 0; i < 300; i++) {
@@ -266,6 +269,7 @@ final class ValuesOnDiskTest {
   }
 
   @Test
+  @Tag("gate")
   void aV3WatchFromThePastLoadsThePagesOfTheHistory() throws Exception {
     long first = put("/p/0", "0");
     int count = 1;

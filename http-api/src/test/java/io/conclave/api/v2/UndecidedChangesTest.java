@@ -14,9 +14,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
+@Tag("gate")
 final class UndecidedChangesTest {
   private static final MemberRequest WRONG = update(1, "http://wrong:2380");
   private static final MemberRequest RIGHT = update(1, "http://right:2380");

@@ -24,6 +24,7 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The metrics of v3 calls and watches. Each test has a member whose counters begin at zero. */
@@ -123,6 +124,7 @@ final class CallMetricsTest {
   }
 
   @Test
+  @Tag("gate")
   void aWatchIsCountedUntilItsClientCancelsIt() throws Exception {
     var stream = watch("/a");
     client.exchange(KvService.PUT, put("/a", 1));
@@ -138,6 +140,7 @@ final class CallMetricsTest {
   }
 
   @Test
+  @Tag("gate")
   void aWatchWhoseClientDoesNotReadIsSlow() throws Exception {
     var stream = watch("/a");
     stream.read(false);

@@ -98,6 +98,7 @@ final class GatewayWireTest {
   }
 
   @Test
+  @Tag("gate")
   void callsThatRequireALeaderEndWithoutOne() throws IOException {
     try (var watch = post("watch", WATCH, LEADER)) {
       watch.readHead();

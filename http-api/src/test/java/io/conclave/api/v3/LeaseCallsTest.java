@@ -23,6 +23,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -110,6 +111,7 @@ final class LeaseCallsTest {
 
   /** A client that reads no responses can't use up the memory that other clients need. */
   @Test
+  @Tag("gate")
   void aClientThatReadsNoResponsesLeavesRoomForOthers() throws Exception {
     var renewal = new LeaseKeepAliveRequest().id(grant(SECONDS));
     Bytes flood = GrpcClient.framed(Protobuf.encode(renewal));
@@ -126,6 +128,7 @@ final class LeaseCallsTest {
   }
 
   @Test
+  @Tag("gate")
   void endsWithItsKeys() throws Exception {
     long lease = grant(1);
     put("/lease/short", lease);

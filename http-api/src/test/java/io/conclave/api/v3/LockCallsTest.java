@@ -35,6 +35,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -79,6 +80,7 @@ final class LockCallsTest {
   }
 
   @Test
+  @Tag("gate")
   void allHaveItOneAfterTheOther() throws Exception {
     List<CompletableFuture<GrpcResponse<LockResponse>>> waiting = new ArrayList<>();
     for (int i = 0; i < CLIENTS; i++) {

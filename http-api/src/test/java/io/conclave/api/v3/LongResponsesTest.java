@@ -108,6 +108,7 @@ final class LongResponsesTest {
   }
 
   @Test
+  @Tag("gate")
   void tenListsOfEverythingSucceedAtOnce() throws Exception {
     List<CompletableFuture<GrpcResponse<RangeResponse>>> byGrpc = new ArrayList<>();
     List<CompletableFuture<HttpResponse<String>>> byJson = new ArrayList<>();

@@ -23,6 +23,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -33,6 +34,7 @@ final class RangeStreamTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3})
+  @Tag("gate")
   void theMergedStreamEqualsRange(long seed) throws IOException {
     var random = new Random(seed);
     GrpcClient client = V3.client();
@@ -89,6 +91,7 @@ final class RangeStreamTest {
   }
 
   @Test
+  @Tag("gate")
   void aStalledReaderLosesItsStreamAndItsMemory() throws Exception {
     try (var server = TestServer.start("conclave.http { v3 = on, idle-timeout = 3s }");
         var client = new GrpcClient(server.clientPort())) {

@@ -160,6 +160,7 @@ final class V3AuthorizationTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "watch-bytes-max = 1, answers-bytes-max = 1"})
+  @Tag("gate")
   void noCallRevealsOrChangesAKeyWithoutTheRightToIt(String limits) throws Exception {
     Set<String> served =
         EtcdApi.grpcCalls().values().stream().map(call -> name(call)).collect(Collectors.toSet());

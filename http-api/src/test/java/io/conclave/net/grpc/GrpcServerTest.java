@@ -21,6 +21,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -146,6 +147,7 @@ final class GrpcServerTest {
    * Go's {@code KeepAliveOnce} opens a call for each renewal, and cancels it after the response.
    */
   @Test
+  @Tag("gate")
   void callsThatAreCanceledAfterTheirResponseAreNotLimited() throws Exception {
     var watch = WatchService.WATCH;
     var progress = new WatchRequest().progressRequest(new WatchProgressRequest());
@@ -242,6 +244,7 @@ final class GrpcServerTest {
   /** Netty's client ends a connection whose windows are overrun, or whose tables differ. */
   @ParameterizedTest
   @CsvSource({"65535, 4096", "65535, 0", "1000, 40", "7, 4096"})
+  @Tag("gate")
   void shortAndLongAnswersKeepToTheSettingsOfTheClient(int window, int table) throws Exception {
     var settings = Http2Settings.defaultSettings().initialWindowSize(window).headerTableSize(table);
     List<Bytes> values =
@@ -312,6 +315,7 @@ final class GrpcServerTest {
    * Unread responses use up the budget; then the connection is closed and the budget is released.
    */
   @Test
+  @Tag("gate")
   void aClientThatDoesNotReadKeepsNoMoreThanTheRoomForAnswers() throws Exception {
     String limits = "answers-bytes-max = 1 MiB, idle-timeout = 10 h";
     try (var patient = TestServer.start("conclave.http { v3 = on, " + limits + " }");

@@ -40,6 +40,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests bidirectional streams, with a service that counts down from the number in the request. */
@@ -235,6 +236,7 @@ final class StreamedCallTest {
 
   /** Some clients open a stream for each watch. */
   @Test
+  @Tag("gate")
   void oneConnectionHasThousands() throws Exception {
     List<GrpcStream<WatchResponse>> streams = new ArrayList<>();
     for (int i = 0; i < 2_000; i++) {

@@ -34,12 +34,14 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Makes the certificates of {@code certificates.txt}, and shows each to a server and a client. */
 @Needs(Program.OPENSSL)
+@Tag("gate")
 final class CertificateRecipesTest {
   private static final int PATIENCE_MILLIS = 60_000;
 

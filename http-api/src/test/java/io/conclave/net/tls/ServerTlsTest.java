@@ -122,6 +122,7 @@ final class ServerTlsTest {
   }
 
   @Test
+  @Tag("gate")
   void aClientKeepsFewOfItsSessions() throws Exception {
     SSLContext client = filesIn(made).read().context();
     try (Served served = Served.by(true)) {
@@ -262,6 +263,7 @@ final class ServerTlsTest {
   }
 
   @Test
+  @Tag("gate")
   void aCertificateThatOpenSslRefusesGetsInAfterManyHandshakesOfOthers() throws Exception {
     made.write("odd.ext", "keyUsage=keyEncipherment\n");
     made.openssl("req -new -key alice.key -subj /CN=odd -out odd.csr");
@@ -292,6 +294,7 @@ final class ServerTlsTest {
   }
 
   @Test
+  @Tag("gate")
   void onlyWhoHasACertificateGetsIn() throws Exception {
     made.make("--client", "bob");
     try (Served served = Served.by(true)) {
@@ -355,6 +358,7 @@ final class ServerTlsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"genpkey -algorithm ed25519", "ecparam -name secp521r1 -genkey -noout"})
+  @Tag("gate")
   void unusualKeysGetIn(String newKey) throws Exception {
     Certificates own = new Certificates(Files.createTempDirectory(directory, "unusual"));
     own.make("--client", "somebody");
@@ -432,6 +436,7 @@ final class ServerTlsTest {
   }
 
   @Test
+  @Tag("gate")
   void aRefusedClientCanSendItsRequestAndReadTheAlertButCannotStay() throws Exception {
     SSLSocketFactory anonymous =
         TlsFiles.of("", "", made.file("ca.crt")).read().context().getSocketFactory();
@@ -614,6 +619,7 @@ final class ServerTlsTest {
   @Execution(ExecutionMode.CONCURRENT)
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
+  @Tag("gate")
   void brokenHandshakesDisturbNobodyAndEnd(boolean demandsCertificate) throws Exception {
     Random random = new Random(19);
     List<Socket> halfOpen = new ArrayList<>();
@@ -644,6 +650,7 @@ final class ServerTlsTest {
    * All certificates claim to be alice's, and are sent regardless of the CAs that the server names.
    */
   @Test
+  @Tag("gate")
   void noOddCertificateGetsIn() throws Exception {
     Map<String, OddCertificates.ClientCertificate> odd = OddCertificates.of(made);
     try (Served served = Served.by(true)) {
@@ -659,6 +666,7 @@ final class ServerTlsTest {
 
   /** A client shows its certificate only once, and then goes on with the session. */
   @Test
+  @Tag("gate")
   void aSessionEndsWithItsCertificate() throws Exception {
     try (Served served = Served.by(true)) {
       Instant end;

@@ -18,6 +18,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -59,6 +60,7 @@ final class TlsFilesTest {
         "ecparam -name secp384r1 -genkey -out KEY",
         "ecparam -name secp521r1 -genkey -noout -out KEY",
       })
+  @Tag("gate")
   void keysOfAllFormsAreRead(String command) throws Exception {
     String key = made.file("form-" + command.hashCode() + ".key");
     String certificate = key.replace(".key", ".crt");

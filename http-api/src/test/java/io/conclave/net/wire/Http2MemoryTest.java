@@ -23,6 +23,7 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The memory held for an HTTP/2 client that reads nothing, by a handler that reads no body. */
@@ -95,6 +96,7 @@ final class Http2MemoryTest {
   }
 
   @Test
+  @Tag("gate")
   void unreadResponseHeadersEndTheConnection() throws Exception {
     int requests = 0;
     for (; requests < 50_000 && !wentAway(); requests++) {

@@ -23,6 +23,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -223,6 +224,7 @@ final class HttpConnectionTest {
 
   /** Scanning the head again for each byte would take quadratic time. */
   @Test
+  @Tag("gate")
   void aLongHeadMayComeByteByByte() {
     var threads = ManagementFactory.getThreadMXBean();
     long cpuNanosMax = threads.getCurrentThreadCpuTime() + Duration.ofSeconds(30).toNanos();

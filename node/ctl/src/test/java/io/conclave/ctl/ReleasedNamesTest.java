@@ -76,6 +76,7 @@ final class ReleasedNamesTest {
   private final Config settings = ConfigFactory.defaultReferenceUnresolved().resolve();
 
   @Test
+  @Tag("gate")
   void everyListedNameWorksAndEveryNameIsListed() throws Exception {
     List<String> listed = Files.readAllLines(FILE);
     Set<String> present = declaredNames();

@@ -28,6 +28,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -45,6 +46,7 @@ class EtcdExportTest {
 
   @ParameterizedTest
   @MethodSource("seeds")
+  @Tag("gate")
   void aRandomStoreSurvivesTheRoundTrip(int seed) throws Exception {
     Random random = new Random(seed);
     // Older command versions keep no history, or a bounded one.
@@ -154,6 +156,7 @@ class EtcdExportTest {
 
   /** The keys exceed the heap of the sort, and are deleted in one bulk removal. */
   @Test
+  @Tag("gate")
   void manyKeysBeforeTheHistoryAreSortedOnDisk() throws Exception {
     fill(70_000);
     apply(new Command.Compact(tree.revision()));

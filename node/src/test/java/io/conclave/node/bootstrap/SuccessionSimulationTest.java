@@ -10,6 +10,7 @@ import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.log.CapturedLog;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -18,6 +19,7 @@ final class SuccessionSimulationTest {
   private static final int SEEDS = Integer.getInteger("conclave.takeovers", 500);
 
   @Test
+  @Tag("gate")
   void allMembersContinueWithTheAcknowledgedWrites() throws Exception {
     assertEquals("", firstFailure(Bug.NONE));
   }

@@ -50,6 +50,7 @@ final class LayoutChangesTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "wal", "data/member/wal"})
+  @Tag("gate")
   void anInterruptedMigrationLeavesCompleteDataAndIsFinished(String wal) throws Exception {
     boolean crashed = true;
     for (int step = 1; crashed; step++) {

@@ -154,6 +154,7 @@ final class MessageStreamsTest {
 
   /** The peer stops responding, as when the network has dropped the connection's state. */
   @Test
+  @Tag("gate")
   void aConnectionThatLeadsNowhereIsGivenUp() throws Exception {
     try (ServerSocket frozen = new ServerSocket(0, 1, HERE)) {
       frozen.setSoTimeout((int) TimeUnit.SECONDS.toMillis(PATIENCE_SECONDS));
@@ -181,6 +182,7 @@ final class MessageStreamsTest {
 
   /** An earlier release resets what it does not know, and is left alone for a while. */
   @Test
+  @Tag("gate")
   void arteryCarriesWhatAnEarlierReleaseIsSent() throws Exception {
     try (ServerSocket earlier = new ServerSocket(0, 1, HERE)) {
       MessageStreams streams = new MessageStreams(new PeerRoutes(), loops, Optional.empty(), "");
@@ -201,6 +203,7 @@ final class MessageStreamsTest {
   }
 
   @Test
+  @Tag("gate")
   void aStreamMustComeFromAnAddressInItsCertificate() throws Exception {
     PeerCertificates.make(directory, "hosts", "--member", "m1");
     PeerCertificates.makeFor(directory.resolve("hosts"), "far", "IP:127.0.0.99");

@@ -109,6 +109,7 @@ final class PeerTlsTest {
   }
 
   @Test
+  @Tag("gate")
   void membersWithCertificatesHearEachOtherAndNobodyElse() throws Exception {
     ArteryMember one = member("ours/m1", true);
     ArteryMember other = member("ours/m2", true);
@@ -137,6 +138,7 @@ final class PeerTlsTest {
   }
 
   @Test
+  @Tag("gate")
   void arteryAdmitsAPeerOnlyFromAnAddressInItsCertificate() throws Exception {
     PeerCertificates.makeFor(directory.resolve("ours"), "far", "IP:127.0.0.99");
     PeerTls strict =
@@ -315,6 +317,7 @@ final class PeerTlsTest {
 
   /** A member that was down while its peers moved to https still has their old URLs in its log. */
   @Test
+  @Tag("gate")
   void aMemberFindsOutThatAnotherHasMovedToHttps() throws Exception {
     ArteryMember returned = member("ours/m1", false);
     ArteryMember moved = member("ours/m2", true);

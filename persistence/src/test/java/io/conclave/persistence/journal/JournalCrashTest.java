@@ -50,6 +50,7 @@ final class JournalCrashTest {
 
   @ParameterizedTest
   @CsvSource({"1, 100", "1, 5000", "40, 300", "1, 100000", "300, 1000"})
+  @Tag("gate")
   void pagesOfTheWriteInFlightMayArriveInAnyOrder(int count, int length) throws IOException {
     Write write = interruptedWrite(count, length);
     Random random = new Random(count);
@@ -116,6 +117,7 @@ final class JournalCrashTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"auto", "java"})
+  @Tag("gate")
   void imagesTakenWhileWritingHoldEveryAcknowledgedEvent(String engine) throws Exception {
     var live = JournalFixture.settings(temporary.resolve("live"), engine, 64 << 20);
     AtomicLong acknowledged = new AtomicLong();

@@ -69,6 +69,7 @@ final class JournalFileCheckTest {
 
   @Tag("slow")
   @Test
+  @Tag("gate")
   void noFlippedBitOfASealedJournalLosesAnEvent() throws IOException {
     Random random = new Random(7);
     for (int i = 0; i < 1_000; i++) {

@@ -74,6 +74,7 @@ final class LeveldbFactsTest {
 
   @ParameterizedTest
   @EnumSource
+  @Tag("gate")
   void segmentStaysOneLogFileToItsEnd(LeveldbEngine engine) throws IOException {
     JournalFixture.assumeAvailable(engine);
     var settings = JournalFixture.settings(journal, "auto", 1 << 20);

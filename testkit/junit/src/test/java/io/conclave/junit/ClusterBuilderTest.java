@@ -38,6 +38,7 @@ final class ClusterBuilderTest {
   }
 
   @Test
+  @Tag("gate")
   void aClosedClusterRefusesFurtherUse() {
     ConclaveCluster cluster = builder.start();
     Member member = cluster.member(0);
@@ -59,6 +60,7 @@ final class ClusterBuilderTest {
   }
 
   @Test
+  @Tag("gate")
   void flagsForTlsChangeTheSchemeOfTheEndpoints() {
     try (ConclaveCluster cluster = builder.withAdditionalArgs("--auto-tls").start()) {
       assertEquals("https", cluster.member(0).clientEndpoint().getScheme());

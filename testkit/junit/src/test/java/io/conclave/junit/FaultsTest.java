@@ -64,6 +64,7 @@ final class FaultsTest {
   }
 
   @Test
+  @Tag("gate")
   void membersRestartOneByOneAfterAllWereKilled() {
     Http.set(etcd.leader(), "/kept", "value=1");
     List<URI> endpoints = etcd.clientEndpoints();
@@ -81,6 +82,7 @@ final class FaultsTest {
   }
 
   @Test
+  @Tag("gate")
   void anIsolatedLeaderIsReplacedAndCatchesUpAfterwards() {
     Member old = etcd.leader();
     Fault cut = etcd.isolate(old);
@@ -126,6 +128,7 @@ final class FaultsTest {
   }
 
   @Test
+  @Tag("gate")
   void timeAdvancesWithoutTheMembersThatAreCutOff() {
     Member old = etcd.leader();
     Http.lease(old, 1, 600, "/lock");

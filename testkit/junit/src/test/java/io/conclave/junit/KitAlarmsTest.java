@@ -8,6 +8,7 @@ import org.junit.jupiter.api.Test;
 
 /** The kit runs without Pekko Cluster, so only peer messages can carry an alarm. */
 @Tag("slow")
+@Tag("gate")
 final class KitAlarmsTest {
   @Test
   void allMembersListTheAlarmOfAFollowerUntilItEnds() throws InterruptedException {

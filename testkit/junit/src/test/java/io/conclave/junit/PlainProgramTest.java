@@ -16,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the cluster in a JVM that has only the kit on its class path: not even JUnit. */
 @Tag("slow")
+@Tag("gate")
 final class PlainProgramTest {
   /** Leaves its cluster open, as a cluster that all test classes share is left. */
   static final class Program {

@@ -67,6 +67,7 @@ final class UnexpectedRepairTest {
 
   @Test
   @ExpectsRepair("repaired_value")
+  @Tag("gate")
   void theKitAloneFailsNoTest() {
     assertEquals(1, run(OfAUser.class).getTestsSucceededCount());
   }

@@ -40,6 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Order(3)
 @Tag("campaign")
+@Tag("gate")
 final class AccessAttackTest {
   private static final Duration PATIENCE = Duration.ofMinutes(3);
 

@@ -71,6 +71,7 @@ class EtcdThreeClientsTest {
 
   @Test
   @Needs({Program.ETCDCTL, Program.CURL})
+  @Tag("gate")
   void etcdctlAndCurlChangeTheKeysOfBothApis() throws IOException, InterruptedException {
     List<String> command = new ArrayList<>(List.of("sh", SCRIPT.toString()));
     command.addAll(urls());

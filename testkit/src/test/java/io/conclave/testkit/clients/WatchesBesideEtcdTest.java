@@ -27,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The same watches in JSON at a member and at etcd 3, which must tell the same. */
 @Tag("campaign")
+@Tag("gate")
 @Tag("portable")
 class WatchesBesideEtcdTest {
   private static final Pattern REVISION = Pattern.compile("(_revision\":\")(\\d+)");

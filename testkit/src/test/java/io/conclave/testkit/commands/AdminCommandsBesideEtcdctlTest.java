@@ -160,11 +160,13 @@ class AdminCommandsBesideEtcdctlTest {
   }
 
   @Test
+  @Tag("gate")
   void theCommandsForTheClusterPrintTheSame() throws Exception {
     compare(CLUSTER);
   }
 
   @Test
+  @Tag("gate")
   void theCommandsForUsersAndRolesPrintTheSame() throws Exception {
     compare(USERS);
   }

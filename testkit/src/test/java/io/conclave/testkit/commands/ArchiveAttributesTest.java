@@ -38,6 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Compares restores from an archive with snapshots that were saved at the same moments. */
 @Tag("slow")
+@Tag("gate")
 class ArchiveAttributesTest {
   private static final String ALL = "{\"key\":\"AA==\",\"range_end\":\"AA==\",\"attributes\":true}";
 

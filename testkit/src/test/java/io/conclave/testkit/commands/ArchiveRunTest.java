@@ -47,6 +47,7 @@ class ArchiveRunTest {
   private String endpoint = "";
 
   @Test
+  @Tag("gate")
   void conclaveGivesUsersAndTtlsAndTheAlertsHaveTheirMetrics() throws Exception {
     try (var cluster = ConclaveCluster.builder().withAdditionalArgs("--bcrypt-cost=4").start()) {
       endpoint = cluster.member(0).clientEndpoint().toString();
@@ -126,6 +127,7 @@ class ArchiveRunTest {
   }
 
   @Test
+  @Tag("gate")
   void aCopyCatchesUpAndOnlyTheCommandPrunesAtOnce() throws Exception {
     Path archive = home.resolve("archive");
     Path copy = Files.createFile(home.resolve("copy"));
@@ -157,6 +159,7 @@ class ArchiveRunTest {
 
   @Test
   @Needs(Program.ANY_OPENSSL)
+  @Tag("gate")
   void aMissingClientCertificateIsNamed() throws Exception {
     Certificates certificates = Certificates.generate(home.resolve("tls"));
     try (var cluster =
@@ -181,6 +184,7 @@ class ArchiveRunTest {
   }
 
   @Test
+  @Tag("gate")
   void aCompactionToTheCurrentRevisionOfConclaveLeavesNoGap() throws Exception {
     try (var cluster = ConclaveCluster.builder().start()) {
       endpoint = cluster.member(0).clientEndpoint().toString();

@@ -34,6 +34,7 @@ final class AuthScriptsTest {
   }
 
   @Test
+  @Tag("gate")
   void onlyAGrantOfV2OpensKeysAfterAuthEnable() throws Exception {
     succeed("", "auth enable");
     // With ETCDCTL_API=2 the member decides, as it does for any HTTP client.

@@ -13,6 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("slow")
+@Tag("gate")
 class CompareTest {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})

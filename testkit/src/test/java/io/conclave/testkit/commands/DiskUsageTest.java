@@ -94,6 +94,7 @@ class DiskUsageTest {
   }
 
   @Test
+  @Tag("gate")
   void duAndDoctorNameTheLargestPrefixThatTheUserMayRead() throws Exception {
     for (int i = 0; i < 8; i++) {
       ctl(0, "put", "/registry/events/e" + i, "v".repeat(100_000));

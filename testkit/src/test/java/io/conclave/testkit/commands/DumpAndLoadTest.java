@@ -24,6 +24,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** {@code dump} and {@code load} against a member whose transactions hold four keys. */
 @Tag("campaign")
+@Tag("gate")
 @Tag("portable")
 @Timeout(120)
 @Execution(ExecutionMode.SAME_THREAD)

@@ -32,6 +32,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** The tests share a member and run in turn, because some of them compact its history. */
 @Tag("campaign")
+@Tag("gate")
 @Tag("portable")
 @Timeout(120)
 @Execution(ExecutionMode.SAME_THREAD)

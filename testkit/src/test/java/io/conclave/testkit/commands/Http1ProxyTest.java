@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Test;
 
 /** The commands that use both APIs work through a proxy that does not pass on gRPC. */
 @Tag("slow")
+@Tag("gate")
 class Http1ProxyTest {
   private static final String PATH = "/store";
   private final CountDownLatch watched = new CountDownLatch(1);

@@ -25,6 +25,7 @@ class KeysBesideEtcdctlTest {
   }
 
   @Test
+  @Tag("gate")
   void putGetAndDel() throws Exception {
     both.assertSame(
         """
@@ -115,6 +116,7 @@ class KeysBesideEtcdctlTest {
   }
 
   @Test
+  @Tag("gate")
   void leases() throws Exception {
     both.assertSame(
         """
@@ -150,6 +152,7 @@ class KeysBesideEtcdctlTest {
   }
 
   @Test
+  @Tag("gate")
   void watchesAndCompaction() throws Exception {
     both.assertSame(
         """

@@ -28,6 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The commands that keep running survive their member, and do not survive their own threads. */
 @Tag("slow")
+@Tag("gate")
 class LongRunningCommandsTest {
   @ParameterizedTest(name = "failover: {0}")
   @ValueSource(booleans = {false, true})

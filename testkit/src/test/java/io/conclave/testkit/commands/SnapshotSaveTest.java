@@ -24,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The call {@code Snapshot} on real members. */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("slow")
+@Tag("gate")
 final class SnapshotSaveTest {
   @TempDir private Path home;
 

@@ -45,6 +45,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -380,6 +381,7 @@ class V3CommandLineTest {
 
   @Test
   @Tag("nightly")
+  @Timeout(value = 2, unit = TimeUnit.HOURS)
   void checkPerfDeletesItsKeys() throws Exception {
     assertTrue(run("check perf").out().matches("(?s).*Throughput \\D+ [1-9]\\d* writes/s.*"));
     assertEquals(printed(""), run("get /etcdctl-check-perf/ --prefix"));

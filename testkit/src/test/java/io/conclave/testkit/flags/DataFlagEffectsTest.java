@@ -34,6 +34,7 @@ final class DataFlagEffectsTest {
   @TempDir private Path home;
 
   @Test
+  @Tag("gate")
   void historyIsKeptForTheGivenTime() throws Exception {
     try (var member = new FlaggedMember(home).start("--auto-compaction-retention=10m")) {
       long first = member.put();
@@ -48,6 +49,7 @@ final class DataFlagEffectsTest {
 
   /** Read as hours, the retention would be longer than this test advances the time. */
   @Test
+  @Tag("gate")
   void historyIsKeptForTheGivenRevisions() throws Exception {
     try (var member =
         new FlaggedMember(home)
@@ -85,6 +87,7 @@ final class DataFlagEffectsTest {
   }
 
   @Test
+  @Tag("gate")
   void theGivenNumberOfSnapshotsIsKept() throws Exception {
     try (var member = new FlaggedMember(home).start("--snapshot-count=5", "--max-snapshots=3")) {
       Set<Path> seen = new TreeSet<>();
@@ -109,6 +112,7 @@ final class DataFlagEffectsTest {
 
   /** At the default of one comparison in a minute, four would take longer than this test waits. */
   @Test
+  @Tag("gate")
   void membersCompareTheirDataOnlyAfterCompactions() throws Exception {
     try (var one = new FlaggedMember(home);
         var two = new FlaggedMember(home)) {

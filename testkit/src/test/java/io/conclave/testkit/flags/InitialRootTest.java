@@ -24,6 +24,7 @@ final class InitialRootTest {
   @TempDir private Path home;
 
   @Test
+  @Tag("gate")
   void anOpenStoreIsClosedAndKeepsALaterPassword() throws Exception {
     var member = new FlaggedMember(home);
     try (member) {

@@ -141,6 +141,7 @@ final class ServingFlagEffectsTest {
 
   /** By default, the ping and its timeout each take longer than this test waits. */
   @Test
+  @Tag("gate")
   void http2HasItsOwnPortAndLimits() throws Exception {
     URI http = FreePorts.take().clientUrl();
     try (var member =

@@ -53,6 +53,7 @@ final class TlsFlagEffectsTest {
   }
 
   @Test
+  @Tag("gate")
   void onlyCertificatesOfTheCaAreAdmitted() throws Exception {
     try (var member = trusting("--conventions=etcd2", "--client-cert-auth")) {
       assertAdmits(member.client, "lost", ANONYMOUS, "foreign/member");
@@ -73,6 +74,7 @@ final class TlsFlagEffectsTest {
   }
 
   @Test
+  @Tag("gate")
   void eachRevocationListAppliesToItsOwnSide() throws Exception {
     try (var member = trusting(file("peer-crl", "revoked.crl"))) {
       assertAdmits(member.peer, "other", "lost");
@@ -85,6 +87,7 @@ final class TlsFlagEffectsTest {
   }
 
   @Test
+  @Tag("gate")
   void onlyAllowedNamesAreAdmitted() throws Exception {
     try (var member =
         trusting("--client-cert-allowed-cn=other", "--peer-cert-allowed-hostname=member.test")) {
@@ -116,6 +119,7 @@ final class TlsFlagEffectsTest {
   }
 
   @Test
+  @Tag("gate")
   void onlyTheGivenVersionsAndSuitesAreNegotiated() throws Exception {
     try (var member = trusting("--tls-max-version=TLS1.2", "--cipher-suites=" + AES_128)) {
       for (URI url : List.of(member.client, member.peer)) {
@@ -133,6 +137,7 @@ final class TlsFlagEffectsTest {
   }
 
   @Test
+  @Tag("gate")
   void selfSignedCertificatesLastTheGivenYears() throws Exception {
     try (var member = new FlaggedMember(home, "https")) {
       member.start("--auto-tls", "--peer-auto-tls", "--self-signed-cert-validity=3");

@@ -33,6 +33,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
  */
 @Tag("slow")
 @Order(1)
+@Tag("gate")
 class GoldenReplayTest {
   private static final Pattern SHORT_TTL = Pattern.compile("ttl=\\d\\b");
 

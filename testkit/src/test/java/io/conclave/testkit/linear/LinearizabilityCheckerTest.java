@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 final class LinearizabilityCheckerTest {
@@ -156,6 +157,7 @@ final class LinearizabilityCheckerTest {
   }
 
   @Test
+  @Tag("gate")
   void aThousandOperationsOfTenClientsAreDecidedInTime() {
     for (int seed = 0; seed < 20; seed++) {
       List<Operation> operations = record(new Random(seed), 1000, 10, 50);

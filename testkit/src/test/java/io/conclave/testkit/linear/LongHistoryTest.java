@@ -16,7 +16,6 @@ import org.junit.jupiter.api.Test;
 /**
  * Tests histories as long as those of a torture run, with as many lost responses as faults cause.
  */
-@Tag("simulation")
 final class LongHistoryTest {
   private static final int OPERATIONS = 1_000;
   private static final int CLIENTS = 3;

@@ -15,10 +15,12 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -89,6 +91,7 @@ final class DemoTest {
 
   @Test
   @Tag("nightly")
+  @Timeout(value = 2, unit = TimeUnit.HOURS)
   @Needs(Program.CURL)
   void wipedMembersReplaceThemselves() throws Exception {
     whatADemoClaimsHolds("wipe-members");
@@ -96,6 +99,7 @@ final class DemoTest {
 
   @Test
   @Tag("nightly")
+  @Timeout(value = 2, unit = TimeUnit.HOURS)
   @Needs(Program.CURL)
   void podsAreCreatedDuringAFloodOfEvents() throws Exception {
     whatADemoClaimsHolds("flood-kubernetes");

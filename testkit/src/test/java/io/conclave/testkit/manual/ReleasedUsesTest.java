@@ -15,11 +15,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.FieldSource;
@@ -30,6 +32,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * build. Both come from Git's history, so a change of today's demos or pages cannot hide a break.
  */
 @Tag("nightly")
+@Timeout(value = 2, unit = TimeUnit.HOURS)
 @Needs({
   Program.CURL,
   Program.ANY_OPENSSL,
@@ -54,6 +57,7 @@ final class ReleasedUsesTest {
   @TempDir private Path home;
 
   @BeforeAll
+  @Timeout(value = 30, unit = TimeUnit.MINUTES)
   static void giveTheReleaseTheProgramsOfThisBuild() throws Exception {
     ReleasedBuild.unpack(release);
     for (String programs : List.of("deploy/bin", "deploy/tls")) {

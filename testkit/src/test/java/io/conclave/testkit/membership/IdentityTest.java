@@ -35,6 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("campaign")
+@Tag("gate")
 class IdentityTest {
   private static final int REFUSED = 13;
   private static final Duration LOST_ANSWER = Duration.ofMillis(500);

@@ -10,12 +10,15 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks that a fault of the mutation tests themselves does not count as a found bug. */
 @Tag("nightly")
+@Timeout(value = 2, unit = TimeUnit.HOURS)
 final class FalseFindingsTest {
   private static final Path ROOT = Path.of("..");
 

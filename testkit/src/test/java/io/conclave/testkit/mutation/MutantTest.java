@@ -15,12 +15,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -102,6 +104,7 @@ final class MutantTest {
 
   @TestFactory
   @Tag("nightly")
+  @Timeout(value = 2, unit = TimeUnit.HOURS)
   Stream<DynamicTest> namedTestsFindTheirBugs() throws IOException {
     return SourcePatch.readAll(PATCHES).stream()
         .filter(patch -> patch.test().isPresent())
@@ -124,6 +127,7 @@ final class MutantTest {
    */
   @Test
   @Tag("nightly")
+  @Timeout(value = 2, unit = TimeUnit.HOURS)
   void ordinarySeedsFindAllOtherBugs() throws IOException {
     List<String> names =
         SourcePatch.readAll(PATCHES).stream()

@@ -16,6 +16,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Evaluates the alerts with Prometheus's own tool. */
 @Tag("slow")
 @Needs(Program.PROMTOOL)
+@Tag("gate")
 final class AlertsTest {
   @ParameterizedTest
   @ValueSource(strings = {"alerts-test.yml", "archive-alerts-test.yml"})

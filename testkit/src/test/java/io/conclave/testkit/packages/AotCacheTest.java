@@ -46,6 +46,7 @@ final class AotCacheTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"conclave --version", "conclave --proxy on --version", "conclavectl"})
+  @Tag("gate")
   void fitWhatTheLaunchersStart(String command) throws Exception {
     Outcome outcome = run(command, "-Xlog:class+load");
     assertEquals(0, outcome.exitCode(), outcome.output());
@@ -66,6 +67,7 @@ final class AotCacheTest {
   }
 
   @Test
+  @Tag("gate")
   void thatDoesNotFitIsIgnored() throws Exception {
     Path other = Files.writeString(directory.resolve("other.aot"), "of another JDK");
     assertEquals(1, run("conclave --version", NEEDED + " -XX:AOTCache=" + other).exitCode());

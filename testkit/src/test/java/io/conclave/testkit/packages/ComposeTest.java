@@ -9,14 +9,17 @@ import io.conclave.testkit.faults.SystemdHosts;
 import io.conclave.testkit.process.ShellScript;
 import java.nio.file.Files;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /**
  * Runs the tarball's {@code compose.yaml} under Docker, with the commands of {@code containers.md}.
  */
 @Tag("nightly")
+@Timeout(value = 2, unit = TimeUnit.HOURS)
 @Needs({
   Program.HOST_TREE,
   Program.CGROUPS,

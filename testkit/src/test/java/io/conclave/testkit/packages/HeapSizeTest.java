@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -75,6 +76,7 @@ final class HeapSizeTest {
     "512, -XX:MaxRAMPercentage=75, 384",
     "512, -XX:MaxRAMPercentage=90 -XX:MaxRAMPercentage=37.5 -Da=b, 192"
   })
+  @Tag("gate")
   void theJvmObeysALimitThatItDoesNotSeeItself(String memoryMib, String javaOpts, long mib)
       throws Exception {
     String flags =

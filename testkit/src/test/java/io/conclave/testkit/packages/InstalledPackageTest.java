@@ -9,6 +9,7 @@ import io.conclave.programs.Needs;
 import io.conclave.programs.Program;
 import io.conclave.testkit.faults.SystemdHost;
 import io.conclave.testkit.faults.SystemdHosts;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.Timeout;
 
 /**
  * Runs the Debian package under systemd, and the images under Docker. The tests share one host. The
@@ -34,6 +36,7 @@ final class InstalledPackageTest {
   private static SystemdHost host;
 
   @BeforeAll
+  @Timeout(value = 15, unit = TimeUnit.MINUTES)
   static void install() throws Exception {
     hosts = SystemdHosts.boot(1);
     host = hosts.host(1);

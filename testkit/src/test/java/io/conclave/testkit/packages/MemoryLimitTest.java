@@ -7,15 +7,18 @@ import io.conclave.programs.Needs;
 import io.conclave.programs.Program;
 import io.conclave.testkit.faults.SystemdHost;
 import io.conclave.testkit.faults.SystemdHosts;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Fills members whose memory the kernel limits. The store must be full before the memory is. */
 @Tag("nightly")
+@Timeout(value = 2, unit = TimeUnit.HOURS)
 @Needs({Program.HOST_TREE, Program.CGROUPS, Program.NAMESPACES, Program.DNSMASQ, Program.CC})
 final class MemoryLimitTest {
   /** Release 1.3.0 accepted this many values of 700 bytes in 512 MiB. */
@@ -79,6 +82,7 @@ final class MemoryLimitTest {
   }
 
   @BeforeAll
+  @Timeout(value = 30, unit = TimeUnit.MINUTES)
   static void install() throws Exception {
     hosts = SystemdHosts.boot(1);
     host = hosts.host(1);

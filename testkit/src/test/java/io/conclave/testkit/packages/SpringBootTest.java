@@ -10,14 +10,17 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The XML of docs/embedding.md starts a member although Spring Boot's parent selects libraries. */
 @Tag("nightly")
+@Timeout(value = 2, unit = TimeUnit.HOURS)
 final class SpringBootTest {
 
   private static final String PROGRAM =

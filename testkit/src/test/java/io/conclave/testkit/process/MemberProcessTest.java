@@ -76,6 +76,7 @@ class MemberProcessTest {
   }
 
   @Test
+  @Tag("gate")
   void aPausedMemberAnswersAgainWhenItIsResumed() throws Exception {
     member.start(List.of());
     member.awaitReady(Duration.ZERO, PATIENT);

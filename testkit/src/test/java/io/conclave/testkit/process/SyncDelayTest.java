@@ -14,11 +14,13 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("nightly")
+@Timeout(value = 2, unit = TimeUnit.HOURS)
 @EnabledOnOs(value = OS.LINUX, disabledReason = "needs seccomp")
 @Needs(Program.CC)
 final class SyncDelayTest {

@@ -9,14 +9,15 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongFunction;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /** Drives whole members through the rows J of ADR 18, with a mishap after every step. */
-@Tag("simulation")
 public final class JoinCheckTest {
   /** Tries the plans that every run of CI checks, until one fails. */
   public static final class Search implements LongFunction<Optional<String>> {
@@ -32,6 +33,7 @@ public final class JoinCheckTest {
   }
 
   @Test
+  @Tag("gate")
   void allDirectoriesAndStartsOfThreeMembers() {
     check(JoinPlan.undisturbed(3));
   }
@@ -50,6 +52,7 @@ public final class JoinCheckTest {
 
   @Test
   @Tag("nightly")
+  @Timeout(value = 2, unit = TimeUnit.HOURS)
   void everyMishapAtEveryStepOfThreeMembers() {
     check(shuffled(3, plan -> true, 1));
   }
@@ -62,6 +65,7 @@ public final class JoinCheckTest {
 
   @Test
   @Tag("nightly")
+  @Timeout(value = 2, unit = TimeUnit.HOURS)
   void plantedFaultsAreFound() throws IOException {
     RecoveryRulesTest.assertFound("join-mutants", Search.class);
   }

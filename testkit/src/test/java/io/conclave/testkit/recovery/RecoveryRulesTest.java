@@ -12,13 +12,14 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongFunction;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /** Drives whole members through the situations of ADR 18, and lets an {@link Oracle} judge them. */
-@Tag("simulation")
 public final class RecoveryRulesTest {
   private static final Path ROOT = Path.of("..");
 
@@ -31,6 +32,7 @@ public final class RecoveryRulesTest {
   }
 
   @Test
+  @Tag("gate")
   void someCombinationsOfThreeMembers() {
     check(shuffled(1).subList(0, 300));
   }
@@ -55,6 +57,7 @@ public final class RecoveryRulesTest {
 
   @Test
   @Tag("nightly")
+  @Timeout(value = 2, unit = TimeUnit.HOURS)
   void plantedFaultsAreFound() throws IOException {
     assertFound("recovery-mutants", Search.class);
   }

@@ -5,16 +5,17 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongFunction;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /**
  * Gives a cluster two sides in each way of {@link Split}, and checks that only the right one
  * serves.
  */
-@Tag("simulation")
 public final class SplitCheckTest {
   /** Tries the splits that every run of CI checks, until one fails. */
   public static final class Search implements LongFunction<Optional<String>> {
@@ -25,6 +26,7 @@ public final class SplitCheckTest {
   }
 
   @Test
+  @Tag("gate")
   void someSplitsOfThreeMembers() {
     check(shuffled(3).subList(0, 60));
   }
@@ -37,6 +39,7 @@ public final class SplitCheckTest {
 
   @Test
   @Tag("nightly")
+  @Timeout(value = 2, unit = TimeUnit.HOURS)
   void allSplitsOfThreeMembers() {
     check(Split.all(3));
   }
@@ -49,6 +52,7 @@ public final class SplitCheckTest {
 
   @Test
   @Tag("nightly")
+  @Timeout(value = 2, unit = TimeUnit.HOURS)
   void plantedFaultsAreFound() throws IOException {
     RecoveryRulesTest.assertFound("split-mutants", Search.class);
   }

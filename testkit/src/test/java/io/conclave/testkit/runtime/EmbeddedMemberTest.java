@@ -57,6 +57,7 @@ final class EmbeddedMemberTest {
   }
 
   @Test
+  @Tag("gate")
   void oneThatWasRemovedEndsByItself() throws Exception {
     String cluster = "a=" + advertised(a) + ",b=" + advertised(b);
     start("a", a, cluster);
@@ -71,6 +72,7 @@ final class EmbeddedMemberTest {
 
   /** Uses the flags of etcd 0.1. */
   @Test
+  @Tag("gate")
   void oneThatJoinedCanBeginAnew() throws Exception {
     start(first("a", a));
     awaitReady(a);

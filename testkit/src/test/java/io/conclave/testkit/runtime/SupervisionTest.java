@@ -14,8 +14,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
@@ -57,6 +59,7 @@ final class SupervisionTest {
   /** A tool that replaces the members stops the next one after this notification. */
   @Test
   @Tag("nightly")
+  @Timeout(value = 2, unit = TimeUnit.HOURS)
   void anAddedMemberTellsSystemdWhenItVotes() throws Exception {
     try (var first =
             MemberProcess.prepare(

@@ -67,6 +67,7 @@ final class TamperedSiegeTest {
   @ParameterizedTest
   @EnumSource
   @Tag("slow")
+  @Tag("gate")
   void oneFalseResponseFailsTheClient(Plant plant) throws Exception {
     try (var cluster = ConclaveCluster.start(1);
         var relay = plant.relay();

@@ -3,12 +3,14 @@ package io.conclave.testkit.sim;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.testkit.sim.LeadershipRun.Trial;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /** Runs each trial of {@link LeadershipRun}, whose checks throw a {@link SafetyViolation}. */
-@Tag("simulation")
 @Tag("campaign")
+@Tag("gate")
 final class LeadershipTest {
   @Test
   void anEqualFaultChangesTheLeaderAtMostOnce() {
@@ -72,6 +74,7 @@ final class LeadershipTest {
 
   @Test
   @Tag("nightly")
+  @Timeout(value = 2, unit = TimeUnit.HOURS)
   void allTrialsHoldInManyRuns() {
     for (Trial trial : Trial.values()) {
       run(trial, 100);

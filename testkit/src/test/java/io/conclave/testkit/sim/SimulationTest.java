@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
-@Tag("simulation")
 public final class SimulationTest {
   /** The first of the ordinary seeds, which each run of CI simulates. */
   public static final long FIRST_SEED = 1;
@@ -19,27 +19,39 @@ public final class SimulationTest {
   public static final long CAMPAIGN_SEEDS = 300;
 
   private static final long SEEDS = 1800;
+  private static final long SEEDS_OF_COMMIT = 30;
   private static final long FEW_SEEDS = 50;
   private static final long FEW_SEEDS_FROM = 5001;
   private static final long SOME_SEED = 7;
 
-  /** The seeds end a run, not the clock, because CI runs this test at the lowest priority. */
+  /** The seeds end a run, not the clock. */
   private static final long NANOS_MAX = TimeUnit.DAYS.toNanos(1);
 
   @Test
+  @Tag("gate")
   void promisesHoldInAFewRuns() throws InterruptedException {
     run(FEW_SEEDS_FROM, FEW_SEEDS);
   }
 
   @Test
   @Tag("campaign")
+  @Tag("gate")
   void promisesHoldInSomeHundredRuns() throws InterruptedException {
     run(FIRST_SEED, CAMPAIGN_SEEDS);
+  }
+
+  /** {@code .ci/run} derives {@code conclave.commit-seed} from the id of the commit. */
+  @Test
+  @Tag("campaign")
+  @Tag("gate")
+  void promisesHoldWithTheSeedsOfTheCommit() throws InterruptedException {
+    run(Long.getLong("conclave.commit-seed", FIRST_SEED + CAMPAIGN_SEEDS), SEEDS_OF_COMMIT);
   }
 
   /** The first seed leaves a removed member running, because all its peers have been replaced. */
   @Test
   @Tag("campaign")
+  @Tag("gate")
   void promisesHoldInRareSituations() throws InterruptedException {
     for (long seed : List.of(1074L, 17986271570115L, 17986271571269L)) {
       run(seed, 1);
@@ -52,6 +64,7 @@ public final class SimulationTest {
    */
   @Test
   @Tag("nightly")
+  @Timeout(value = 2, unit = TimeUnit.HOURS)
   void promisesHoldUnderEveryFaultAndProgressReturnsAfterwards() throws InterruptedException {
     assertEquals(List.of(), run(FIRST_SEED, SEEDS).tally().missing());
   }
@@ -59,6 +72,7 @@ public final class SimulationTest {
   /** The nightly script passes another {@code conclave.seed} each time. */
   @Test
   @Tag("nightly")
+  @Timeout(value = 2, unit = TimeUnit.HOURS)
   void promisesHoldWithNewSeeds() throws InterruptedException {
     run(Long.getLong("conclave.seed", FIRST_SEED + SEEDS), SEEDS);
   }
@@ -83,6 +97,7 @@ public final class SimulationTest {
   /** Nothing but the seed decides, not even the process: hash codes and orders may differ there. */
   @Test
   @Tag("slow")
+  @Tag("gate")
   void sameSeedIsTheSameRunInAnotherProcess() throws IOException, InterruptedException {
     String digest = "digest %016x".formatted(Simulation.run(SOME_SEED).digest());
     assertEquals(digest, "digest %016x".formatted(Simulation.run(SOME_SEED).digest()));

@@ -137,6 +137,7 @@ final class TamperedSoakTest {
   @ParameterizedTest
   @EnumSource
   @Tag("slow")
+  @Tag("gate")
   void oneFalseResponseFailsOneActivity(Plant plant) throws Exception {
     try (var cluster = startMember();
         var relay = plant.relay()) {
@@ -159,6 +160,7 @@ final class TamperedSoakTest {
 
   @Test
   @Tag("slow")
+  @Tag("gate")
   void trueResponsesPassWhileKeysExpire() throws Exception {
     try (var cluster = startMember()) {
       URI member = cluster.member(0).clientEndpoint();

@@ -31,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
  * through a process.
  */
 @Tag("campaign")
+@Tag("gate")
 class DamagedDataTest {
   private static final Duration PATIENCE = Duration.ofMinutes(3);
   private static final int KEYS = 400;

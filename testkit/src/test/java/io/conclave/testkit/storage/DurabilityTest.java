@@ -67,6 +67,7 @@ class DurabilityTest {
 
   @Test
   @Tag("campaign")
+  @Tag("gate")
   void acknowledgedWritesSurviveManyKills() throws Exception {
     killAndCheck();
     assertLogWasCut();

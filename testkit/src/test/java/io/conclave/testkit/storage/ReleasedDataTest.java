@@ -12,6 +12,7 @@ import io.conclave.base.Bytes;
 import io.conclave.etcd.EtcdWriter;
 import io.conclave.node.RunningMember;
 import io.conclave.testkit.process.FreePorts;
+import io.conclave.testkit.process.ReleasedBuild;
 import io.conclave.testkit.wire.Readiness;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireHeader;
@@ -28,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
@@ -56,7 +58,21 @@ final class ReleasedDataTest {
   private final FreePorts ports = FreePorts.take();
   private Optional<String> token = Optional.empty();
 
-  static List<Path> archives() throws Exception {
+  static List<Path> ofNewestRelease() throws Exception {
+    return archives().stream()
+        .filter(file -> releaseOf(file).equals(ReleasedBuild.VERSION))
+        .toList();
+  }
+
+  static List<Path> ofOtherReleases() throws Exception {
+    return archives().stream().filter(Predicate.not(ofNewestRelease()::contains)).toList();
+  }
+
+  private static String releaseOf(Path archive) {
+    return archive.getFileName().toString().split("-", 2)[0];
+  }
+
+  private static List<Path> archives() throws Exception {
     URI released = ReleasedDataTest.class.getResource("/released").toURI();
     try (Stream<Path> files = Files.list(Path.of(released))) {
       return files.filter(file -> file.toString().endsWith(".zip")).sorted().toList();
@@ -64,8 +80,19 @@ final class ReleasedDataTest {
   }
 
   @ParameterizedTest
-  @MethodSource("archives")
+  @MethodSource("ofNewestRelease")
+  void allThatTheNewestReleaseStoredIsThere(Path archive) throws Exception {
+    requireWhole(archive);
+  }
+
+  @ParameterizedTest
+  @MethodSource("ofOtherReleases")
+  @Tag("gate")
   void allThatItHoldsIsThere(Path archive) throws Exception {
+    requireWhole(archive);
+  }
+
+  private void requireWhole(Path archive) throws Exception {
     unpack(archive);
     for (int starts = 1; starts <= 2; starts++) { // the second reads what the first one wrote
       RunningMember member = start();

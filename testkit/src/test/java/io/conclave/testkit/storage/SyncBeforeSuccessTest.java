@@ -32,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
  * traced in two ways, from outside and from within the process, because either may be unavailable.
  */
 @Tag("campaign")
+@Tag("gate")
 @Tag("portable")
 @EnabledOnOs(value = OS.LINUX, disabledReason = "needs strace or LD_PRELOAD")
 class SyncBeforeSuccessTest {

@@ -29,6 +29,7 @@ final class FalseAlarmsTest {
    */
   @Test
   @Tag("slow")
+  @Tag("gate")
   void aHolderWithLateAcknowledgementsSeesItsLeaseEnd() throws Exception {
     try (var cluster = ConclaveCluster.start(1);
         var relay = delaying(Duration.ofMillis(1_300))) {

@@ -104,6 +104,7 @@ final class TamperedTortureTest {
   @ParameterizedTest
   @EnumSource
   @Tag("slow")
+  @Tag("gate")
   void oneFalseResponseIsAViolation(Plant plant) throws Exception {
     assertFound(plant, runWorkloads(plant));
   }

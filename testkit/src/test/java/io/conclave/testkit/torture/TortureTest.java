@@ -83,6 +83,7 @@ class TortureTest {
 
   @Test
   @ResourceLock(Certificates.DEFAULT_CONTEXT)
+  @Tag("gate")
   void soDoesOneThatSpeaksTls() throws Exception {
     torture(faultsWithoutWipes(), 15, 1, 1, true);
   }

@@ -56,6 +56,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * adds one key, so a revision determines the state. {@code -Dconclave.seeds} sets their number.
  */
 @Tag("slow")
+@Tag("gate")
 final class ArchivePropertiesTest {
   private static final int STEPS = 60;
   private static final Duration KEEP = Duration.ofHours(12);

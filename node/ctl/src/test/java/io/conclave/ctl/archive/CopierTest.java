@@ -39,6 +39,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -151,6 +152,7 @@ final class CopierTest {
 
   @ParameterizedTest(name = "a kill after one of {0} steps")
   @ValueSource(ints = {1, 4})
+  @Tag("gate")
   void theTargetIsValidAfterEachKillAndCatchesUp(int seed) throws IOException {
     target.random = new Random(seed);
     target.killsOneIn = seed;

@@ -25,6 +25,7 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -135,6 +136,7 @@ final class KeyFileTest {
   }
 
   @Test
+  @Tag("gate")
   void anyBytesSurviveBothFormatsAndTheUsualEditors() throws IOException {
     var random = new Random(1);
     Map<Bytes, Bytes> keys = new TreeMap<>();

@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Predicate;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Simulates months of an archive. Each step lasts six hours, and has the next revision. */
@@ -35,6 +36,7 @@ final class RetentionTest {
   }
 
   @Test
+  @Tag("gate")
   void noMistakeCostsAMomentOfTheLastWeekAndPruningResumes() {
     simulate(Bug.NONE);
   }

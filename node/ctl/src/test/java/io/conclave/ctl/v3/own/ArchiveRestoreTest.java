@@ -42,6 +42,7 @@ import java.util.stream.Stream;
 import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -250,6 +251,7 @@ class ArchiveRestoreTest {
     "1.4.0,archive",
     "1.4.0,copy"
   })
+  @Tag("gate")
   void aReleasedArchiveAndItsEncryptedCopyStayUsable(String version, String part)
       throws IOException {
     Path released = unpackRelease(version);
