@@ -60,10 +60,33 @@ enter troubleshooting/top-2
 [ -s report.zip ] || fail "there is no report"
 enter monitoring/logging-1
 
-enter recovery/full-store-1 /app/
-enter recovery/full-store-2 '^2$' s/PREFIX/app/
-enter recovery/full-disk-1 '"revision":'
-enter recovery/full-disk-2 compacted "s/REVISION/$(change /last -XPUT -d value=1)/"
+enter troubleshooting/something-is-full-6 '^2$' s/PREFIX/app/
+enter troubleshooting/something-is-full-9 '"revision":'
+enter troubleshooting/something-is-full-10 compacted "s/REVISION/$(change /last -XPUT -d value=1)/"
+enter recovery/a-member-was-overruled-1
+
+export ETCDCTL_API=3
+enter commands/top-1 --lease s/COMMAND/put/
+enter dump-and-load/top-3 '^OK$'
+enter dump-and-load/top-4
+enter dump-and-load/top-5 /prod/db/port
+enter dump-and-load/top-6
+holds /prod/db/port 5432
+enter performance/dump-and-load-1 '' 's|PREFIX|/prod/|'
+enter performance/dump-and-load-2
+
+enter applications/configuration-that-follows-changes-1 '^OK$'
+enter applications/configuration-that-follows-changes-7 '^old-host$'
+enter applications/service-discovery-1
+enter applications/service-discovery-2 '^OK$'
+enter applications/service-discovery-3 keepalived
+enter applications/service-discovery-4 '^127.0.0.1:'
+enter applications/a-lock-with-a-fencing-token-1 'my token is [0-9]+$'
+enter applications/an-election-1
+enter applications/an-election-2
+enter applications/an-election-3 '^127.0.0.1:'
+enter applications/an-election-4
+unset ETCDCTL_API
 
 stop member TERM
 serve settings/top-1 "s|…|$(alone default)|"

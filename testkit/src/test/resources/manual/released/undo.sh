@@ -9,7 +9,7 @@ curl "$URL/v2/auth/enable" -XPUT
 export ETCDCTL_USER=root:p
 echo 'user = root:p' >>.curlrc
 good=$(change /app/shop/db -XPUT -d value=kept)
-enter upgrade/roll-back-2 '' "s|URL|$URL|; s/FILE/nightly.db/"
+enter upgrade/roll-back-1 '' "s|URL|$URL|; s/FILE/nightly.db/"
 conclavectl etcdutl snapshot status nightly.db | grep -E '^[0-9a-f]+, '
 background archiver conclavectl archive run var/lib/conclave-archive
 await eval 'ls var/lib/conclave-archive/*.info'
