@@ -114,17 +114,17 @@ final class Attempts {
   }
 
   boolean foundAllUnreachable() {
-    return failover.failed().stream().allMatch(Attempts::isUnreachable);
+    return failover.failed().stream().allMatch(failed -> isUnreachable(failed.why()));
   }
 
-  private static boolean isUnreachable(Failed<Endpoint> failed) {
-    Throwable why = failed.why().getCause();
+  static boolean isUnreachable(NoResponse failure) {
+    Throwable why = failure.getCause();
     return why instanceof ConnectException
         || why instanceof UnknownHostException
         || why instanceof NoRouteToHostException;
   }
 
-  private static boolean isTimeout(NoResponse why) {
+  static boolean isTimeout(NoResponse why) {
     return why.getCause() instanceof SocketTimeoutException;
   }
 }

@@ -62,6 +62,12 @@ public final class Cluster {
   private final Transport transport;
   private String serverError = "";
 
+  private enum Probe {
+    MEMBER,
+    TLS_FAILED,
+    NO_MEMBER
+  }
+
   /** The format in which failures are reported. */
   public enum ErrorFormat {
     /** {@code Error: } followed by each endpoint's error. Used by the key commands. */
@@ -89,7 +95,7 @@ public final class Cluster {
 
   /**
    * Creates a client for the given endpoints, and prints nothing. The TLS variables of etcdctl 3
-   * are left out if no endpoint responds with them, and one does without them.
+   * are left out if TLS fails with them, and a member responds without them.
    */
   public static Cluster of(Arguments arguments, Console console, ErrorFormat errorFormat)
       throws Failure {
@@ -102,41 +108,44 @@ public final class Cluster {
     try {
       preferred = new Cluster(arguments, options, errorFormat);
     } catch (Failure unreadableFile) {
-      return ifResponds(arguments, fallback.get(), errorFormat).orElseThrow(() -> unreadableFile);
+      return ifReachable(arguments, fallback.get(), errorFormat).orElseThrow(() -> unreadableFile);
     }
-    return preferred.responds()
-        ? preferred
-        : ifResponds(arguments, fallback.get(), errorFormat).orElse(preferred);
+    return preferred.probe() == Probe.TLS_FAILED
+        ? ifReachable(arguments, fallback.get(), errorFormat).orElse(preferred)
+        : preferred;
   }
 
-  private static Optional<Cluster> ifResponds(
+  private static Optional<Cluster> ifReachable(
       Arguments arguments, ConnectionOptions options, ErrorFormat errorFormat) throws Failure {
     var cluster = new Cluster(arguments, options, errorFormat);
-    return cluster.responds() ? Optional.of(cluster) : Optional.empty();
+    return cluster.probe() == Probe.MEMBER ? Optional.of(cluster) : Optional.empty();
   }
 
-  /** Returns whether any endpoint responds in HTTP to a request without credentials. */
-  private boolean responds() {
-    Transport probe = transport.with(transport.settings.forProbe());
-    probe.expireAfter(transport.settings.commandTimeout());
+  /** Asks the endpoints for their version, without credentials and within the total timeout. */
+  private Probe probe() {
+    Transport anonymous = transport.with(transport.settings.forProbe());
+    Probe result = Probe.NO_MEMBER;
     for (Endpoint endpoint : endpoints.inOrder()) {
       try {
-        Request version = Request.get(endpoint.path() + "/version");
-        if (!wantsHttps(probe.client(endpoint, probe.nextTimeout()).send(version))) {
-          return true;
+        Request request = Request.get(endpoint.path() + "/version");
+        Response version = anonymous.client(endpoint, anonymous.nextTimeout()).send(request);
+        endpoints.prefer(endpoint);
+        return version.status() == 200 ? Probe.MEMBER : Probe.NO_MEMBER;
+      } catch (NoResponse why) {
+        if (!Attempts.isTimeout(why) && !Attempts.isUnreachable(why)) {
+          result = Probe.TLS_FAILED;
         }
-      } catch (NoResponse | Failure silent) {
-        // Try the next endpoint.
+      } catch (Failure expired) {
+        break;
       }
     }
-    return false;
+    return result;
   }
 
   private static Cluster reporting(Arguments arguments, Console console, ErrorFormat errorFormat)
       throws Failure {
     Cluster cluster = of(arguments, console, errorFormat);
     cluster.options.reportIgnored();
-    cluster.restartDeadline();
     return cluster;
   }
 

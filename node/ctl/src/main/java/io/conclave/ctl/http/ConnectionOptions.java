@@ -1,6 +1,7 @@
 package io.conclave.ctl.http;
 
 import io.conclave.client.ClusterClient.Credentials;
+import io.conclave.client.ServiceRecords;
 import io.conclave.ctl.connection.CallOptions;
 import io.conclave.ctl.connection.ConnectionFlags;
 import io.conclave.ctl.connection.ConnectionSettings;
@@ -46,6 +47,9 @@ public final class ConnectionOptions {
           Command.OVERRULED_LIST,
           Command.OVERRULED_GIVE_UP);
 
+  private static final Set<Command> READING =
+      Set.of(Command.LS, Command.CLUSTER_HEALTH, Command.DOCTOR, Command.TOP, Command.CLIENT_LIST);
+
   private final Arguments arguments;
   private final Console console;
   private final ConnectionFlags flags = new ConnectionFlags();
@@ -70,10 +74,11 @@ public final class ConnectionOptions {
         firstGiven(Option.ENDPOINTS, Option.ENDPOINT, Option.PEERS).orElse(DEFAULT_ENDPOINTS));
     flags.domain = text(Option.DISCOVERY_SRV, true);
     flags.serviceName = text(Option.DISCOVERY_SRV_NAME, true);
-    flags.insecureDiscovery = isOn(Option.INSECURE_DISCOVERY, true).orElse(true);
     // A password works with every server, and a token in these commands only with Conclave.
     flags.token = text(Option.AUTH_JWT_TOKEN, !hasUser());
     flags.isTokenOptional = arguments.text(Option.AUTH_JWT_TOKEN).orElse("").isEmpty();
+    flags.insecureDiscovery =
+        isOn(Option.INSECURE_DISCOVERY, prefersV3 || hasSecret()).orElse(true);
     flags.requestBytesMax = size(Option.MAX_REQUEST_BYTES);
     flags.responseBytesMax = size(Option.MAX_RECV_BYTES);
     flags.dialTimeout = duration(Option.TIMEOUT, TIMEOUT);
@@ -90,6 +95,10 @@ public final class ConnectionOptions {
 
   private boolean hasUser() {
     return !arguments.text(Option.USERNAME).orElse(console.variable("ETCDCTL_USER")).isEmpty();
+  }
+
+  private boolean hasSecret() {
+    return hasUser() || !flags.token.isEmpty();
   }
 
   private void readTls(boolean withV3Variables) throws Failure {
@@ -179,8 +188,8 @@ public final class ConnectionOptions {
     if (!prefersV3) {
       return List.of(Option.CA_FILE, Option.CERT_FILE, Option.KEY_FILE);
     }
-    // A user who demands TLS must be sure that no password or token is sent without it.
-    return hasUser() || !flags.token.isEmpty()
+    // A user who demands TLS must be sure that no password, token or value is sent without it.
+    return hasSecret() || arguments.command().filter(READING::contains).isEmpty()
         ? List.of(Option.INSECURE_SKIP_TLS_VERIFY)
         : List.of(Option.INSECURE_SKIP_TLS_VERIFY, Option.INSECURE_TRANSPORT);
   }
@@ -203,6 +212,7 @@ public final class ConnectionOptions {
     List<Endpoint> endpoints = new ArrayList<>();
     if (!flags.domain.isEmpty()) {
       try {
+        dropUnknownServiceName();
         for (MemberUrl url : flags.discoveredEndpoints(console)) {
           endpoints.add(new Endpoint(url, ""));
         }
@@ -218,6 +228,17 @@ public final class ConnectionOptions {
       throw Failure.usage("no endpoint in '" + flags.endpoints.getFirst() + "'");
     }
     return endpoints;
+  }
+
+  /** The name in a variable may belong to another domain. A failure of DNS is no sign of that. */
+  private void dropUnknownServiceName() throws IOException {
+    if (!prefersV3
+        && !flags.serviceName.isEmpty()
+        && arguments.text(Option.DISCOVERY_SRV_NAME).isEmpty()
+        && ServiceRecords.urls("client", flags.serviceName, flags.domain).isEmpty()) {
+      flags.serviceName = "";
+      ignored.add(Option.DISCOVERY_SRV_NAME.v3Variable() + " has no records in " + flags.domain);
+    }
   }
 
   /**

@@ -117,6 +117,7 @@ final class ConnectionOptionsTest {
     "ls --insecure-skip-tls-verify, INSECURE_SKIP_TLS_VERIFY, true, false",
     "ls --cacert ca.crt, INSECURE_SKIP_TLS_VERIFY, true, false",
     "ls, INSECURE_TRANSPORT, false, true",
+    "set /a 1, INSECURE_TRANSPORT, false, false",
     "ls -u a:b, INSECURE_TRANSPORT, false, false",
     "ls --auth-jwt-token t, INSECURE_TRANSPORT, false, false",
     "ls, CACERT, ca.crt, false"
