@@ -4,7 +4,7 @@
 # needs_init: is this process 1, and no service? systemd's PrivatePIDs and systemd-nspawn also start a process 1, but
 # accept the notification of readiness only from that process.
 needs_init() {
-  [ $$ = 1 ] && [ "${SYSTEMD_EXEC_PID-${NOTIFY_SOCKET:+1}}" != 1 ]
+  [ $$ = 1 ] && [ "${SYSTEMD_EXEC_PID-}" != 1 ] && [ "${NOTIFY_SOCKET:+${container-}}" != systemd-nspawn ]
 }
 
 # run_as_child STATUS ARGUMENT...: runs this launcher again, forwards signals to it, and exits with its status.
