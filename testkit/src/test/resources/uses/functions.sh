@@ -23,8 +23,7 @@ await() {
   done
 }
 
-# stop: sends SIGTERM to the launcher, as the runtime of a container would, and prints the exit code. Only a process 1
-# cannot die of the signal, so 143 counts as 0.
+# stop: sends SIGTERM to the launcher, as the runtime of a container would, and prints the exit code.
 stop() {
   [ -z "${listener-}" ] || wait "$listener" || : # It examines the running member.
   launcher=$started
@@ -34,7 +33,7 @@ stop() {
   kill "$launcher"
   status=0
   wait "$started" 2>/dev/null || status=$?
-  echo "exit code $((status % 143))"
+  echo "exit code $status"
 }
 
 # serves COMMAND...: starts a member, writes and reads a key, and stops it.

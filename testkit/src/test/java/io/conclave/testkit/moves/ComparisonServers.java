@@ -16,7 +16,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The members and the bucket that the commands of both builds use. */
+/** The members, the name server and the bucket that the commands of both builds use. */
 final class ComparisonServers implements AutoCloseable {
   private final Path home;
   private final Map<String, String> variables = new HashMap<>();
@@ -37,7 +37,9 @@ final class ComparisonServers implements AutoCloseable {
     variables.put("CLOSED", FreePorts.take().clientUrl().getAuthority());
 
     LaunchCommand plain = LaunchCommand.member();
-    variables.put("OPEN_MEMBERS", "OPEN=" + startMember("OPEN", plain).peerUrl());
+    MemberProcess open = startMember("OPEN", plain);
+    variables.put("OPEN_MEMBERS", "OPEN=" + open.peerUrl());
+    startNameServer(open.clientUrl().getPort());
     startMember("PROTECTED", plain, "--bcrypt-cost=4", "--auth-token-ttl=3600");
     startMember("MUTUAL", plain.secured(certificates));
     startMember(
@@ -79,10 +81,32 @@ final class ComparisonServers implements AutoCloseable {
         .environment()
         .putAll(Map.of("MINIO_ROOT_USER", "user", "MINIO_ROOT_PASSWORD", "the-secret"));
     builder.environment().putAll(Map.of("MINIO_UPDATE", "off", "MINIO_BROWSER", "off"));
+    startServer("S3", address, builder);
+  }
+
+  private void startNameServer(int clientPort) throws IOException {
+    int port = FreePorts.take().clientUrl().getPort();
+    String record = "._tcp.conclave.test,localhost," + clientPort;
+    var builder =
+        new ProcessBuilder(
+            Program.DNSMASQ.command(),
+            "--no-daemon",
+            "--conf-file=/dev/null",
+            "--no-resolv",
+            "--local=/conclave.test/",
+            "--listen-address=127.0.0.1",
+            "--bind-interfaces",
+            "--port=" + port,
+            "--srv-host=_etcd-client" + record,
+            "--srv-host=_etcd-client-blue" + record);
+    startServer("DNS", "127.0.0.1:" + port, builder);
+  }
+
+  private void startServer(String name, String address, ProcessBuilder builder) throws IOException {
     builder.directory(home.toFile()).redirectErrorStream(true);
-    Process server = builder.redirectOutput(home.resolve("minio.log").toFile()).start();
+    Process server = builder.redirectOutput(home.resolve(name + ".log").toFile()).start();
     stops.add(() -> server.destroyForcibly().onExit().join());
-    variables.put("S3", address);
+    variables.put(name, address);
   }
 
   @Override

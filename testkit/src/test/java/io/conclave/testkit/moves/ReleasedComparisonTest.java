@@ -41,6 +41,7 @@ import picocli.CommandLine;
   Program.CURL,
   Program.ANY_OPENSSL,
   Program.MINIO,
+  Program.DNSMASQ,
   Program.NAMESPACES,
   Program.PYTHON_WITH_ETCD
 })
@@ -71,7 +72,7 @@ final class ReleasedComparisonTest {
   /** These variables name files, addresses and other servers, or choose a role. */
   private static final Pattern OF_THE_SITE =
       Pattern.compile(
-          "ETCD_(.*(_FILE|_URLS|ADDR|_DIR)|DISCOVERY.*|RESTORE_FROM|PROXY|AUTH_TOKEN)=.*");
+          "ETCD_(.*(_FILE|_URLS|ADDR|_DIR|_ALLOWED_\\w+)|DISCOVERY.*|RESTORE_FROM|PROXY|AUTH_TOKEN|HOST_WHITELIST)=.*");
 
   @TempDir private static Path home;
   private static ComparisonServers servers;

@@ -50,7 +50,7 @@ record TwoBuilds(Path older, Path newer, Map<String, String> variables, Path hom
     long compared = all.stream().filter(Compared::succeededBefore).count();
     String summary = "%d of %d uses succeed with the older build".formatted(compared, all.size());
     System.out.println(summary);
-    if (compared * 3 < all.size()) {
+    if (compared * 2 < all.size()) {
       throw new AssertionError("Only " + summary + ", so too few were compared.");
     }
     return all.stream().flatMap(one -> one.problem().stream()).toList();
