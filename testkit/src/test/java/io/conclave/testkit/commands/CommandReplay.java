@@ -110,7 +110,11 @@ final class CommandReplay implements AutoCloseable {
       if (step.isAboutHealth() && step.expects(0)) {
         Deadline.after(PATIENCE).await("a leader", this::allThatRunAreHealthy);
       }
-      Optional<Deadline> own = step.timeLimit().map(Deadline::after);
+      // A step that fails as recorded may be meant to reach its timeout.
+      Optional<Deadline> own =
+          step.timeLimit()
+              .filter(limit -> step.has("expect") && step.expects(0))
+              .map(Deadline::after);
       Outcome got = play(step);
       if (mismatches.isEmpty()) {
         wasLate = Stream.concat(own.stream(), ofPrevious.stream()).anyMatch(Deadline::hasPassed);

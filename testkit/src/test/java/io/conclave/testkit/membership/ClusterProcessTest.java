@@ -1,6 +1,7 @@
 package io.conclave.testkit.membership;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.testkit.process.Keys;
@@ -9,10 +10,10 @@ import io.conclave.testkit.process.MemberProcess;
 import io.conclave.testkit.process.ProcessCluster;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
-import io.conclave.waiting.Deadline;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.LocalDateTime;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -158,17 +159,26 @@ class ClusterProcessTest {
     Keys.of(leader).set("before", "1");
     List<MemberProcess> survivors = cluster.others(leader);
     long told = survivors.stream().mapToLong(ClusterProcessTest::timesTold).sum();
-    var handover = Deadline.after(HANDOVER_TIMEOUT);
     assertEquals(STOPPED, leader.terminate());
-    boolean wasLate = handover.hasPassed();
     for (MemberProcess survivor : survivors) {
       Keys.of(survivor).set("after-" + survivor.name(), "2");
       assertEquals(Optional.of("1"), Keys.of(survivor).quorumGet("before"));
     }
-    assertTrue(leader.log().contains("node: stopped"), leader::logTail);
+    Duration stop =
+        Duration.between(timeOf(leader, "node: stopping"), timeOf(leader, "node: stopped"));
+    boolean wasLate = stop.compareTo(HANDOVER_TIMEOUT) >= 0;
+    assertTrue(stop.isPositive(), leader::logTail);
     boolean handedOver = survivors.stream().mapToLong(ClusterProcessTest::timesTold).sum() > told;
     assertTrue(handedOver || wasLate, cluster::lastWords);
     return handedOver;
+  }
+
+  /** Returns the time of the last line in the member's log that ends with this text. */
+  private static LocalDateTime timeOf(MemberProcess member, String text) {
+    List<String> lines = member.log().lines().filter(line -> line.endsWith(text)).toList();
+    assertFalse(lines.isEmpty(), member::logTail);
+    String[] words = lines.getLast().split(" ", 3);
+    return LocalDateTime.parse(words[0] + "T" + words[1]);
   }
 
   /**
