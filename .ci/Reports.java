@@ -50,7 +50,7 @@ final class Reports {
       }
     }
     if (reports.passed == 0 && reports.faults.isEmpty()) {
-      reports.faults.add("No test ran. A class that -Dtest names must belong to a chosen part.");
+      reports.faults.add("No test ran. With a part for campaigns, -Dtest must name a campaign.");
     }
     System.out.println("The slowest classes, of which several run at once:");
     reports.times.stream()

@@ -43,7 +43,7 @@ build() {
 
 # check_dependencies: runs Maven Enforcer, and writes the SBOM that the packages need. It changes no jar.
 check_dependencies() {
-  maven validate -Pchecks -pl '!.ci' -Dconclave.sbom.phase=validate
+  maven validate -Pchecks -pl '!.ci' -Dconclave.sbom.phase=validate "$@"
 }
 
 # test_tagged TAGS DIRECTORIES MAVEN'S OPTION...: runs tests in each built module that has a tag of the regular

@@ -114,6 +114,13 @@
               <pathSeparator>:</pathSeparator>
             </configuration>
           </execution>
+          <!-- The gate's tests must not see the server's classes either. -->
+          <execution>
+            <id>test-class-path</id>
+            <configuration>
+              <excludeArtifactIds>actors,persistence,http-api,node</excludeArtifactIds>
+            </configuration>
+          </execution>
         </executions>
       </plugin>
       <!-- The tests need those jars, so they run after the phase package. -->
