@@ -64,6 +64,7 @@ final class TreeCodecTest {
   }
 
   @Test
+  @Tag("gate")
   void chunksMayBeCutAnywhere() {
     RandomGenerator random = RandomGeneratorFactory.of("L64X128MixRandom").create(11);
     KeySpace tree = large(5_000);

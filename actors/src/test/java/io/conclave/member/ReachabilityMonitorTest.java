@@ -28,7 +28,9 @@ final class ReachabilityMonitorTest {
   private static final MemberId THREE = new MemberId(3);
 
   private final Logger log = log();
-  private final Thread self = Thread.currentThread();
+
+  /** The thread that calls the monitor. */
+  private volatile Thread self;
 
   /** Members of other tests in this JVM log, too. */
   private final ListAppender<ILoggingEvent> lines =
@@ -165,6 +167,7 @@ final class ReachabilityMonitorTest {
       for (MemberId peer : heard) {
         messages.merge(peer, 1L, Long::sum);
       }
+      self = Thread.currentThread();
       reachable =
           news.check(
               new ReachabilityMonitor.KnownState(

@@ -97,6 +97,7 @@ final class EmbeddedHostTest {
   }
 
   @Test
+  @Tag("gate")
   void aMemberWithoutAQuorumIsNotReady() throws Exception {
     try (var member = RunningMember.start(flags(",absent=http://127.0.0.1:" + FreePort.take()))) {
       assertThrows(TimeoutException.class, () -> member.awaitReady(Duration.ofMillis(200)));

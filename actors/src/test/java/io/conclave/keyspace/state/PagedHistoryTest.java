@@ -304,6 +304,7 @@ final class PagedHistoryTest {
   }
 
   @Test
+  @Tag("gate")
   void moreKeysThanOneBatchAreRolledBackWithinTheHeapLimit() {
     String prefix = "/" + "p".repeat(10_000) + "/";
     for (int i = 0; i < 1_000; i++) {

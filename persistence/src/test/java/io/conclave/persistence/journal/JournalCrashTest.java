@@ -74,6 +74,7 @@ final class JournalCrashTest {
 
   @ParameterizedTest
   @CsvSource({"1, 100", "40, 300", "1, 100000"})
+  @Tag("gate")
   void fileMayEndAnywhereInTheWriteInFlight(int count, int length) throws IOException {
     Write write = interruptedWrite(count, length);
     Random random = new Random(length);

@@ -54,6 +54,7 @@ final class UnexpectedRepairTest {
   }
 
   @Test
+  @Tag("gate")
   void onlyUndeclaredRepairsFailOurTests() {
     Map<String, String> failures =
         run(OfThisProject.class).getFailures().stream()

@@ -102,6 +102,7 @@ final class TlsFlagEffectsTest {
   }
 
   @Test
+  @Tag("gate")
   void aPeerMustNameItsAddressUnlessTheCheckIsSkipped() throws Exception {
     // The script always names the loopback address, so this certificate is signed again.
     Files.writeString(files.directory().resolve("names"), "subjectAltName=IP:127.0.0.9");

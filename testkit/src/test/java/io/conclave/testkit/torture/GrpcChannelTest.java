@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 
 /** If this client were broken, a torture run would only count its calls as unknown, and pass. */
 @Tag("slow")
+@Tag("gate")
 final class GrpcChannelTest {
   private static final Duration PATIENCE = Duration.ofMinutes(2);
   private static final KeyGroup GROUP = KeyGroup.named("a");

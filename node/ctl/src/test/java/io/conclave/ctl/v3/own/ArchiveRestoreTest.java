@@ -274,6 +274,7 @@ class ArchiveRestoreTest {
 
   @ParameterizedTest
   @CsvSource({"1.3.0,archive", "1.3.0,copy", "1.4.0,archive", "1.4.0,copy"})
+  @Tag("gate")
   void aReleasedArchiveKeepsItsQuotas(String version, String part) throws IOException {
     Path released = unpackRelease(version);
     String from = released.resolve(part).toString();
