@@ -31,6 +31,13 @@ final class Sbom {
     var json = new ObjectMapper();
     var bom = (ObjectNode) json.readTree(new File(arguments[0]));
     Path jars = Path.of(arguments[1]);
+    // Maven knows the hashes of our own jars only if the same run has built them.
+    for (JsonNode library : bom.withArray("components")) {
+      if (library.path("group").asText().equals("io.conclave")) {
+        String name = library.path("name").asText() + "-" + library.path("version").asText();
+        putHash((ObjectNode) library, hash(jars.resolve("lib/" + name + ".jar")));
+      }
+    }
     describeProduct(bom, hash(jars.resolve("ctl.jar")));
     keepShippedJars(bom.withArray("components"), jars);
     describeRuntime(bom.withArray("components").addObject());
@@ -42,7 +49,7 @@ final class Sbom {
   /** Makes the whole product the subject, and the command line one of its components. */
   private static void describeProduct(ObjectNode bom, String ctlHash) {
     ObjectNode ctl = bom.withObject("/metadata/component");
-    ctl.putArray("hashes").addObject().put("alg", ALGORITHM).put("content", ctlHash);
+    putHash(ctl, ctlHash);
     bom.withArray("components").add(ctl);
     ObjectNode product = bom.withObject("/metadata").putObject("component");
     product.put("type", "application").put("bom-ref", PRODUCT).put("name", PRODUCT);
@@ -87,6 +94,10 @@ final class Sbom {
     for (JsonNode edges : dependencies) {
       edges.withArrayProperty("dependsOn").removeIf(target -> !known.contains(target.asText()));
     }
+  }
+
+  private static void putHash(ObjectNode component, String hash) {
+    component.putArray("hashes").addObject().put("alg", ALGORITHM).put("content", hash);
   }
 
   private static String listedHash(JsonNode component) {
