@@ -38,6 +38,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -448,6 +449,7 @@ final class CodecGoldenTest {
 
   /** The tree has omitted events, and packed keys both without and with their last states. */
   @Test
+  @Tag("gate")
   void largeDeletesHaveTheBytesOfTheGoldenFile() {
     StoreRig store = new StoreRig(CommandVersion.LARGE_DELETE.number);
     store.tree = store.tree.withHistory(new HistoryLimits(8, 16 << 10));

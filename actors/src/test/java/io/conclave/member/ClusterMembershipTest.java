@@ -18,9 +18,9 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 /** Tests members that are added, are removed, and return with another identity. */
 @Tag("slow")
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("gate")
 final class ClusterMembershipTest {
   @Test
-  @Tag("gate")
   void aNewMemberLearnsThenVotes() {
     try (LoopbackCluster cluster = new LoopbackCluster(1, "").start()) {
       LoopbackMember first = cluster.get(1);
@@ -57,7 +57,6 @@ final class ClusterMembershipTest {
   }
 
   @Test
-  @Tag("gate")
   void aRemovedFollowerEndsByItself() {
     try (LoopbackCluster cluster = new LoopbackCluster(3, "").start()) {
       LoopbackMember gone = cluster.follower();
@@ -70,7 +69,6 @@ final class ClusterMembershipTest {
   }
 
   @Test
-  @Tag("gate")
   void aLeaderThatIsRemovedAnswersHandsOverAndEnds() {
     try (LoopbackCluster cluster = new LoopbackCluster(3, "").start()) {
       LoopbackMember gone = cluster.leader();
@@ -84,7 +82,6 @@ final class ClusterMembershipTest {
   }
 
   @Test
-  @Tag("gate")
   void aMemberRemovedWhileItWasDownIsToldSo() {
     try (LoopbackCluster cluster = new LoopbackCluster(3, "").start()) {
       LoopbackMember gone = cluster.follower();
@@ -96,7 +93,6 @@ final class ClusterMembershipTest {
   }
 
   @Test
-  @Tag("gate")
   void aWipedMemberIsRefusedAndComesBackOnlyUnderAnotherId() {
     try (LoopbackCluster cluster = new LoopbackCluster(3, "").start()) {
       LoopbackMember wiped = cluster.follower();
@@ -119,7 +115,6 @@ final class ClusterMembershipTest {
   }
 
   @Test
-  @Tag("gate")
   void whatCanNotBeIsRefusedAlsoThroughAFollower() {
     try (LoopbackCluster cluster = new LoopbackCluster(3, "").start()) {
       LoopbackMember follower = cluster.follower();

@@ -71,6 +71,7 @@ final class RequestSettingsTest {
   }
 
   @Test
+  @Tag("gate")
   void theHistoriesAndTheKeysAreLimited() throws Exception {
     String settings =
         "keyspace { history-bytes-max = 8 KiB, history-heap-max = 0, tree-bytes-max = 200 KiB }";

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The plugin on a disk that is full for a while: it waits, and only the write does. */
 @Tag("slow")
 @Order(1)
+@Tag("gate")
 final class FullDiskJournalTest {
   private static final Duration PATIENCE = Duration.ofMinutes(2);
   private static final Duration LONGER_THAN_A_RETRY = Duration.ofMillis(2500);
@@ -62,7 +63,6 @@ final class FullDiskJournalTest {
   }
 
   @Test
-  @Tag("gate")
   void whatIsWrittenOnAFullDiskIsWrittenWhenThereIsRoom() {
     ActorRef writer = writer();
     persist(writer, 1);
@@ -94,7 +94,6 @@ final class FullDiskJournalTest {
   }
 
   @Test
-  @Tag("gate")
   void aWriterThatStartsAgainNeverMeetsAWriteThatItHasNotRead() {
     ActorRef writer = writer();
     persist(writer, 100);
@@ -114,7 +113,6 @@ final class FullDiskJournalTest {
   }
 
   @Test
-  @Tag("gate")
   void stopsAtOnceAndLosesOnlyWhatWasNeverConfirmed() throws IOException {
     ActorRef writer = writer();
     persist(writer, 100);

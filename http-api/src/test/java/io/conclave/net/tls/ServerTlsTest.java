@@ -412,6 +412,7 @@ final class ServerTlsTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
+  @Tag("gate")
   void onlyWhatIsSafeIsSpoken(boolean demandsCertificate) throws Exception {
     SSLSocketFactory tls = socketsOfAlice();
     try (Served served = Served.by(demandsCertificate);

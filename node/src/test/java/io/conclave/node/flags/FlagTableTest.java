@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -41,6 +42,7 @@ final class FlagTableTest {
   }
 
   @Test
+  @Tag("gate")
   void aFlagItsVariableAndItsKeyHaveTheSameOutcome() throws IOException {
     Path file = directory.resolve("etcd.yml");
     for (Flag flag : Flag.values()) {

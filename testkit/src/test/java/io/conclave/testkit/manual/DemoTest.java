@@ -116,6 +116,7 @@ final class DemoTest {
 
   @Test
   @Tag("slow")
+  @Tag("gate")
   void aLauncherWorksThroughALinkFromAnywhere() throws Exception {
     Path link = Files.createSymbolicLink(home.resolve("etcd"), DEPLOY.resolve("bin/etcd"));
     Outcome outcome = ShellScript.run(List.of(link.toString(), "--version"), home, Map.of());

@@ -53,6 +53,7 @@ final class ChartRenderingTest {
           restore: {from: "s3://a"}              | the same data
           restore: {from: "s3://a", to: 10m}     | not match pattern
           """)
+  @Tag("gate")
   void valuesThatWouldNotBeObeyedAreRefused(String values, String reason) throws Exception {
     ShellScript.Outcome outcome = template(values);
     assertEquals(1, outcome.exitCode());

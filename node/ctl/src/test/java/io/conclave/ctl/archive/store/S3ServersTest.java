@@ -25,6 +25,7 @@ import software.amazon.awssdk.services.s3.S3Client;
 /** Runs the store against MinIO and SeaweedFS on the loopback address. */
 @Tag("slow")
 @Timeout(300)
+@Tag("gate")
 final class S3ServersTest {
   private static final String SECRET = "archive-secret";
   private static final int TWO_PARTS = S3Upload.PART_BYTES + 1000;
