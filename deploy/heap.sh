@@ -21,16 +21,23 @@ user_sets() {
 
 # user_sets_small_heap: may the user's maximum be below 64 MiB? The JVM would refuse a larger -Xms.
 user_sets_small_heap() {
-  user_sets '-Xmx[1-9][mM]' '-Xmx[1-6][0-9][mM]'
+  for conclave_option in -Xmx MaxHeapSize=; do
+    ! user_sets "${conclave_option}[1-9][mM]" "${conclave_option}[1-6][0-9][mM]" \
+      "${conclave_option}[1-6][0-9][0-9][0-9][0-9][kK]" || return 0
+  done
+  return 1
 }
 
 # free_ratios MIN MAX: sets conclave_ratios to the options for the free share of the heap, as far as the user leaves
 # them open. The JVM refuses a minimum above the maximum.
 free_ratios() {
-  if user_sets MinHeapFreeRatio= -Xminf; then
-    conclave_ratios=
-  elif user_sets MaxHeapFreeRatio= -Xmaxf; then
+  if user_sets MaxHeapFreeRatio= -Xmaxf; then
     conclave_ratios=-XX:MinHeapFreeRatio=0
+    ! user_sets MinHeapFreeRatio= -Xminf || conclave_ratios=
+  elif user_sets MinHeapFreeRatio= -Xminf; then
+    conclave_ratios=
+    # The default maximum is 70.
+    ! user_sets 'MinHeapFreeRatio=[7-9][0-9]' '-Xminf0.[7-9]' || conclave_ratios=-XX:MaxHeapFreeRatio=100
   else
     conclave_ratios="-XX:MinHeapFreeRatio=$1 -XX:MaxHeapFreeRatio=$2"
   fi
