@@ -59,8 +59,7 @@ final class Reports {
         .forEach(one -> System.out.printf("%8.1f s  %s%n", one.seconds(), one.name()));
     if (!reports.leftOut.isEmpty()) {
       System.out.printf(
-          "%nLeft out, apart from their tests in the gate: %d campaigns. '.ci/run AREA' runs"
-              + " them.%n",
+          "%nLeft out, wholly or in part: %d campaigns. '.ci/run AREA' runs" + " them.%n",
           reports.leftOut.size());
       reports.leftOut.forEach(name -> System.out.println("  " + name));
     }
