@@ -21,6 +21,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 /** The probes, doctor, the page and the alerts say what clients get. */
 @Isolated
 @Needs({Program.NAMESPACES, Program.DNSMASQ, Program.CC, Program.PROMTOOL})
+@Timeout(value = 15, unit = TimeUnit.MINUTES)
 final class FaultTableTest {
   private static final List<String> FEW = List.of("mtu-leader", "cut-followers", "slow-disk-all");
 

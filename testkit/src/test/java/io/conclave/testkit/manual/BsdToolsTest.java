@@ -15,9 +15,11 @@ import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -26,6 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("campaign")
 @Needs({Program.BSD_AWK, Program.BASH, Program.CURL, Program.OPENSSL})
 @Tag("ecosystem")
+@Timeout(value = 15, unit = TimeUnit.MINUTES)
 final class BsdToolsTest {
   private static final List<String> TOOLS =
       List.of(

@@ -28,6 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The demos show what they claim, and fail if it does not hold. */
 @Order(1)
 @Tag("ecosystem")
+@Timeout(value = 15, unit = TimeUnit.MINUTES)
 final class DemoTest {
   private static final Path DEPLOY = ShellScript.root().resolve("deploy");
 

@@ -8,16 +8,19 @@ import io.conclave.testkit.process.LaunchCommand;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Builds {@code testkit/example} outside the checkout, against the installed artifacts. */
 @Tag("campaign")
 @Tag("release")
 @Tag("ecosystem")
+@Timeout(value = 15, unit = TimeUnit.MINUTES)
 final class ExampleProjectTest {
 
   @TempDir private static Path directory;

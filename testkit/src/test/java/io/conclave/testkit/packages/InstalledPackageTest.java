@@ -29,6 +29,7 @@ import org.junit.jupiter.api.Timeout;
 @Tag("ecosystem")
 @Needs({Program.HOST_TREE, Program.CGROUPS, Program.NAMESPACES, Program.DNSMASQ, Program.CC})
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Timeout(value = 15, unit = TimeUnit.MINUTES)
 final class InstalledPackageTest {
   private static final String VERSION = BuildVersion.conclave();
 

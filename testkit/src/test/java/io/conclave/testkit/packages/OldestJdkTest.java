@@ -13,16 +13,19 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Starts the programs on the oldest JDK. The property {@code jdk} names the home of another. */
 @Tag("campaign")
 @Needs(Program.JAVA_21)
 @Tag("ecosystem")
+@Timeout(value = 15, unit = TimeUnit.MINUTES)
 final class OldestJdkTest {
   private static final Pattern JVM_WARNING =
       Pattern.compile("(?m)^WARNING: |VM warning|\\[warning *]");

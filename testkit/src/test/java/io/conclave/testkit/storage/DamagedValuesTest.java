@@ -18,15 +18,18 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Damages the value files of real processes. */
 @SuppressWarnings("try") // some resources exist only to be closed
 @Tag("campaign")
 @Tag("portable")
+@Timeout(value = 15, unit = TimeUnit.MINUTES)
 class DamagedValuesTest {
   private static final int KEYS = 60;
   private static final String[] FLAGS = {"--snapshot-count", "20"};

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
  * creation and deletion. The system property {@code conclave.rounds} sets the number of rounds;
  * {@code conclave.seed} repeats the random choices of a run, but not its thread scheduling.
  */
+@Timeout(value = 15, unit = TimeUnit.MINUTES)
 class DurabilityTest {
   private static final int ROUNDS = Integer.getInteger("conclave.rounds", 10);
   private static final int ACKNOWLEDGED_MIN = 200;
