@@ -26,7 +26,7 @@ stop registry KILL
 enter tls/certificates-7
 await enter troubleshooting/top-1 '^Healthy: 3 of 3'
 await enter recovery/no-majority-agrees-1 'Leadership transferred' "s/ID/$(id_of a)/"
-enter leader/when-the-leadership-stays-2 name=b
+enter leader/when-the-leadership-stays-2 "^$(id_of b)"
 await enter leader/when-the-leadership-stays-1 'Leadership transferred' "s/ID/$(id_of b)/"
 enter tls/from-http-to-https-between-members-1 updated "s/ID/$(id_of a)/"
 
