@@ -64,8 +64,9 @@ public record TreeLimit(long quotaSetting, long heapBytesMax, long earlierHeapBy
       return (double) bytes / bytesMax;
     }
 
-    private boolean fitsMargin(long pendingBytes, long growth) {
-      return GrowthMargin.admits(bytesMax, growth, bytes + pendingBytes + growth);
+    private boolean fitsMargin(Optional<GrowthMargin> margin, long pendingBytes, long growth) {
+      return margin.isPresent()
+          && margin.get().admits(bytesMax, growth, bytes + pendingBytes + growth);
     }
 
     private boolean isAmple(long pendingBytes) {
@@ -165,14 +166,14 @@ public record TreeLimit(long quotaSetting, long heapBytesMax, long earlierHeapBy
     long growth = tree.growth(command);
     if (growth > 0
         && !quota.fits(pendingBytes + growth)
-        && !(quota.fitsMargin(pendingBytes, growth) && tree.createsNoKey(command))) {
+        && !quota.fitsMargin(tree.marginOf(command), pendingBytes, growth)) {
       return Optional.of(new Excess(quota, growth));
     }
     long heapGrowth = countsAllValues(tree) ? growth : tree.heapGrowth(command);
     long allowed = growth > 0 ? heap.bytesMax : overdrawn(heap.bytesMax);
     return heapGrowth == 0
             || heap.bytes + pendingHeap + heapGrowth <= allowed
-            || (heap.fitsMargin(pendingHeap, heapGrowth) && tree.createsNoKey(command))
+            || heap.fitsMargin(tree.marginOf(command), pendingHeap, heapGrowth)
         ? Optional.empty()
         : Optional.of(new Excess(heap, heapGrowth));
   }

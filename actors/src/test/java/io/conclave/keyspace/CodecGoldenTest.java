@@ -375,9 +375,30 @@ final class CodecGoldenTest {
   @ParameterizedTest
   @CsvSource({"1, 128, 8192", "1, 129, 4096", "1, 2048, 4096", "1000000, 128, 50000"})
   void theMarginOfVersion12KeepsItsBounds(long base, long growth, long margin) {
-    assertTrue(GrowthMargin.admits(base, growth, base + margin));
-    assertFalse(GrowthMargin.admits(base, growth, base + margin + 1));
-    assertFalse(GrowthMargin.admits(base, 2049, base + 2049));
+    assertTrue(GrowthMargin.SMALL.admits(base, growth, base + margin));
+    assertFalse(GrowthMargin.SMALL.admits(base, growth, base + margin + 1));
+    assertFalse(GrowthMargin.SMALL.admits(base, 2049, base + 2049));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, 128, 262144", "1, 129, 131072", "1, 65536, 131072", "10000000, 128, 500000"})
+  void theMarginOfPodsInVersion13KeepsItsBounds(long base, long growth, long margin) {
+    assertTrue(GrowthMargin.POD.admits(base, growth, base + margin));
+    assertFalse(GrowthMargin.POD.admits(base, growth, base + margin + 1));
+    assertFalse(GrowthMargin.POD.admits(base, 65_537, base + 65_537));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "/registry/pods/default/a, true",
+    "/kubernetes.io/pods/n/a, true",
+    "/registry/pods/a, false",
+    "/registry/pods/n/a/b, false",
+    "/registry/configmaps/pods/a, false",
+    "/registry/mypods/n/a, false"
+  })
+  void version13KnowsAPodByItsKey(String key, boolean isPod) {
+    assertEquals(isPod, GrowthMargin.isPod(Bytes.utf8(key)));
   }
 
   private static Command put(String key, Bytes value, long lease) {

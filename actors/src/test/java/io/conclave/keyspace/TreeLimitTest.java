@@ -111,6 +111,20 @@ final class TreeLimitTest {
     assertTrue(limit.refusal(full, new Command.Operate(put("/new", 1)), 0).isPresent());
   }
 
+  @Test
+  void aFullStoreTakesTheLastStatusOfAPod() {
+    KeySpace tree =
+        full.apply(new Command.RaiseVersion(CommandCodec.VERSION), Stamp.ZERO)
+            .after()
+            .apply(new Command.Operate(put("/registry/pods/n/a", 3000)), Stamp.ZERO)
+            .after();
+    var lastStatus = new Command.Operate(put("/registry/pods/n/a", 33_000));
+    var byQuota = new TreeLimit(tree.treeBytes(), Long.MAX_VALUE);
+    assertEquals(Optional.empty(), byQuota.refusal(tree, lastStatus, 0));
+    assertTrue(
+        byQuota.refusal(tree, new Command.Operate(put("/registry/pods/n/b", 1)), 0).isPresent());
+  }
+
   /** Without the comparison, many transactions could count on the same delete. */
   @Test
   void aTransactionMakesRoomOnlyWithTheDeletesThatItGuards() {

@@ -51,7 +51,9 @@ public enum CommandVersion {
   /** Existing keys may grow a little in a full prefix. */
   QUOTA_MARGIN(12),
   /** Snapshots record which leases a client has renewed. */
-  RENEWED_LEASE(12);
+  RENEWED_LEASE(12),
+  /** The last status of a pod fits into a full prefix. */
+  POD_MARGIN(13);
 
   /** The first command version that has this command or rule. */
   public final int number;

@@ -1,22 +1,47 @@
 package io.conclave.keyspace.key;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import io.conclave.base.Bytes;
+import java.util.regex.Pattern;
+
 /**
  * The room above a limit into which existing keys may grow. Kubernetes needs it to clean up: it
  * adds a timestamp to an object, and the kubelet reports a last status, before either deletes it.
  *
- * <p>Members apply this rule to log entries, so it may change only with a new command version.
+ * <p>Members apply these rules to log entries, so they may change only with a new command version.
  */
-public final class GrowthMargin {
-  /** A write that adds more than this gets no margin. */
-  private static final long GROWTH_BYTES_MAX = 2048;
+public enum GrowthMargin {
+  /** Is the margin of all other keys. */
+  SMALL(2 << 10, 8 << 10),
+  /**
+   * Holds the last status of a pod. That has up to 24 KiB of termination messages, for the present
+   * and the previous run, and about 1 KiB for each container.
+   */
+  POD(64 << 10, 256 << 10);
 
   /** Half of the margin is kept for writes up to this size, so that an object can be marked. */
   private static final long MARK_BYTES_MAX = 128;
 
-  private static final long MARGIN_BYTES_MIN = 8192;
   private static final long LIMIT_PER_MARGIN = 20;
 
-  private GrowthMargin() {}
+  /** The API server's {@code --etcd-prefix} is free, and the value may be encrypted. */
+  private static final Pattern POD_KEY = Pattern.compile("/pods/[^/]++/[^/]++\\z");
+
+  /** A write that adds more than this gets no margin. */
+  private final long growthBytesMax;
+
+  private final long marginBytesMin;
+
+  GrowthMargin(long growthBytesMax, long marginBytesMin) {
+    this.growthBytesMax = growthBytesMax;
+    this.marginBytesMin = marginBytesMin;
+  }
+
+  /** Returns whether Kubernetes would store a pod under this key. */
+  public static boolean isPod(Bytes key) {
+    return POD_KEY.matcher(ISO_8859_1.decode(key.asBuffer())).find();
+  }
 
   /**
    * Returns whether a write that creates no key fits.
@@ -24,9 +49,9 @@ public final class GrowthMargin {
    * @param baseBytes the size at which the margin begins
    * @param resultBytes the size after the write
    */
-  public static boolean admits(long baseBytes, long growthBytes, long resultBytes) {
-    long margin = Math.max(MARGIN_BYTES_MIN, baseBytes / LIMIT_PER_MARGIN);
-    return growthBytes <= GROWTH_BYTES_MAX
+  public boolean admits(long baseBytes, long growthBytes, long resultBytes) {
+    long margin = Math.max(marginBytesMin, baseBytes / LIMIT_PER_MARGIN);
+    return growthBytes <= growthBytesMax
         && resultBytes - baseBytes <= (growthBytes <= MARK_BYTES_MAX ? margin : margin / 2);
   }
 }

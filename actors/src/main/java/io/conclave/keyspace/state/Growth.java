@@ -6,6 +6,7 @@ import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.key.Deadline;
 import io.conclave.keyspace.key.FlatKey;
+import io.conclave.keyspace.key.GrowthMargin;
 import io.conclave.keyspace.key.HeapBytes;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.key.PrefixQuota;
@@ -18,7 +19,9 @@ import io.conclave.keyspace.tree.TreeEdit;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
@@ -151,21 +154,24 @@ final class Growth {
     return keys;
   }
 
-  /** Whether the command is one of v3 whose puts all replace keys of this tree. */
-  static boolean createsNoKey(Command command, Directory root) {
+  /** Returns the margin of a command of v3 whose puts all replace keys of this tree. */
+  static Optional<GrowthMargin> marginOf(Command command, Directory root) {
     return switch (command) {
-      case Command.WithCaller withCaller -> createsNoKey(withCaller.command(), root);
-      case Command.Operate(KeyOperation operation) -> createsNoKey(operation, root);
-      default -> false;
+      case Command.WithCaller withCaller -> marginOf(withCaller.command(), root);
+      case Command.Operate(KeyOperation operation)
+          when putsOnly(operation, key -> root.keyOrNull(key) != null) ->
+          Optional.of(
+              putsOnly(operation, GrowthMargin::isPod) ? GrowthMargin.POD : GrowthMargin.SMALL);
+      default -> Optional.empty();
     };
   }
 
-  private static boolean createsNoKey(KeyOperation operation, Directory root) {
+  private static boolean putsOnly(KeyOperation operation, Predicate<Bytes> keys) {
     return switch (operation) {
-      case KeyOperation.Put put -> root.keyOrNull(put.key()) != null;
+      case KeyOperation.Put put -> keys.test(put.key());
       case KeyOperation.Txn txn ->
           Stream.concat(txn.success().stream(), txn.failure().stream())
-              .allMatch(each -> createsNoKey(each, root));
+              .allMatch(each -> putsOnly(each, keys));
       case KeyOperation.Range range -> true;
       case KeyOperation.DeleteRange delete -> true;
     };

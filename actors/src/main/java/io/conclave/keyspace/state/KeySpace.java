@@ -25,6 +25,7 @@ import io.conclave.keyspace.history.OldKeys;
 import io.conclave.keyspace.history.PagedHistory;
 import io.conclave.keyspace.history.UsageSearch;
 import io.conclave.keyspace.key.Deadline;
+import io.conclave.keyspace.key.GrowthMargin;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.key.PrefixQuota;
@@ -387,9 +388,9 @@ public final class KeySpace implements ClientView {
     return new Growth(this, Directory::dataBytes).of(command);
   }
 
-  /** Whether {@code command} is one of v3 that only replaces or deletes keys. */
-  public boolean createsNoKey(Command command) {
-    return Growth.createsNoKey(command, root);
+  /** Returns the margin of a command of v3 that only replaces or deletes keys. Others have none. */
+  public Optional<GrowthMargin> marginOf(Command command) {
+    return Growth.marginOf(command, root);
   }
 
   /** Like {@link #growth}, for {@link #treeHeapBytes}. */

@@ -305,9 +305,7 @@ final class KeyWrites {
     if (quotas.isEmpty()) {
       return Optional.empty();
     }
-    var check =
-        new QuotaCheck(
-            quotas, tree.root(), index + 1, version >= CommandVersion.QUOTA_MARGIN.number);
+    var check = new QuotaCheck(quotas, tree.root(), index + 1, version);
     write.accept(check);
     Optional<PrefixQuota> exceeded = check.exceeded();
     exceeded.ifPresentOrElse(

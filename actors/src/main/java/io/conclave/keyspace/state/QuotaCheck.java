@@ -2,6 +2,7 @@ package io.conclave.keyspace.state;
 
 import io.conclave.base.Bytes;
 import io.conclave.base.Value;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.key.Deadline;
 import io.conclave.keyspace.key.FlatKey;
@@ -42,7 +43,7 @@ final class QuotaCheck {
   private final PrefixQuotas quotas;
   private final Directory before;
   private final long revision;
-  private final boolean hasMargin;
+  private final int version;
   private final TreeEdit tree;
   private final Set<Bytes> written = new HashSet<>();
   private final List<KeyRange> deleted = new ArrayList<>();
@@ -55,8 +56,8 @@ final class QuotaCheck {
 
   private final List<PrefixQuota> inMargin = new ArrayList<>();
 
-  QuotaCheck(PrefixQuotas quotas, Directory before, long revision, boolean hasMargin) {
-    this.hasMargin = hasMargin;
+  QuotaCheck(PrefixQuotas quotas, Directory before, long revision, int version) {
+    this.version = version;
     this.quotas = quotas;
     this.before = before;
     this.revision = revision;
@@ -134,8 +135,15 @@ final class QuotaCheck {
     long used = usedBytes(before, quota);
     long result = usedBytes(tree.root(), quota);
     long start = quota.marginStart(used);
+    GrowthMargin margin =
+        version >= CommandVersion.POD_MARGIN.number
+                && written.stream().allMatch(GrowthMargin::isPod)
+            ? GrowthMargin.POD
+            : GrowthMargin.SMALL;
     boolean fits =
-        hasMargin && !extended.contains(quota) && GrowthMargin.admits(start, result - used, result);
+        version >= CommandVersion.QUOTA_MARGIN.number
+            && !extended.contains(quota)
+            && margin.admits(start, result - used, result);
     if (fits) {
       inMargin.add(quota.withMarginFrom(start));
     }
