@@ -71,6 +71,8 @@ public record MemberStatus(
     APPLIED_INDEX("appliedIndex"),
     DISK_FREE("diskFree"),
     DISK_RESERVE("diskReserve"),
+    /** 1 while the member's disk has too few free inodes; otherwise absent. */
+    LACKS_INODES("lacksInodes"),
     MEMORY("memory"),
     /** The member's memory limit if it is too low; otherwise absent. */
     MEMORY_LIMIT("memoryLimit"),
@@ -200,8 +202,9 @@ public record MemberStatus(
     return value == null ? OptionalLong.empty() : OptionalLong.of(value);
   }
 
-  /** Whether the member's disk has less free space than its reserve. */
+  /** Whether the member's disk has less free space, or fewer inodes, than its reserve. */
   public boolean isDiskFull() {
-    return get(Figure.DISK_FREE).orElse(Long.MAX_VALUE) < get(Figure.DISK_RESERVE).orElse(0);
+    return get(Figure.LACKS_INODES).isPresent()
+        || get(Figure.DISK_FREE).orElse(Long.MAX_VALUE) < get(Figure.DISK_RESERVE).orElse(0);
   }
 }

@@ -2,6 +2,7 @@ package io.conclave.cluster;
 
 import io.conclave.cluster.MemberStatus.Figure;
 import io.conclave.cluster.MemberStatus.Role;
+import io.conclave.keyspace.DiskLimit;
 import io.conclave.keyspace.VersionPolicy;
 import io.conclave.member.MemberView;
 import io.conclave.member.Publications;
@@ -67,6 +68,9 @@ public final class StatusSampler implements Supplier<MemberStatus> {
     figures.put(Figure.APPLIED_INDEX, view.appliedIndex());
     ifKnown.accept(Figure.DISK_FREE, metrics.diskFreeBytes.current().min());
     ifKnown.accept(Figure.DISK_RESERVE, metrics.diskReserveBytes.current().min());
+    if (metrics.diskFreeInodes.current().anyMatch(free -> free < DiskLimit.RESERVED_INODES)) {
+      figures.put(Figure.LACKS_INODES, 1L);
+    }
     ifKnown.accept(Figure.MEMORY, metrics.residentBytes());
     MemoryShortage.ofProcess()
         .ifPresent(

@@ -15,6 +15,12 @@ import java.util.function.LongSupplier;
  * @param isQuorumFull whether a write would need another member that has no such room
  */
 public record DiskLimit(LongSupplier roomBytes, BooleanSupplier isQuorumFull) {
+  /** A disk with fewer free inodes has no room, because a member needs new files to go on. */
+  public static final int RESERVED_INODES = 64;
+
+  /** What an operator does about a lack of inodes. */
+  public static final String INODES_REMEDY = "delete the files of other programs there (see df -i)";
+
   /** The reserve absorbs pending commands of this size. */
   private static final long UNCOUNTED_BYTES = 4 << 20;
 

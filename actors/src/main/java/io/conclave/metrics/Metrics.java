@@ -285,6 +285,10 @@ public final class Metrics extends Declarations implements Extension {
       gauge(
           "etcd_disk_free_bytes",
           "Free disk bytes available to this member, including the reserve.");
+  public final Value diskFreeInodes =
+      gauge(
+          "conclave_disk_free_inodes",
+          "Files that this member can still create; puts are refused below 64.");
   public final Value diskReserveBytes =
       gauge(
           "etcd_disk_reserve_bytes",

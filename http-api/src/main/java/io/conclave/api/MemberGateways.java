@@ -71,7 +71,8 @@ public record MemberGateways(
   public Optional<String> spaceProblem() {
     if (disk.isReached()) {
       return Optional.of(
-          "there is still no space on the disk: delete keys and compact, or enlarge it");
+          "there is still no space on the disk: delete keys and compact, or enlarge it. If it lacks"
+              + " inodes, delete other files");
     }
     return space
         .exceeded(published.tree().get())

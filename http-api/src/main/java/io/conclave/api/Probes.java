@@ -194,7 +194,8 @@ public final class Probes implements RequestHandler {
       case DISK_SPACE ->
           !gateways.disk().isReached()
               ? PASSED
-              : "no data can be added: the disk is nearly full, or the data directory is" + " gone";
+              : "no data can be added: the disk is nearly full or lacks inodes, or the data"
+                  + " directory is gone";
     };
   }
 

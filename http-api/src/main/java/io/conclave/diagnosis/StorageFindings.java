@@ -2,6 +2,7 @@ package io.conclave.diagnosis;
 
 import io.conclave.cluster.MemberStatus;
 import io.conclave.cluster.MemberStatus.Figure;
+import io.conclave.keyspace.DiskLimit;
 import io.conclave.keyspace.TreeLimit;
 import io.conclave.raft.core.Stall;
 import io.conclave.settings.MemoryShortage;
@@ -88,7 +89,11 @@ public final class StorageFindings {
         findings.add(nearlyFull(name, status, limit));
       }
     }
-    if (status.isDiskFull()) {
+    if (status.get(Figure.LACKS_INODES).isPresent()) {
+      findings.add(
+          "the disk of %s has too few free inodes, so it refuses writes: %s; no restart is needed."
+              .formatted(name, DiskLimit.INODES_REMEDY));
+    } else if (status.isDiskFull()) {
       findings.add(
           ("the disk of %s is full, so it refuses writes: delete keys and compact, or enlarge it;"
                   + " no restart is needed.")

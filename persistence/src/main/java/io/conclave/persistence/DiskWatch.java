@@ -1,5 +1,6 @@
 package io.conclave.persistence;
 
+import io.conclave.keyspace.DiskLimit;
 import io.conclave.metrics.Metrics;
 import io.conclave.persistence.disk.DiskReserve;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -41,21 +42,33 @@ final class DiskWatch {
   private final long floorBytes;
   private final LongSupplier workBytes;
   private volatile long usableBytes;
+  private volatile long freeInodes;
 
   DiskWatch(DiskReserve reserve, LongSupplier workBytes) {
     this.reserve = reserve;
     this.floorBytes = reserve.floor().reserveBytes();
     this.workBytes = workBytes;
     this.usableBytes = reserve.usableBytes();
+    this.freeInodes = reserve.freeInodes();
   }
 
   void registerMetrics(Metrics metrics) {
-    metrics.diskFreeBytes.read(() -> usableBytes);
+    if (usableBytes != DiskReserve.UNKNOWN) {
+      metrics.diskFreeBytes.read(() -> usableBytes);
+    }
+    if (freeInodes != DiskReserve.UNKNOWN) {
+      metrics.diskFreeInodes.read(() -> freeInodes);
+    }
     metrics.diskReserveBytes.read(() -> reserve.reserveBytes() + workBytes.getAsLong());
   }
 
+  /** Returns the free bytes beyond the reserve. Without inodes, none of them can be used. */
   long spareBytes() {
-    return usableBytes - reserve.reserveBytes();
+    return lacksInodes() ? -1 : usableBytes - reserve.reserveBytes();
+  }
+
+  private boolean lacksInodes() {
+    return freeInodes < DiskLimit.RESERVED_INODES;
   }
 
   /**
@@ -66,7 +79,7 @@ final class DiskWatch {
     if (spareBytes() - workBytes.getAsLong() < AMPLE_BYTES) {
       queries.execute(this::measure);
     }
-    return usableBytes >= floorBytes;
+    return usableBytes >= floorBytes && DiskReserve.allowWork(freeInodes);
   }
 
   /** Requests a measurement, and returns whether there is too little space for more data. */
@@ -81,6 +94,7 @@ final class DiskWatch {
 
   private void measure() {
     usableBytes = reserve.usableBytes();
+    freeInodes = reserve.freeInodes();
     boolean isLow = lacksRoom();
     if (low.compareAndSet(!isLow, isLow)) {
       if (isLow) {
@@ -102,6 +116,13 @@ final class DiskWatch {
   }
 
   private void logFullDisk() {
+    if (lacksInodes()) {
+      LOG.atWarn()
+          .addKeyValue("free", freeInodes)
+          .addKeyValue("reserve", DiskLimit.RESERVED_INODES)
+          .log("the disk has too few free inodes: writes are refused; " + DiskLimit.INODES_REMEDY);
+      return;
+    }
     LOG.atWarn()
         .addKeyValue("reserve", reserve.reserveBytes() + workBytes.getAsLong())
         .log(

@@ -28,6 +28,7 @@ public enum DataFile {
   DAMAGED_KEYS("damaged-keys"), // the keys whose values are damaged, while there are any
   REPAIRS("repairs"), // how often and when the member has healed itself, if it ever has
   WITNESS("witness"), // how far the journal was synced
+  HEAP("heap"), // under memory.high, the MiB of heap that sufficed at the last start
   INSPECTION("inspection"), // the data that differed from the majority's
   TAKEOVER("takeover"), // if the member took over etcd's directory in place
   SNAP("snap"), // an empty file in place of etcd's directory, so etcd fails before it writes

@@ -1,9 +1,9 @@
 package io.conclave.persistence.disk;
 
+import io.conclave.keyspace.DiskLimit;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.FileStore;
-import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
@@ -17,11 +17,24 @@ import java.util.Optional;
  * checked before each write. Thread-safe; one check costs a microsecond or two.
  */
 public final class DiskReserve {
+  /**
+   * The free bytes or inodes of a file system that does not report them. The number is more than
+   * any member needs, and far from an overflow.
+   */
+  public static final long UNKNOWN = 1L << 50;
+
+  /** The inodes that a start needs, or a new segment of the journal beside a snapshot. */
+  private static final int WORK_INODES = DiskLimit.RESERVED_INODES / 4;
+
   private final List<Disk> disks;
   private final long reserveBytes;
 
-  private interface Disk {
+  interface Disk {
     long usableBytes() throws IOException;
+
+    default long freeInodes() {
+      return UNKNOWN;
+    }
   }
 
   public DiskReserve(List<FileStore> stores, long reserveBytes) {
@@ -52,25 +65,21 @@ public final class DiskReserve {
   }
 
   private static List<Disk> disksOf(List<Path> directories) throws IOException {
-    Map<Object, Disk> byDevice = new LinkedHashMap<>();
+    Map<Long, Disk> byDevice = new LinkedHashMap<>();
     for (Path directory : directories) {
-      byDevice.putIfAbsent(Files.getAttribute(directory, "unix:dev"), () -> usableBytes(directory));
+      var volume = new Volume(directory);
+      byDevice.putIfAbsent(volume.device(), volume);
     }
     return List.copyOf(byDevice.values());
   }
 
   /**
-   * Returns the usable bytes of the file system that holds a file. {@link Files#getFileStore} would
-   * need {@code /proc/mounts}, which systemd's {@code ProcSubset=pid} hides.
+   * Returns the usable bytes of the file system that holds a file, or {@link #UNKNOWN}.
    *
    * @throws NoSuchFileException if the file does not exist
    */
   public static long usableBytes(Path file) throws IOException {
-    long usable = file.toAbsolutePath().toFile().getUsableSpace();
-    if (usable == 0 && Files.notExists(file)) {
-      throw new NoSuchFileException(file.toString());
-    }
-    return usable;
+    return new Volume(file).usableBytes();
   }
 
   /**
@@ -97,6 +106,16 @@ public final class DiskReserve {
     } catch (IOException e) {
       return 0;
     }
+  }
+
+  /** Returns the least free inodes of the file systems, or {@link #UNKNOWN}. */
+  public long freeInodes() {
+    return disks.stream().mapToLong(Disk::freeInodes).min().orElse(UNKNOWN);
+  }
+
+  /** Returns whether this many inodes suffice for the files of a start or of a new segment. */
+  public static boolean allowWork(long freeInodes) {
+    return freeInodes >= WORK_INODES;
   }
 
   /** Returns a directory that was deleted while in use, so that its disk cannot be queried. */

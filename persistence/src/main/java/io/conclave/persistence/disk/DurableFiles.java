@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -21,7 +22,9 @@ import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
+import org.slf4j.LoggerFactory;
 
 /**
  * File and directory operations that survive a power loss once they have returned, unless a method
@@ -33,6 +36,7 @@ public final class DurableFiles {
   public static final FileAttribute<?> NEW_FILE = PosixFilePermissions.asFileAttribute(FILE_MODE);
   private static final FileAttribute<?> NEW_DIRECTORY =
       PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"));
+  private static final AtomicBoolean WARNED_OF_MODE = new AtomicBoolean();
 
   private DurableFiles() {}
 
@@ -67,7 +71,11 @@ public final class DurableFiles {
         throw exists;
       }
     }
-    forceDirectory(absolute.getParent());
+    try {
+      forceDirectory(absolute.getParent());
+    } catch (AccessDeniedException unlistable) {
+      forceDirectory(absolute); // A journaling file system syncs the new entry with it.
+    }
   }
 
   /** Creates {@code directory} without syncing its parent. */
@@ -85,9 +93,23 @@ public final class DurableFiles {
     return FileChannel.open(file, Set.of(CREATE, WRITE, TRUNCATE_EXISTING), NEW_FILE);
   }
 
-  /** Restricts {@code file}, which another library has created, to its owner (mode 0600). */
-  public static void restrict(Path file) throws IOException {
-    Files.setPosixFilePermissions(file, FILE_MODE);
+  /**
+   * Restricts {@code file}, which another library has created, to its owner (mode 0600). A volume
+   * with fixed modes, such as an SMB share, causes one warning.
+   */
+  public static void restrict(Path file) {
+    try {
+      Files.setPosixFilePermissions(file, FILE_MODE);
+    } catch (IOException fixed) {
+      if (!WARNED_OF_MODE.getAndSet(true)) {
+        LoggerFactory.getLogger(DurableFiles.class)
+            .atWarn()
+            .addKeyValue("reason", fixed.getMessage())
+            .log(
+                "cannot set the mode of a file (chmod): make sure that the options of the volume"
+                    + " let no other user read the data");
+      }
+    }
   }
 
   /**

@@ -155,6 +155,9 @@ public final class SegmentedLog implements Closeable {
       throw new NoSpace("No space for " + bytes + " bytes in " + settings.journalDirectory());
     }
     if (full) {
+      if (next.isCompletedExceptionally() && !DiskReserve.allowWork(reserve.freeInodes())) {
+        throw new NoSpace("No inodes for a new segment in " + settings.journalDirectory());
+      }
       rollOver();
       rolledOver.run();
     }

@@ -8,12 +8,14 @@ import java.nio.Buffer;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.List;
+import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * The functions of the C library that the programs call, on 64-bit systems. Their man pages
- * describe them. An embedded member never uses this class.
+ * describe them. An embedded member calls them only if its JVM {@link #isAllowed allows} that.
  *
  * <p>The calls go through {@code java.lang.foreign}, which is final only since Java 22. This class
  * reaches that package by reflection, so that the whole module compiles for Java 21. There it is a
@@ -23,7 +25,30 @@ public final class CLibrary {
   /** {@code SIG_DFL}, which is a null pointer. */
   private static final long DEFAULT_ACTION = 0;
 
+  /** Keeps the linked functions by name, because linking takes far longer than a call. */
+  private static final Map<String, MethodHandle> LINKED = new ConcurrentHashMap<>();
+
   private CLibrary() {}
+
+  /** Returns whether the JVM was started with native access, so that it warns of no call. */
+  public static boolean isAllowed() {
+    try {
+      return (boolean)
+          Module.class.getMethod("isNativeAccessEnabled").invoke(CLibrary.class.getModule());
+    } catch (ReflectiveOperationException unknown) {
+      return false;
+    }
+  }
+
+  /** Both buffers must be direct, and {@code path} must come from {@link #text}. */
+  public static int statvfs(ByteBuffer path, ByteBuffer result) {
+    return call(Integer.class, "statvfs", path, result);
+  }
+
+  /** Copies a text to native memory, as a string of C. */
+  public static ByteBuffer text(String text) {
+    return copy(terminated(text));
+  }
 
   public static int socket(int family, int type, int protocol) {
     return call(Integer.class, "socket", family, type, protocol);
@@ -72,7 +97,7 @@ public final class CLibrary {
       argv.putLong(start + offset).put(offset, text);
       offset += text.length;
     }
-    call(Integer.class, "execv", copy(terminated(program)), argv.clear());
+    call(Integer.class, "execv", text(program), argv.clear());
   }
 
   private static byte[] terminated(String text) {
@@ -96,7 +121,12 @@ public final class CLibrary {
         Array.set(layouts, i, layoutOf(arguments[i].getClass()));
         values[i] = arguments[i] instanceof ByteBuffer buffer ? segmentOf(buffer) : arguments[i];
       }
-      return result.cast(link(name, layoutOf(result), layouts).invokeWithArguments(values));
+      MethodHandle function = LINKED.get(name);
+      if (function == null) {
+        function = link(name, layoutOf(result), layouts);
+        LINKED.put(name, function);
+      }
+      return result.cast(function.invokeWithArguments(values));
     } catch (NoSuchElementException missing) {
       throw missing;
     } catch (Throwable unexpected) { // C functions don't throw, but method handles declare it
