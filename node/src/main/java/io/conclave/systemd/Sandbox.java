@@ -1,7 +1,6 @@
 package io.conclave.systemd;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
+import io.conclave.persistence.disk.MountEntry;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
@@ -10,83 +9,89 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.regex.MatchResult;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
  * The directories that a service's unit hides or makes read-only. The system's errors for them are
  * misleading, because the operator's shell finds the same files in order. systemd restricts a
- * service with mounts, so this class reads the table of mounts (man page proc_pid_mountinfo(5)).
+ * service with mounts, so this class reads the table of mounts.
  */
 public final class Sandbox {
   private static final Pattern ABSOLUTE_PATH = Pattern.compile("(?<![^\\s\"'(=])/[^\\s\"':,;)]+");
-  private static final Pattern OCTAL_ESCAPE = Pattern.compile("\\\\([0-7]{3})");
+  private static final List<String> TEMPORARY = List.of("/tmp", "/var/tmp");
+  private static final List<String> DISCONNECTED_ROOTS = List.of("/tmp", "/var-tmp");
   private static final List<String> HOMES = List.of("/home", "/root", "/run/user");
   private static final int LINKS_MAX = 40;
 
-  private final List<Mount> mounts;
+  private final List<MountEntry> mounts;
+  private final List<MountEntry> mountsOfManager;
 
   /**
-   * A line of the table.
-   *
-   * @param root the directory of the mounted file system that appears at {@code point}
-   * @param isDiskReadOnly whether the file system itself is read-only, as after an error of its
-   *     disk
+   * @param mountsOfManager the mounts outside the service; empty if they are hidden from it
    */
-  private record Mount(
-      String root, Path point, String type, boolean isReadOnly, boolean isDiskReadOnly) {
-    static Mount parse(String line) {
-      List<String> fields = List.of(line.split(" "));
-      String point =
-          OCTAL_ESCAPE
-              .matcher(fields.get(4))
-              .replaceAll(
-                  code ->
-                      Matcher.quoteReplacement(
-                          Character.toString(Integer.parseInt(code.group(1), 8))));
-      return new Mount(
-          fields.get(3),
-          Path.of(point),
-          fields.get(fields.indexOf("-") + 1),
-          fields.get(5).startsWith("ro"),
-          fields.getLast().startsWith("ro"));
-    }
-
-    boolean isPrivateTmp() {
-      return root.contains("/systemd-private-");
-    }
-
-    boolean isHome() {
-      return HOMES.contains(point.toString());
-    }
-
-    boolean isInaccessible() {
-      return root.contains("/systemd/inaccessible/")
-          || (isHome() && isReadOnly && type.equals("tmpfs"));
-    }
-  }
-
-  Sandbox(String mountTable) {
-    this.mounts = mountTable.lines().map(Mount::parse).toList();
+  Sandbox(List<MountEntry> mounts, List<MountEntry> mountsOfManager) {
+    this.mounts = mounts;
+    this.mountsOfManager = mountsOfManager;
   }
 
   /** Returns the restrictions of this process. There are none unless it is a service. */
   public static Sandbox ofThisProcess() {
-    try {
-      return new Sandbox(
-          Service.isThisProcess()
-              ? new String(Files.readAllBytes(Path.of("/proc/self/mountinfo")), UTF_8)
-              : "");
-    } catch (IOException | InvalidPathException unreadable) {
-      return new Sandbox("");
+    if (!Service.isThisProcess()) {
+      return new Sandbox(List.of(), List.of());
     }
+    return new Sandbox(
+        mountsOf("self"),
+        ProcessHandle.current()
+            .parent()
+            .map(manager -> mountsOf(Long.toString(manager.pid())))
+            .orElse(List.of()));
+  }
+
+  private static List<MountEntry> mountsOf(String process) {
+    try {
+      return MountEntry.ofProcess(process);
+    } catch (IOException unreadable) {
+      return List.of();
+    }
+  }
+
+  private boolean isPrivateTmp(MountEntry mount) {
+    return mount.root().contains("/systemd-private-")
+        || (TEMPORARY.contains(mount.point()) && isOwnTmpfs(mount));
+  }
+
+  /**
+   * Whether a mount is a file system in memory that only this service has. If the manager's mounts
+   * are hidden, only that of {@code PrivateTmp=disconnected} is recognized, by its directories.
+   */
+  private boolean isOwnTmpfs(MountEntry mount) {
+    if (!mount.type().equals("tmpfs") || mount.isReadOnly()) {
+      return false;
+    }
+    Predicate<MountEntry> isSame = other -> other.device().equals(mount.device());
+    return mountsOfManager.isEmpty()
+        ? DISCONNECTED_ROOTS.contains(mount.root())
+            && mounts.stream().filter(isSame).noneMatch(other -> other.root().equals("/"))
+        : mountsOfManager.stream().noneMatch(isSame);
+  }
+
+  private static boolean isHome(MountEntry mount) {
+    return HOMES.contains(mount.point());
+  }
+
+  private static boolean isInaccessible(MountEntry mount) {
+    return mount.root().contains("/systemd/inaccessible/")
+        || (isHome(mount) && mount.isReadOnly() && mount.type().equals("tmpfs"));
   }
 
   /** Returns whether the path lies in a directory that systemd deletes when the service stops. */
   public boolean isDeletedAtStop(Path path) {
-    return mountOf(withoutLinks(path)).filter(Mount::isPrivateTmp).isPresent();
+    return mountOf(withoutLinks(path))
+        .filter(mount -> isPrivateTmp(mount) || isOwnTmpfs(mount))
+        .isPresent();
   }
 
   /** Adds the cause and the remedy to an error message, if it names a restricted path. */
@@ -115,22 +120,25 @@ public final class Sandbox {
     }
   }
 
-  private static Optional<String> cause(Mount mount, boolean failedToWrite) {
+  private Optional<String> cause(MountEntry mount, boolean failedToWrite) {
     String cause;
     String setting;
-    if (mount.isPrivateTmp()) {
+    if (isPrivateTmp(mount)) {
       cause = "gives the service an empty %s of its own (PrivateTmp)";
       setting = "set PrivateTmp=no";
-    } else if (mount.isInaccessible() && mount.isHome()) {
+    } else if (isOwnTmpfs(mount)) {
+      cause = "gives the service an empty %s of its own (TemporaryFileSystem)";
+      setting = "add a directory of the host to BindPaths";
+    } else if (isInaccessible(mount) && isHome(mount)) {
       cause = "hides %s from the service (ProtectHome)";
       setting = "set ProtectHome=no";
-    } else if (mount.isInaccessible()) {
+    } else if (isInaccessible(mount)) {
       cause = "hides %s from the service (InaccessiblePaths)";
       setting = "take it out of InaccessiblePaths";
     } else if (failedToWrite && mount.isReadOnly() && !mount.isDiskReadOnly()) {
       cause =
           "makes this path read-only for the service ("
-              + (mount.isHome() ? "ProtectHome, " : "")
+              + (isHome(mount) ? "ProtectHome, " : "")
               + "ProtectSystem or ReadOnlyPaths)";
       setting = "create the directory and add it to ReadWritePaths";
     } else {
@@ -138,16 +146,14 @@ public final class Sandbox {
     }
     return Optional.of(
         "The systemd unit %s: use another path, such as one in the service's directory below /var/lib, or %s with 'systemctl edit'"
-            .formatted(cause.replace("%s", mount.point().toString()), setting));
+            .formatted(cause.replace("%s", mount.point()), setting));
   }
 
   /** Returns the mount that holds a path. Of several at one point, the last covers the others. */
-  private Optional<Mount> mountOf(Path path) {
+  private Optional<MountEntry> mountOf(Path path) {
     return mounts.stream()
-        .filter(mount -> path.startsWith(mount.point()))
-        .reduce(
-            (best, next) ->
-                next.point().getNameCount() >= best.point().getNameCount() ? next : best);
+        .filter(mount -> asPath(mount.point()).anyMatch(path::startsWith))
+        .reduce((best, next) -> next.point().length() >= best.point().length() ? next : best);
   }
 
   /** Resolves the links in a path. Unlike {@link Path#toRealPath}, it accepts a hidden target. */

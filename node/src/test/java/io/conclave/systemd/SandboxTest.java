@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.persistence.disk.MountEntry;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,7 +16,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 final class SandboxTest {
   private static final Sandbox UNIT =
-      new Sandbox(
+      sandbox(
           """
           1 0 8:1 / / rw,relatime shared:1 - ext4 /dev/sda1 rw
           2 1 8:1 /usr /usr ro,relatime shared:2 master:1 - ext4 /dev/sda1 rw
@@ -27,7 +28,35 @@ final class SandboxTest {
           8 1 0:20 /systemd/inaccessible/dir /srv/secret ro - tmpfs tmpfs rw
           9 1 8:2 / /mnt/broken ro,relatime - ext4 /dev/sdb1 ro,errors=remount-ro
           10 1 8:3 /systemd-private-1f-x/tmp /mnt/a\\040b rw - ext4 /dev/sdc1 rw
-          """);
+          """,
+          "");
+
+  private static final String HOST =
+      """
+      1 0 8:1 / / rw - ext4 /dev/sda1 rw
+      2 1 0:30 / /run rw - tmpfs tmpfs rw
+      """;
+
+  private static Sandbox sandbox(String mounts, String mountsOfManager) {
+    return new Sandbox(MountEntry.parse(mounts), MountEntry.parse(mountsOfManager));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "0:40 /var-tmp /var/tmp, true, true",
+    "0:40 /var-tmp /var/tmp, false, true",
+    "0:40 / /var/tmp, true, true",
+    "0:40 / /var, true, true",
+    "0:40 / /var/tmp, false, false",
+    "0:30 /tmp /var/tmp, true, false",
+    "0:30 /tmp /var/tmp, false, false",
+  })
+  void aTmpfsIsDeletedAtTheStopIfOnlyTheServiceHasIt(
+      String mount, boolean seesManager, boolean isDeleted) {
+    Sandbox unit = sandbox(HOST + "3 1 " + mount + " rw - tmpfs tmpfs rw", seesManager ? HOST : "");
+    assertEquals(isDeleted, unit.isDeletedAtStop(Path.of("/var/tmp/data")));
+    assertEquals(isDeleted, unit.explain("/var/tmp/data").contains("The systemd unit"));
+  }
 
   @ParameterizedTest
   @CsvSource(
