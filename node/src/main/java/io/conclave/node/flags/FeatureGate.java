@@ -9,7 +9,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * The feature gates of etcd 3.7, which kubeadm passes in {@code --feature-gates}. {@link
+ * The feature gates of etcd up to 3.8, which kubeadm passes in {@code --feature-gates}. {@link
  * CorruptionFlags} obeys the first two. For each other enabled gate, the log states what the member
  * does instead.
  */
@@ -19,6 +19,7 @@ enum FeatureGate {
   LEASE_CHECKPOINT("LeaseCheckpoint", FeatureGate.LEASES_INSTEAD),
   LEASE_CHECKPOINT_PERSIST("LeaseCheckpointPersist", FeatureGate.LEASES_INSTEAD),
   STOP_GRPC_SERVICE_ON_DEFRAG("StopGRPCServiceOnDefrag", "there is nothing to defragment"),
+  NON_BLOCKING_DEFRAG("NonBlockingDefrag", "there is nothing to defragment"),
   TXN_MODE_WRITE_WITH_SHARED_BUFFER("TxnModeWriteWithSharedBuffer", "there is no such buffer"),
   FAST_LEASE_KEEP_ALIVE("FastLeaseKeepAlive", "there is only one way to renew a lease"),
   PRIORITY_REQUEST("PriorityRequest", "a client's LeaseRevoke is admitted like its other writes"),

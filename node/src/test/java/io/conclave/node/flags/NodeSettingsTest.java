@@ -49,7 +49,7 @@ final class NodeSettingsTest {
         "--experimental-initial-corrupt-check | 0",
         "--feature-gates=InitialCorruptCheck=false | 0",
         "--feature-gates= | 0",
-        "--feature-gates=SetMemberLocalAddr=false,AllAlpha=true, AllBeta = true | 6",
+        "--feature-gates=SetMemberLocalAddr=false,AllAlpha=true, AllBeta = true | 7",
         "--feature-gates=AllBeta=true | 2",
         "--feature-gates=FastLeaseKeepAlive=false,PriorityRequest=true | 1"
       })
