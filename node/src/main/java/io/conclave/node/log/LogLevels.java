@@ -61,16 +61,17 @@ public record LogLevels(Map<String, Level> levels) {
     new LogLevels(Map.of("*", Level.convertAnSLF4JLevel(wanted))).apply();
   }
 
-  /** Flushes the queued log lines, for at most a second, and accepts no more. */
+  /** Flushes the queued log lines, for at most two seconds, and accepts no more. */
   public static void end() {
-    if (!(LoggerFactory.getILoggerFactory() instanceof LoggerContext context)) {
-      return; // A stop has come while another thread is still loading Logback.
+    // A stop may come while another thread is still loading Logback.
+    if (LoggerFactory.getILoggerFactory() instanceof LoggerContext context) {
+      // Stop only the queueing appender: the one behind it may block on its reader for ever.
+      var waiting = context.getLogger(Logger.ROOT_LOGGER_NAME).getAppender("log");
+      if (waiting != null) { // null with a custom Logback configuration
+        waiting.stop();
+      }
     }
-    // Stop only the queueing appender: the one behind it may block on its reader for ever.
-    var waiting = context.getLogger(Logger.ROOT_LOGGER_NAME).getAppender("log");
-    if (waiting != null) { // null with a custom Logback configuration
-      waiting.stop();
-    }
+    LogOutputs.current().flush();
   }
 
   private static Level level(String name) {

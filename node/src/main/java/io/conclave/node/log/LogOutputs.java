@@ -4,6 +4,7 @@ import io.conclave.systemd.Priority;
 import io.conclave.systemd.StandardStream;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.io.UncheckedIOException;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -11,6 +12,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
@@ -27,7 +29,7 @@ public final class LogOutputs {
 
   private static volatile LogOutputs current = new LogOutputs(List.of(STDERR), true);
 
-  private final List<Output> outputs;
+  private final List<Sink> sinks;
 
   /** Whether the lines arrive where stderr leads, so that a copy would repeat them. */
   private final boolean hasStderr;
@@ -40,9 +42,24 @@ public final class LogOutputs {
     void write(char level, String text) throws IOException;
   }
 
+  /** An output that deals with its own failures. */
+  interface Sink {
+    void write(char level, String text);
+
+    /** Waits until the lines so far are written, or the deadline has come. */
+    default void flush(long deadlineNanos) throws InterruptedException {}
+  }
+
   private LogOutputs(List<Output> outputs, boolean hasStderr) {
-    this.outputs = List.copyOf(outputs);
     this.hasStderr = hasStderr;
+    List<Sink> all = new ArrayList<>();
+    for (Output output : outputs) {
+      // The direct connection to the journal may have replaced stderr.
+      boolean fallsBack = !hasStderr || (output instanceof Journal && !outputs.contains(STDERR));
+      Sink sink = (level, text) -> write(output, level, text, fallsBack);
+      all.add(outputs.size() > 1 ? QueuedOutput.start(sink) : sink);
+    }
+    this.sinks = List.copyOf(all);
   }
 
   /** Returns the outputs that consist of one stream, which stands for stderr. */
@@ -158,17 +175,30 @@ public final class LogOutputs {
   }
 
   synchronized void write(char level, String text) {
-    boolean failed = false;
-    for (Output output : outputs) {
-      try {
-        output.write(level, text);
-      } catch (IOException unwritable) {
-        // The direct connection to the journal may have replaced stderr.
-        failed |= !hasStderr || (output instanceof Journal && !outputs.contains(STDERR));
+    for (Sink sink : sinks) {
+      sink.write(level, text);
+    }
+  }
+
+  private static void write(Output output, char level, String text, boolean fallsBack) {
+    try {
+      output.write(level, text);
+    } catch (IOException | UncheckedIOException unwritable) {
+      if (fallsBack) {
+        printToStderr(level, text);
       }
     }
-    if (failed) {
-      printToStderr(level, text);
+  }
+
+  /** Waits until all outputs have their lines, but at most a second. */
+  void flush() {
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(1);
+    try {
+      for (Sink sink : sinks) {
+        sink.flush(deadline);
+      }
+    } catch (InterruptedException ending) {
+      Thread.currentThread().interrupt();
     }
   }
 }

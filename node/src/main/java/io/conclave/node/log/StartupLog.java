@@ -81,6 +81,7 @@ public final class StartupLog {
   public synchronized void refusal(String text) {
     release();
     errorAlsoOnStderr(text);
+    outputs.flush();
   }
 
   /** Logs an error that an operator must see even without the log's files. */
