@@ -14,8 +14,6 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.Proxy;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
@@ -37,9 +35,6 @@ import javax.net.ssl.SSLSocket;
  * (RFC 9112). Not thread-safe, except for {@link #close}.
  */
 public final class Exchange implements AutoCloseable {
-  /** A name with further addresses gets this long for each, which covers one lost packet. */
-  private static final int NEXT_ADDRESS_MILLIS = 2000;
-
   private static final int HEAD_BYTES_MAX = 64 << 10;
   private static final int CHUNK_LINE_BYTES_MAX = 4 << 10;
 
@@ -190,28 +185,11 @@ public final class Exchange implements AutoCloseable {
     }
   }
 
-  /** Connects to the first address of the host that accepts: "localhost" may have two. */
   private void connectTcp(MemberUrl first, int timeoutMillis) throws IOException {
     if (first.portNumber().isEmpty()) {
       throw new IOException("the port is out of range");
     }
-    int port = first.portNumber().get();
-    InetAddress[] addresses = InetAddress.getAllByName(first.host());
-    for (int i = 0; ; i++) {
-      try {
-        boolean isLast = i == addresses.length - 1;
-        socket.connect(
-            new InetSocketAddress(addresses[i], port),
-            isLast ? timeoutMillis : Math.min(timeoutMillis, NEXT_ADDRESS_MILLIS));
-        break;
-      } catch (IOException failed) {
-        close(socket);
-        if (i == addresses.length - 1) {
-          throw failed;
-        }
-        socket = new Socket(Proxy.NO_PROXY);
-      }
-    }
+    socket = AnyAddress.connect(socket, first.host(), first.portNumber().get(), timeoutMillis);
     socket.setTcpNoDelay(true);
   }
 

@@ -1,11 +1,11 @@
 package io.conclave.etcd;
 
+import io.conclave.client.AnyAddress;
 import io.conclave.etcd.EtcdData.Member;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.persistence.backup.Backup;
 import io.conclave.persistence.backup.ClusterOrigin;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -64,8 +64,9 @@ public final class EtcdShutdownCheck {
 
   private static boolean isListening(MemberUrl url) {
     try (Socket socket = new Socket()) {
-      var address = new InetSocketAddress(url.host(), Integer.parseInt(url.port()));
-      socket.connect(address, (int) CONNECT_MAX.toMillis());
+      AnyAddress.connect(
+              socket, url.host(), Integer.parseInt(url.port()), (int) CONNECT_MAX.toMillis())
+          .close();
       return true;
     } catch (IOException unreachable) {
       return false;

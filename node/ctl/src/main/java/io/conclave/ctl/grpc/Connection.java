@@ -3,6 +3,7 @@ package io.conclave.ctl.grpc;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.conclave.base.Bytes;
+import io.conclave.client.AnyAddress;
 import io.conclave.client.DnsCache;
 import io.conclave.client.UnixSocket;
 import io.conclave.ctl.connection.ConnectionSettings;
@@ -18,8 +19,6 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.Proxy;
 import java.net.Socket;
 import java.net.SocketException;
@@ -127,22 +126,13 @@ final class Connection implements Channel {
     if (IpLiteral.parse(address.host()).isEmpty()) {
       DnsCache.shorten(); // even a brief command retries a name that does not exist yet
     }
-    InetAddress[] all;
     try {
-      all = InetAddress.getAllByName(address.host());
+      socket = AnyAddress.connect(socket, address.host(), address.port(), 0);
     } catch (UnknownHostException unknown) {
       throw new IOException("no such host", unknown);
     }
-    for (int i = 0; !socket.isConnected(); i++) {
-      try {
-        socket.connect(new InetSocketAddress(all[i], address.port()));
-      } catch (IOException failed) {
-        socket.close();
-        socket = new Socket(Proxy.NO_PROXY);
-        if (i == all.length - 1 || failureOrNull != null) {
-          throw failed;
-        }
-      }
+    if (failureOrNull != null) { // the timer has closed the socket that this one replaces
+      socket.close();
     }
     socket.setTcpNoDelay(true);
   }

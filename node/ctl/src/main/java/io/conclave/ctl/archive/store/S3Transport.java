@@ -46,6 +46,8 @@ final class S3Transport implements SdkHttpClient {
   /** Java reuses a connection only for the same instance of its authenticator. */
   private final Map<ProxyRules.Route, Authenticator> logins = new ConcurrentHashMap<>();
 
+  private final Map<String, AddressChoice> choices = new ConcurrentHashMap<>();
+
   /** Serves the clients that the SDK creates itself for a profile with a role. */
   public static final class ForRoles implements SdkHttpService, SdkHttpClient.Builder<ForRoles> {
     @Override
@@ -78,11 +80,14 @@ final class S3Transport implements SdkHttpClient {
   private HttpURLConnection open(URI target) throws IOException {
     var route = proxies.route(target).orElse(null);
     if (route == null) {
-      return (HttpURLConnection) target.toURL().openConnection();
+      return choiceFor(target).open(target);
     }
     var connection =
         (HttpURLConnection)
             target.toURL().openConnection(new Proxy(Proxy.Type.HTTP, route.address()));
+    if (connection instanceof HttpsURLConnection secure) {
+      secure.setSSLSocketFactory(socketFactory());
+    }
     if (route.user().isEmpty()) {
       return connection;
     }
@@ -95,6 +100,16 @@ final class S3Transport implements SdkHttpClient {
           "Proxy-Authorization", "Basic " + Base64.getEncoder().encodeToString(login));
     }
     return connection;
+  }
+
+  private AddressChoice choiceFor(URI target) {
+    return choices.computeIfAbsent(
+        target.getScheme() + target.getRawAuthority(),
+        server -> new AddressChoice(target, this::socketFactory));
+  }
+
+  private SSLSocketFactory socketFactory() {
+    return tls == null ? HttpsURLConnection.getDefaultSSLSocketFactory() : tls;
   }
 
   private static Authenticator login(ProxyRules.Route route) {
@@ -126,9 +141,6 @@ final class S3Transport implements SdkHttpClient {
       HttpURLConnection connection = open(head.getUri());
       connection.setConnectTimeout(CONNECT_TIMEOUT_MILLIS);
       connection.setReadTimeout((int) patienceAfter(length).toMillis());
-      if (tls != null && connection instanceof HttpsURLConnection secure) {
-        secure.setSSLSocketFactory(tls);
-      }
       var observed = HttpExecuteRequest.builder().request(head);
       request
           .contentStreamProvider()
@@ -136,9 +148,16 @@ final class S3Transport implements SdkHttpClient {
               body ->
                   observed.contentStreamProvider(
                       () -> new ObservedStream(body.newStream(), this::extend)));
-      return UrlConnectionHttpClient.create(uri -> connection)
-          .prepareRequest(observed.build())
-          .call();
+      try {
+        return UrlConnectionHttpClient.create(uri -> connection)
+            .prepareRequest(observed.build())
+            .call();
+      } catch (IOException failed) {
+        if (proxies.route(head.getUri()).isEmpty()) {
+          choiceFor(head.getUri()).onFailure(CONNECT_TIMEOUT_MILLIS);
+        }
+        throw failed;
+      }
     }
 
     private void extend(long sentBytes) {
