@@ -33,7 +33,7 @@ public record KeySpaceSettings(HistoryLimits history, CompactionPolicy compactio
         new HistoryLimits(
             reader.integer("history-events", 1, 10_000_000),
             reader.bytes("history-bytes-max", 0, 1L << 40));
-    long heap = Runtime.getRuntime().maxMemory();
+    long heap = PlannedHeap.maximum();
     List<String> jvmOptions = ManagementFactory.getRuntimeMXBean().getInputArguments();
     OptionalLong planned = PlannedHeap.bytes(heap, jvmOptions);
     long earlierHeap = planned.orElse(earlierHeapBytes(heap, jvmOptions));

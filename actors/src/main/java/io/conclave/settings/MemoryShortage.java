@@ -13,7 +13,12 @@ public record MemoryShortage(long limitBytes, long neededBytes) {
 
   /** Returns the shortage of this process; empty if it has enough or its limit is unknown. */
   public static Optional<MemoryShortage> ofProcess() {
-    return of(System.getProperties(), Runtime.getRuntime().maxMemory());
+    return of(System.getProperties(), PlannedHeap.maximum());
+  }
+
+  /** Returns the memory that this process may use, or 0 if no launcher has found it. */
+  public static long limitOfProcess() {
+    return bytes(System.getProperties(), "limit-mib");
   }
 
   static Optional<MemoryShortage> of(Properties launcher, long heapBytes) {

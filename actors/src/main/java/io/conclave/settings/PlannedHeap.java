@@ -11,11 +11,28 @@ public final class PlannedHeap {
   private PlannedHeap() {}
 
   /**
+   * Returns the heap that the member is meant to use. That is the JVM's maximum, unless the
+   * launcher has added a reserve for a store that may be larger than {@code memory.high} allows.
+   */
+  public static long maximum() {
+    long heap = Runtime.getRuntime().maxMemory();
+    return Math.min(heap, ofThrottlingLimit().orElse(heap));
+  }
+
+  /** Returns the heap that fits {@code memory.high}, if that is the limit that decides it. */
+  public static OptionalLong ofThrottlingLimit() {
+    Long mebibytes = Long.getLong("conclave.memory.planned-heap-mib");
+    return mebibytes != null && isDerived(ManagementFactory.getRuntimeMXBean().getInputArguments())
+        ? OptionalLong.of(mebibytes << 20)
+        : OptionalLong.empty();
+  }
+
+  /**
    * Returns the size of which the budgets are shares. In very little memory, that is less than the
    * maximum heap, which is then only a reserve for bursts and for larger existing stores.
    */
   static long ofBudgets() {
-    long heap = Runtime.getRuntime().maxMemory();
+    long heap = maximum();
     return Math.min(
         heap, bytes(heap, ManagementFactory.getRuntimeMXBean().getInputArguments()).orElse(heap));
   }

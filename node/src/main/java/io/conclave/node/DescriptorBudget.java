@@ -1,6 +1,7 @@
 package io.conclave.node;
 
 import com.sun.management.UnixOperatingSystemMXBean;
+import io.conclave.net.transport.EventLoops;
 import io.conclave.node.flags.StartRefused;
 import java.lang.management.ManagementFactory;
 
@@ -27,6 +28,9 @@ record DescriptorBudget(int clientDescriptors, int peerConnectionsMax) {
    * that this member opens to the same peer.
    */
   private static final int PER_PEER_CONNECTION = 4;
+
+  private static final int RESERVED_LOOPS = 8;
+  private static final int PER_LOOP = 3;
 
   private static final int PEER_CONNECTIONS_MAX = 1024;
 
@@ -55,7 +59,7 @@ record DescriptorBudget(int clientDescriptors, int peerConnectionsMax) {
 
   /** Returns the budget for this process's descriptor limit. */
   static DescriptorBudget ofProcess() {
-    return of(limit());
+    return of(limit() - ofFurtherLoops());
   }
 
   /**
@@ -63,7 +67,12 @@ record DescriptorBudget(int clientDescriptors, int peerConnectionsMax) {
    * member.
    */
   static int ofProxy() {
-    return Math.clamp((limit() - RESERVED) / 2, CONNECTIONS_MIN, PROXIED_MAX);
+    return Math.clamp((limit() - RESERVED - ofFurtherLoops()) / 2, CONNECTIONS_MIN, PROXIED_MAX);
+  }
+
+  /** Returns the descriptors of the event loops that {@link #RESERVED} does not cover. */
+  private static int ofFurtherLoops() {
+    return PER_LOOP * Math.max(0, EventLoops.count() - RESERVED_LOOPS);
   }
 
   /**

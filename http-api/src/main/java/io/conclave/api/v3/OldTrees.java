@@ -5,6 +5,7 @@ import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.state.ReadView;
 import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.Reply;
+import io.conclave.settings.PlannedHeap;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -76,7 +77,7 @@ public final class OldTrees {
   }
 
   public OldTrees() {
-    this(Runtime.getRuntime().maxMemory(), System::nanoTime);
+    this(PlannedHeap.maximum(), System::nanoTime);
   }
 
   OldTrees(long heapBytes, LongSupplier nanoTime) {

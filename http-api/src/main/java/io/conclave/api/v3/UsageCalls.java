@@ -17,6 +17,7 @@ import io.conclave.net.grpc.UsageGetResponse;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.raft.core.ProposalTracker.Failure;
 import io.conclave.reading.ReadThreads.Pool;
+import io.conclave.settings.PlannedHeap;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -36,8 +37,7 @@ final class UsageCalls {
   private static final Duration RECENT = Duration.ofMinutes(5);
 
   /** A sixteenth of the heap, and at most enough to rank a million children exactly. */
-  private static final long SKETCH_BYTES_MAX =
-      Math.min(Runtime.getRuntime().maxMemory() / 16, 16 << 20);
+  private static final long SKETCH_BYTES_MAX = Math.min(PlannedHeap.maximum() / 16, 16 << 20);
 
   private final KeyGateway keys;
   private final Reads reads;

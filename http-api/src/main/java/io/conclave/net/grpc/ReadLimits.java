@@ -1,6 +1,7 @@
 package io.conclave.net.grpc;
 
 import io.conclave.net.wire.ByteBudget;
+import io.conclave.settings.PlannedHeap;
 
 /**
  * Limits the number of values and the nesting depth of a client's message while it is parsed. An
@@ -48,7 +49,7 @@ public final class ReadLimits {
 
   /** Returns a budget for all requests of a server, which admits one of the largest. */
   static ByteBudget newBudget() {
-    return new ByteBudget(Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_VALUE * VALUE_BYTES);
+    return new ByteBudget(PlannedHeap.maximum() / HEAP_BYTES_PER_VALUE * VALUE_BYTES);
   }
 
   /** Returns the message's memory to the budget, when its call has ended. */
@@ -66,7 +67,7 @@ public final class ReadLimits {
 
   /** Returns the number of operations that the heap allows, even if they set all their fields. */
   public static long operationsInHeap() {
-    return Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_VALUE / OPERATION_VALUES;
+    return PlannedHeap.maximum() / HEAP_BYTES_PER_VALUE / OPERATION_VALUES;
   }
 
   /** Returns the limits for a server's response or a file, which may list any number of keys. */

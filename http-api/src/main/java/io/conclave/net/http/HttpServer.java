@@ -8,6 +8,7 @@ import io.conclave.net.clients.Slots;
 import io.conclave.net.tls.ServerTls;
 import io.conclave.net.transport.EventLoops;
 import io.conclave.net.transport.MemberThreads;
+import io.conclave.net.transport.SocketBudget;
 import io.conclave.net.wire.Connections;
 import io.conclave.net.wire.Exchanges;
 import io.conclave.net.wire.FirstBytes;
@@ -55,6 +56,7 @@ public final class HttpServer {
   private final Slots connectionSlots;
   private final Slots streamSlots;
   private final EventLoops loops;
+  private final SocketBudget sockets = new SocketBudget(SocketBudget.bytesOfProcess());
   private final List<Channel> listeners = new ArrayList<>();
   private final Cancellable sweep;
 
@@ -96,6 +98,7 @@ public final class HttpServer {
                 () -> {
                   connections.sweep(settings.idleTimeout());
                   tracking.table().sweep();
+                  sockets.sweep();
                 },
                 system.executionContext());
   }
@@ -226,6 +229,7 @@ public final class HttpServer {
       return;
     }
     secure.accept(channel);
+    sockets.add(channel);
     Runnable evict = () -> EventLoops.reset(channel);
     var client =
         new ClientConnection(

@@ -62,9 +62,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
 /**
- * The Netty event loops that serve sockets, one for each processor. Requests are handled on them
- * too, so a request goes from the kernel to its handler and back without a thread switch. Nothing
- * on a loop may block or take long.
+ * The Netty event loops that serve sockets, one for each processor up to {@value #LOOPS_MAX}.
+ * Requests are handled on them too, so a request goes from the kernel to its handler and back
+ * without a thread switch. Nothing on a loop may block or take long.
  */
 public final class EventLoops implements AutoCloseable {
   /**
@@ -75,12 +75,6 @@ public final class EventLoops implements AutoCloseable {
 
   /** The size of an HTTP/2 frame, of which every such connection may hold an incomplete one. */
   public static final int LARGE_READ_BYTES = 16 << 10;
-
-  /**
-   * Limit on the unsent bytes that the kernel buffers for a connection. Without it the kernel would
-   * hold 4 MB, outside every budget, for each client that does not read.
-   */
-  private static final int UNSENT_BYTES_MAX = 256 << 10;
 
   /**
    * Maximum number of connections that are accepted at once, and that wait for their loop to set
@@ -99,6 +93,9 @@ public final class EventLoops implements AutoCloseable {
   /** Maximum time that a loop runs tasks before it polls its sockets again. */
   public static final long TASKS_NANOS_MAX = 1_000_000;
 
+  /** More loops would only wait for the member, and each takes three file descriptors. */
+  private static final int LOOPS_MAX = 32;
+
   private final Loops group;
 
   /**
@@ -106,6 +103,11 @@ public final class EventLoops implements AutoCloseable {
    */
   public EventLoops(boolean daemon) {
     this.group = new Loops(daemon);
+  }
+
+  /** Returns the number of loops that a group has. */
+  public static int count() {
+    return Math.min(Runtime.getRuntime().availableProcessors(), LOOPS_MAX);
   }
 
   public List<? extends EventLoop> all() {
@@ -157,7 +159,7 @@ public final class EventLoops implements AutoCloseable {
     KeepAlive.on(listener, epoll);
     if (epoll) {
       // Accepted connections inherit this option. The JDK's sockets do not support it.
-      listener.option(KeepAlive.linux("TCP_NOTSENT_LOWAT", 6, 25), UNSENT_BYTES_MAX);
+      listener.option(KeepAlive.linux("TCP_NOTSENT_LOWAT", 6, 25), SocketBudget.unsentBytesMax());
     }
     return done(listener.bind(address));
   }
@@ -378,16 +380,15 @@ public final class EventLoops implements AutoCloseable {
   }
 
   /**
-   * The group of loops, one for each processor. A connection is assigned to the first loop that has
-   * the fewest. So a lone client shares its thread with the listeners and with peers that do not
-   * use TLS.
+   * The group of loops. A connection is assigned to the first loop that has the fewest. So a lone
+   * client shares its thread with the listeners and with peers that do not use TLS.
    */
   private static final class Loops extends MultiThreadIoEventLoopGroup {
     private final List<Loop> all = new ArrayList<>();
 
     Loops(boolean daemon) {
       super(
-          Runtime.getRuntime().availableProcessors(),
+          count(),
           new DefaultThreadFactory("conclave-sockets", daemon),
           Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
       forEach(loop -> all.add((Loop) loop));

@@ -2,17 +2,65 @@ package io.conclave.net.transport;
 
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelException;
+import io.netty.channel.epoll.AbstractEpollStreamChannel;
 import io.netty.channel.epoll.EpollSocketChannel;
+import io.netty.channel.epoll.EpollTcpInfo;
+import io.netty.channel.unix.RawUnixChannelOption;
 import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.OptionalLong;
 
-/** Asks the operating system about an open TCP connection. */
+/** Asks the operating system about an open connection. */
 public final class SocketFacts {
   private static final int ETHERNET_BYTES = 1500;
   private static final int ETHERNET_SEGMENT_BYTES = 1448;
   private static final int JUMBO_BYTES = 9216;
   private static final int FRAMING_BYTES = 36;
 
+  /** {@code SO_MEMINFO} of Linux, which consists of nine numbers (man page sock_diag(7)). */
+  private static final RawUnixChannelOption MEMORY =
+      new RawUnixChannelOption("conclave SO_MEMINFO", 1, 55, 9 * Integer.BYTES);
+
+  // The offsets of the bytes that are received, being transmitted, and queued for sending.
+  private static final int RECEIVED = 0;
+  private static final int TRANSMITTED = 2 * Integer.BYTES;
+  private static final int QUEUED = 5 * Integer.BYTES;
+
   private SocketFacts() {}
+
+  static boolean tellsBuffers(Channel channel) {
+    return channel instanceof AbstractEpollStreamChannel;
+  }
+
+  /** Returns the kernel's memory for the bytes that wait in both directions; 0 if it is unknown. */
+  static long bufferedBytes(Channel channel) {
+    ByteBuffer memory = memory(channel);
+    return (long) memory.getInt(RECEIVED)
+        + Math.max(memory.getInt(TRANSMITTED), memory.getInt(QUEUED));
+  }
+
+  /** Returns how long the waiting bytes of a TCP connection have not moved. */
+  static OptionalLong stalledMillis(Channel channel) {
+    try {
+      if (channel instanceof EpollSocketChannel linux) {
+        EpollTcpInfo info = linux.tcpInfo();
+        return OptionalLong.of(
+            memory(channel).getInt(QUEUED) > 0 ? info.lastDataSent() : info.lastDataRecv());
+      }
+      return OptionalLong.empty();
+    } catch (ChannelException closedMeanwhile) {
+      return OptionalLong.empty();
+    }
+  }
+
+  private static ByteBuffer memory(Channel channel) {
+    try {
+      return channel.config().getOption(MEMORY).clear().order(ByteOrder.nativeOrder());
+    } catch (ChannelException closedOrUnsupported) {
+      return ByteBuffer.allocate(MEMORY.length());
+    }
+  }
 
   public static boolean leavesHost(Channel channel) {
     return channel.remoteAddress() instanceof InetSocketAddress remote
