@@ -272,7 +272,7 @@ public record EtcdDirectory(Path root, Path snapshots, Path log) {
   }
 
   /** Returns the latest modification time of the log files, in milliseconds since 1970. */
-  long lastWrite() throws IOException {
+  public long lastWrite() throws IOException {
     long last = 0;
     for (Path file : logFiles()) {
       last = Math.max(last, file.toFile().lastModified()); // 0 if the file was deleted

@@ -64,7 +64,7 @@ final class V3Recovery {
     if (isMissing(file)) {
       return withoutDatabase(file, v2);
     }
-    for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
+    for (int attempt = 0; attempt < (options.retries() ? ATTEMPTS : 1); attempt++) {
       Optional<EtcdData> both = readUnlessChanged(file, v2);
       if (both.isPresent()) {
         return both.get();

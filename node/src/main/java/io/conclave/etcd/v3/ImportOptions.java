@@ -12,13 +12,25 @@ import java.util.function.Consumer;
  * @param winner the store whose key or user is kept if the two differ; empty to refuse conflicts
  * @param scratch an existing directory for temporary files, which are unlinked at once
  * @param progress receives a line every few seconds while a long import runs
+ * @param retries whether the database is read again if etcd has changed it meanwhile
  */
 public record ImportOptions(
     boolean dropV2Data,
     boolean dropV3Data,
     Optional<Store> winner,
     Path scratch,
-    Consumer<String> progress) {
+    Consumer<String> progress,
+    boolean retries) {
+
+  /** Creates options with retries. */
+  public ImportOptions(
+      boolean dropV2Data,
+      boolean dropV3Data,
+      Optional<Store> winner,
+      Path scratch,
+      Consumer<String> progress) {
+    this(dropV2Data, dropV3Data, winner, scratch, progress, true);
+  }
 
   /** Creates options that keep the v2 store. */
   public ImportOptions(
@@ -27,7 +39,11 @@ public record ImportOptions(
   }
 
   public ImportOptions withDropV2Data(boolean drop) {
-    return new ImportOptions(drop, dropV3Data, winner, scratch, progress);
+    return new ImportOptions(drop, dropV3Data, winner, scratch, progress, retries);
+  }
+
+  public ImportOptions withoutRetries() {
+    return new ImportOptions(dropV2Data, dropV3Data, winner, scratch, progress, false);
   }
 
   /** One of etcd's two stores. */

@@ -23,6 +23,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -32,6 +33,7 @@ import java.util.function.Supplier;
  */
 final class EtcdTakeover {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
+  private static final Duration PEER_POLL_INTERVAL = Duration.ofMillis(100);
   private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(1);
 
   /** How often a peer URL is asked, because another founder that is starting responds late. */
@@ -58,8 +60,13 @@ final class EtcdTakeover {
    */
   static Backup from(EtcdDirectory directory, NodeSettings settings, StartupLog log)
       throws IOException, StartRefused {
-    awaitStop(directory, settings, log);
-    EtcdImport imported = EtcdImport.ofOnlySource(directory, options(settings, log));
+    EtcdImport imported =
+        afterStop(
+            directory,
+            false,
+            settings,
+            log,
+            () -> EtcdImport.ofOnlySource(directory, options(settings, log)));
     EtcdData data = imported.data();
     if (!data.hasV3Data() || !EtcdImport.isFreshRestore(data.position())) {
       refuseSurvivors(data, settings);
@@ -107,20 +114,66 @@ final class EtcdTakeover {
         .withDropV2Data(flags.dropV2Data());
   }
 
-  /** Returns when no etcd runs on the directory. */
-  static void awaitStop(EtcdDirectory directory, NodeSettings settings, StartupLog log)
+  /** Reads a directory on which no etcd runs. */
+  interface Reading {
+    EtcdImport read() throws IOException;
+  }
+
+  /**
+   * Reads the directory when its etcd has stopped. A start that has waited for that also waits for
+   * etcd's other members, which the operator stops one after the other.
+   *
+   * @param keepsPeers whether the new cluster has the peer URLs of etcd's members
+   */
+  static EtcdImport afterStop(
+      EtcdDirectory directory,
+      boolean keepsPeers,
+      NodeSettings settings,
+      StartupLog log,
+      Reading reading)
       throws IOException {
     EtcdLockProbe probe = new EtcdLockProbe(directory);
-    if (probe.isUsed()) {
-      // Refuse unusable data now, rather than after etcd has stopped.
-      try {
-        directory.read(options(settings, log));
-      } catch (ImportRefused.StillWritten busy) {
-        log.warn("etcd writes too often for its data to be checked before it stops");
-      }
-      log.info("etcd still runs on " + directory.root() + ": waiting for it to stop");
+    if (!probe.isUsed()) {
+      return reading.read();
+    }
+    log.info("etcd still runs on " + directory.root() + ": waiting for it to stop");
+    try (var check = new EarlyCheck(directory, keepsPeers, settings, log)) {
       while (probe.isUsed()) {
-        pause();
+        check.reportIfEnded();
+        pause(POLL_INTERVAL);
+      }
+    }
+    while (true) {
+      long written = directory.lastWrite();
+      try {
+        EtcdImport imported = reading.read();
+        awaitOthers(imported.data(), settings, log);
+        if (!probe.isUsed() && directory.lastWrite() == written) {
+          return imported;
+        }
+      } catch (ImportRefused.StillWritten restarted) {
+        // The directory is read again when that etcd has stopped.
+      }
+      log.info("etcd has started again on " + directory.root() + ": waiting for it to stop");
+      while (probe.isUsed()) {
+        pause(POLL_INTERVAL);
+      }
+    }
+  }
+
+  private static void awaitOthers(EtcdData data, NodeSettings settings, StartupLog log)
+      throws IOException {
+    var client = new RemoteCluster.Client(RESPONSE_TIMEOUT, settings.peerTls(), ignored -> {});
+    Predicate<MemberUrl> isEtcd =
+        url -> client.members(List.of(url)).filter(running -> isOld(running, data)).isPresent();
+    for (String logged = ""; ; pause(PEER_POLL_INTERVAL)) {
+      Optional<String> running = EtcdShutdownCheck.findRunningMember(data.members(), isEtcd);
+      if (running.isEmpty()) {
+        return;
+      }
+      if (!running.get().equals(logged)) {
+        logged = running.get();
+        log.info("etcd's member " + logged + " still runs: waiting for it to stop");
       }
     }
   }
@@ -183,9 +236,9 @@ final class EtcdTakeover {
         && (settings.forceNewCluster() || running.memberAt(settings.advertisePeerUrls()).isEmpty());
   }
 
-  private static void pause() throws IOException {
+  private static void pause(Duration time) throws IOException {
     try {
-      Thread.sleep(POLL_INTERVAL);
+      Thread.sleep(time);
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();
       throw new IOException("the start was interrupted", stopped);

@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -56,9 +57,17 @@ final class InPlaceTakeover {
           layout.root(), layout.etcdLog(), layout.etcdDatabase());
     }
     EtcdDirectory etcd = EtcdDirectory.at(layout.root(), layout.walDirectory()).orElseThrow();
-    EtcdTakeover.awaitStop(etcd, settings, log);
-    String files = layout.etcdFilesDigest();
-    EtcdImport imported = EtcdImport.of(etcd, EtcdTakeover.options(settings, log));
+    var files = new AtomicReference<String>();
+    EtcdImport imported =
+        EtcdTakeover.afterStop(
+            etcd,
+            !settings.forceNewCluster(),
+            settings,
+            log,
+            () -> {
+              files.set(layout.etcdFilesDigest());
+              return EtcdImport.of(etcd, EtcdTakeover.options(settings, log));
+            });
     EtcdData data = imported.data();
     List<Founder> known = members(data.members(), data.memberId(), data.position(), settings);
     List<Founder> founders = settings.forceNewCluster() ? alone(known, settings) : known;
@@ -78,7 +87,7 @@ final class InPlaceTakeover {
             EtcdTakeover.asForced(imported.continuing(data.clusterId()), settings),
             one -> MemberIds.ofFounder(self.texts(), tokenOf.apply(one)));
     String token = tokenOf.apply(backup);
-    var note = new TakeoverNote(files, token, rank, options, data.digest().stream().toList());
+    var note = new TakeoverNote(files.get(), token, rank, options, data.digest().stream().toList());
     Bootstrap own = bootstrap(founders, note.token(), data.clusterId());
     var succession = new Succession(settings, note, own.clusterId(), self.peerUrls());
     Optional<Succession.Source> better = succession.atFirstStart(peers, others.size());
