@@ -52,10 +52,17 @@ quota_in_file() {
     LC_ALL=C sed -n 's/.*quota-backend-bytes *: *\([-+.0-9a-z_]*\).*/\1/p' | tr -d _
 }
 
+# data_in_file FILE: the value of data-dir in a configuration file; nothing unless it has a YAML line of its own.
+data_in_file() {
+  [ -f "$1" ] && [ -r "$1" ] || return 0
+  head -c 1048576 <"$1" | LC_ALL=C tr -d "\\000\\r\"'" |
+    LC_ALL=C sed -n 's/ #.*//; s/ *$//; s/^data-dir: *\([^\\&*!|>]*\)$/\1/p' | tail -n 1
+}
+
 # rounded NUMBER: the nearest integer. It fails if NUMBER is malformed.
 rounded() (
   export LC_ALL=C
-  printf '%.0f' "$1" 2>/dev/null
+  printf '%.0f' "$1" 2>&-
 )
 
 # in_bytes SIZE: about the bytes of a size with a unit, such as 8GB or 1.5GiB. It fails if the unit or number is malformed.
@@ -91,16 +98,18 @@ heap_for_quota() {
   [ "$conclave_mib" -le 7168 ] || echo $((conclave_mib < 29696 ? conclave_mib : 29696))
 }
 
-# memory_limit PROC: the MiB that this process may use, which is the least of the machine's memory and the limits of its
-# cgroup and that cgroup's parents. It prints nothing if PROC, the directory /proc, shows none of them.
+# memory_limit PROC [IGNORED]: the MiB that this process may use, which is the least of the machine's memory and the
+# limits of its cgroup and that cgroup's parents. It prints nothing if PROC, the directory /proc, shows none of them.
+# If IGNORED is "high", it leaves out the limits above which the kernel only throttles.
 # The JVM finds the limit too, but cannot subtract from it, and overlooks it under systemd's ProcSubset=pid.
 memory_limit() {
   {
     grep '^MemTotal:' "$1/meminfo" || :
     grep ' - cgroup' "$1/self/mountinfo" | cgroup_limits "$1/self/cgroup" || :
-  } 2>/dev/null | {
+  } 2>&- | {
     conclave_least=
-    while read -r _ conclave_size conclave_unit; do
+    while read -r conclave_name conclave_size conclave_unit; do
+      [ "$conclave_name" != "${2-}" ] || continue
       case $conclave_size in
         '' | *[!0-9]* | ????????????????*) continue ;; # no limit
       esac
@@ -128,6 +137,9 @@ cgroup_limits() {
     esac
     while :; do
       conclave_group=$conclave_mount$conclave_path
+      if [ -r "$conclave_group/memory.high" ]; then
+        read -r conclave_size <"$conclave_group/memory.high" && echo "high $conclave_size"
+      fi
       if [ -r "$conclave_group/memory.max" ]; then
         read -r conclave_size <"$conclave_group/memory.max" && echo "max $conclave_size"
       elif grep '^hierarchical_memory_limit ' "$conclave_group/memory.stat"; then
@@ -205,4 +217,26 @@ heap_options() {
   fi
   echo "-XX:ErgoHeapSizeLimit=${conclave_mib}m"
   ! user_sets_small_heap || echo -Xms8m
+}
+
+# maximum_heap QUOTA MEMORY: the MiB to which heap_options limits the heap.
+maximum_heap() {
+  heap_options "$1" "$2" | sed -n 's/^-XX:ErgoHeapSizeLimit=\(.*\)m$/\1/p'
+}
+
+# reserve_options QUOTA MEMORY HARD DATA: the options that follow heap_options if MEMORY is a limit that only throttles,
+# and HARD the one that kills. Releases up to 1.4.0 knew only HARD, so their stores may need its heap. A store gets that
+# heap as a reserve, unless the last start in the data directory DATA has noted that less suffices (HeapNote).
+reserve_options() {
+  [ "${3:-0}" -gt "${2:-0}" ] || return 0
+  conclave_planned=$(maximum_heap "$1" "$2")
+  echo "-Dconclave.memory.planned-heap-mib=$conclave_planned"
+  conclave_member=$4/conclave/member
+  [ -d "$conclave_member" ] || conclave_member=$4/member
+  if [ -n "$4" ]; then
+    [ -d "$conclave_member" ] || return 0
+    conclave_noted=$(find "$conclave_member/heap" -newer "$conclave_member/identity" -exec cat {} + 2>&-) || :
+    ! [ "$conclave_noted" -le "$conclave_planned" ] 2>&- || return 0
+  fi
+  echo "-XX:ErgoHeapSizeLimit=$(maximum_heap "$1" "$3")m"
 }

@@ -66,8 +66,8 @@ with_options() {
 
 # jdk_home_of_path: the home of the java found on PATH.
 jdk_home_of_path() {
-  conclave_java_on_path=$(command -v java 2>/dev/null) || return 1
-  conclave_java_on_path=$(readlink -f "$conclave_java_on_path" 2>/dev/null) || return 1
+  conclave_java_on_path=$(command -v java 2>&-) || return 1
+  conclave_java_on_path=$(readlink -f "$conclave_java_on_path" 2>&-) || return 1
   echo "${conclave_java_on_path%/bin/java}"
 }
 

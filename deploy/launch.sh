@@ -1,6 +1,7 @@
 # Starts one of the project's programs. Sourced by the scripts in deploy/bin, which set CONCLAVE_DEPLOY to
 # this directory; POSIX sh. Names begin like that because those of the caller's environment must reach what
-# a program starts, as `conclavectl exec-watch` does, and mean nothing here.
+# a program starts, as `conclavectl exec-watch` does, and mean nothing here. The launchers silence errors with 2>&-,
+# because a chroot may lack /dev/null.
 
 CONCLAVE_ROOT=${CONCLAVE_DEPLOY%/deploy}
 . "$CONCLAVE_DEPLOY/jdk.sh"
@@ -26,23 +27,37 @@ launch() {
   fi
   # In a POSIX locale, and in one that is not installed, Java would lose every letter beyond ASCII in an argument or
   # path, and two keys could become one. On macOS, Java always uses UTF-8, and the locale C.UTF-8 may be missing.
-  case $(locale charmap 2>/dev/null) in
+  case $(locale charmap 2>&-) in
     '' | ANSI_X3.4-1968 | US-ASCII) [ -d /System/Library ] || export LC_ALL=C.UTF-8 ;;
   esac
   # A cache of another JDK does not fit; then the JVM goes on without it, and silently. Of newer jars it notices
   # nothing (JDK 25) and would mix their classes with those of the cache.
   conclave_cache=$conclave_target/${CONCLAVE_CACHE-$conclave_module}.aot
   if [ ! -f "$conclave_cache" ] ||
-    [ -n "$(find "$conclave_target/${conclave_module##*/}.jar" "$conclave_target/lib" -name '*.jar' -newer "$conclave_cache")" ]; then
+    [ -n "$(cd / && find "$conclave_target/${conclave_module##*/}.jar" "$conclave_target/lib" -name '*.jar' -newer "$conclave_cache")" ]; then
     conclave_cache=
   fi
   java_is_at_least "$CONCLAVE_JDK" "$CONCLAVE_JDK_PREFERRED" || conclave_cache=
+  # Without /proc, Linux does not tell the JVM where its own libraries are.
+  [ -e /proc/self/exe ] || [ -d /System/Library ] || export LD_LIBRARY_PATH="$CONCLAVE_JDK/lib${LD_LIBRARY_PATH:+:$LD_LIBRARY_PATH}"
+  [ "${SYSTEMD_EXEC_PID-}" != $$ ] || require_executable_memory
   name_java
   # JAVA_OPTS is meant to be split into words.
   # shellcheck disable=SC2086
   with_options become_java "${CONCLAVE_JVM_OPTIONS-jvm.options}" ${CONCLAVE_JVM_FLAG-} \
     ${conclave_cache:+"-XX:AOTCache=$conclave_cache" -Xlog:aot=off -Xlog:cds=off} ${JAVA_OPTS-} \
     -classpath "$conclave_target/${conclave_module##*/}.jar" "$@"
+}
+
+# A unit that was written for etcd may forbid what every JVM needs, and Java's own message blames the kernel.
+require_executable_memory() {
+  case $(env -i "$CONCLAVE_JDK/bin/java" -Xint -Xmx8m -XX:+UseSerialGC -XX:-UsePerfData -XX:ErrorFile=/dev/null \
+    -version 2>&1) in
+    *'as executable'* | *commit_memory*'not permitted'*)
+      echo "Java may not compile code here: set MemoryDenyWriteExecute=no with 'systemctl edit'." >&2
+      exit 2
+      ;;
+  esac
 }
 
 become_java() {
@@ -56,8 +71,8 @@ name_java() {
   conclave_java=$CONCLAVE_JDK/bin/java
   [ -e /proc/self/exe ] || return 0 # else Java looks for its libraries beside the link
   conclave_link=$conclave_target/names/${0##*/}
-  if ! [ "$conclave_link" -ef "$conclave_java" ] && mkdir -p "$conclave_target/names" 2>/dev/null &&
-    ln -s "$conclave_java" "$conclave_link.$$" 2>/dev/null; then
+  if ! [ "$conclave_link" -ef "$conclave_java" ] && mkdir -p "$conclave_target/names" 2>&- &&
+    ln -s "$conclave_java" "$conclave_link.$$" 2>&-; then
     mv -f "$conclave_link.$$" "$conclave_link"
   fi
   for conclave_link in "$conclave_link" "$conclave_target/names/conclave"; do

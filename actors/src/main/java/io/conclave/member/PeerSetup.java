@@ -4,6 +4,7 @@ import io.conclave.member.peer.Boot;
 import io.conclave.member.peer.Incarnation;
 import io.conclave.member.peer.PinStore;
 import java.io.IOException;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
 /**
@@ -16,16 +17,18 @@ import java.util.function.Predicate;
  * @param address host and port of this process's Artery endpoint, spelled as in the first of the
  *     member's own peer URLs; see {@link io.conclave.member.peer.PeerAddress}
  * @param mayReach whether messages to an address are sent; a test drops them to make a partition
+ * @param isMoving whether the member has imported etcd's data, and its cluster has yet to form
  */
 public record PeerSetup(
     Incarnation incarnation,
     BootCounter boots,
     PinStore pins,
     String address,
-    Predicate<String> mayReach) {
+    Predicate<String> mayReach,
+    BooleanSupplier isMoving) {
   /** Creates the setup of a member that sends all of its messages. */
   public PeerSetup(Incarnation incarnation, BootCounter boots, PinStore pins, String address) {
-    this(incarnation, boots, pins, address, to -> true);
+    this(incarnation, boots, pins, address, to -> true, () -> false);
   }
 
   /**

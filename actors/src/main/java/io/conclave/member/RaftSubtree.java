@@ -99,6 +99,7 @@ final class RaftSubtree {
                 setup.peers().pins(),
                 streams,
                 setup.peers().mayReach(),
+                setup.peers().isMoving(),
                 peer -> setup.published().reachable().get().contains(peer),
                 files,
                 onPinsSaved,

@@ -12,7 +12,6 @@ import java.io.UncheckedIOException;
 import java.net.BindException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
@@ -20,7 +19,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.IntPredicate;
 import java.util.stream.Stream;
 
 /**
@@ -94,22 +92,6 @@ final class ListenCheck {
   /** Whether one of the listen URLs has this port, on whatever address. */
   static boolean isListenedOn(NodeSettings settings, int port) {
     return all(settings).stream().anyMatch(url -> url.portNumber().equals(Optional.of(port)));
-  }
-
-  /**
-   * Returns a free loopback port chosen by the system, other than those this member is about to
-   * listen on.
-   *
-   * @param own whether a port is one of the member's own; such a port is held until another one is
-   *     found
-   */
-  static int freeLoopbackPort(IntPredicate own) throws StartRefused {
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      int port = socket.getLocalPort();
-      return own.test(port) ? freeLoopbackPort(own) : port;
-    } catch (IOException e) {
-      throw StartRefused.because("cannot listen on loopback: %s", e.getMessage());
-    }
   }
 
   /** Returns all listen URLs of a member, the peer URLs first. */

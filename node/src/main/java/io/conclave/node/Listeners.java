@@ -24,9 +24,8 @@ import io.conclave.node.peerport.PeerPort;
 import io.conclave.node.peerport.PeerRoutes;
 import io.conclave.node.peerport.PeerTls;
 import io.conclave.raft.core.Membership;
+import io.conclave.settings.PlannedHeap;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -282,15 +281,12 @@ final class Listeners {
           urls.add(new PeerPort.Listen(ListenCheck.address(url), url.isHttps()));
         }
       }
-      InetSocketAddress artery =
-          new InetSocketAddress(
-              InetAddress.getLoopbackAddress(), config.getInt(NodeConfig.ARTERY_PORT));
       int peers = Math.min(ARTERY_CONNECTIONS_MAX, budget.peerConnectionsMax() * 3 / 4);
       return PeerPort.open(
           MemberThreads.loops(system.classicSystem()),
           urls,
           new PeerPort.Targets(
-              artery,
+              NodeConfig.arteryLoopback(config),
               channel -> http.accept(channel, plain -> {}),
               handlers.messages(),
               certificates
@@ -306,7 +302,7 @@ final class Listeners {
               FIRST_BYTES,
               SILENCE,
               frames(config),
-              Math.max(UNFINISHED_BYTES_MIN, Runtime.getRuntime().maxMemory() / 16)),
+              Math.max(UNFINISHED_BYTES_MIN, PlannedHeap.maximum() / 16)),
           events);
     } catch (IOException | StartRefused failed) {
       http.stop();

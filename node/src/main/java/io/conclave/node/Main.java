@@ -32,6 +32,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.net.SocketAddress;
 import java.net.UnixDomainSocketAddress;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -110,7 +111,8 @@ public final class Main {
   private static void start(FlagValues values, StartupLog log, List<String> arguments)
       throws StartRefused {
     NodeSettings settings = NodeSettings.from(values, log);
-    refusePrivateTmp(settings);
+    refuseUnsafe(settings.dataDirectory());
+    refuseUnsafe(settings.journalDirectory().orElse(settings.dataDirectory()));
     NettyLibraries.unpackBeside(settings.dataDirectory());
     boolean wantsProxy = !values.text(Flag.PROXY).equals("off");
     boolean isProxy =
@@ -128,17 +130,18 @@ public final class Main {
     stop = isProxy ? proxy(values, settings, log) : member(values, settings, log, arguments);
   }
 
-  /** A member would lose acknowledged writes at each stop, and begin again as an empty one. */
-  private static void refusePrivateTmp(NodeSettings settings) throws StartRefused {
-    Sandbox sandbox = Sandbox.ofThisProcess();
-    Path data = settings.dataDirectory();
-    for (Path directory : List.of(data, settings.journalDirectory().orElse(data))) {
-      if (sandbox.isDeletedAtStop(directory)) {
-        throw StartRefused.invalid(
-            "the data in "
-                + directory.toAbsolutePath()
-                + " would be deleted when the service stops");
-      }
+  /** Refuses a directory in which the member would not find its data, and begin as an empty one. */
+  private static void refuseUnsafe(Path directory) throws StartRefused {
+    Path absolute = directory.toAbsolutePath();
+    if (Sandbox.ofThisProcess().isDeletedAtStop(directory)) {
+      throw StartRefused.invalid(
+          "the data in " + absolute + " would be deleted when the service stops");
+    }
+    // Java has replaced the bytes that it could not decode, so the path names another directory.
+    if (absolute.toString().contains("\uFFFD") && Files.notExists(directory)) {
+      throw StartRefused.invalid(
+          "the path %s is not valid in the locale's encoding: rename the directory, or give the path of a link to it"
+              .formatted(absolute));
     }
   }
 

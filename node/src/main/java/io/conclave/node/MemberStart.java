@@ -1,5 +1,6 @@
 package io.conclave.node;
 
+import io.conclave.keyspace.DiskLimit;
 import io.conclave.member.loop.Clocks;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.net.tls.UnusableFile;
@@ -26,9 +27,12 @@ import io.conclave.node.flags.TlsSettings;
 import io.conclave.node.log.StartupLog;
 import io.conclave.node.peerport.PeerTls;
 import io.conclave.persistence.backup.ClusterOrigin;
+import io.conclave.persistence.disk.DiskReserve;
 import io.conclave.settings.InvalidSettings;
 import io.conclave.settings.MemoryShortage;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.Optional;
@@ -47,6 +51,8 @@ final class MemberStart {
   static RunningMember start(
       FlagValues values, NodeSettings settings, StartupLog log, Clocks clocks, Host host)
       throws ClusterIsFull, StartRefused {
+    requireInodes(settings.dataDirectory());
+    requireInodes(settings.journalDirectory().orElse(settings.dataDirectory()));
     DataDirectory.prepare(DataDirectory.layoutOf(settings), log::info);
     DataDirectory.Content content = DataDirectory.contentOf(settings);
     refuse(values, content);
@@ -77,6 +83,23 @@ final class MemberStart {
             : Optional.empty();
     return run(
         values, settings, new Source(restoring, bootstrap, anew), log, clocks, host, () -> {});
+  }
+
+  /** The system's error would be "No space left on device", although the disk has free bytes. */
+  private static void requireInodes(Path directory) throws StartRefused {
+    Path existing = directory.toAbsolutePath();
+    while (!Files.exists(existing)) {
+      existing = existing.getParent();
+    }
+    try {
+      if (!DiskReserve.allowWork(DiskReserve.of(existing, 0).freeInodes())
+          && Files.isWritable(existing)) {
+        throw StartRefused.because(
+            "the disk of %s has too few free inodes: %s", directory, DiskLimit.INODES_REMEDY);
+      }
+    } catch (IOException unknown) {
+      // Opening the directory reports the cause.
+    }
   }
 
   private static RunningMember autoJoin(
@@ -162,8 +185,10 @@ final class MemberStart {
               clocks,
               host);
       freePorts.run();
+      boolean isTakenOver = DataDirectory.layoutOf(settings).isTakenOver();
+      member.setMoving(isTakenOver);
       member.begin(address);
-      if (DataDirectory.layoutOf(settings).isTakenOver()) {
+      if (isTakenOver) {
         var watch = new SuccessionWatch(member, settings, directory);
         // During a restart, this is the only thread that keeps the JVM alive.
         Thread.ofPlatform().name("succession").daemon(false).start(watch);

@@ -74,6 +74,7 @@ public final class RunningMember implements AutoCloseable {
   private volatile Duration stopGrace;
   private volatile ArteryAddress address;
   private volatile boolean closing;
+  private volatile boolean isMoving;
 
   /** The actor system that a {@link #restart} terminated. Its end does not end the member. */
   private volatile Optional<ActorSystem<?>> replacedSystem = Optional.empty();
@@ -95,6 +96,7 @@ public final class RunningMember implements AutoCloseable {
     this.ignoredFlags = ignoredFlags;
     this.clocks = clocks;
     this.host = host;
+    ready.thenRunAsync(() -> HeapNote.write(directory.member()), Thread::startVirtualThread);
   }
 
   /**
@@ -119,7 +121,8 @@ public final class RunningMember implements AutoCloseable {
         },
         new PinStore(pins.load(), pins::save),
         address.toString(),
-        host::mayReach);
+        host::mayReach,
+        () -> isMoving);
   }
 
   /**
@@ -143,9 +146,11 @@ public final class RunningMember implements AutoCloseable {
             to -> Thread.ofPlatform().name("move").start(() -> move(to)),
             route::replace);
     for (int attempt = 1; ; attempt++) {
-      int port = ListenCheck.freeLoopbackPort(own -> ListenCheck.isListenedOn(settings, own));
+      var port = PrivatePort.choose(host.config(), own -> ListenCheck.isListenedOn(settings, own));
+      port.obstacle().ifPresent(LOG::error);
       Config config =
-          NodeConfig.of(host.config(), settings, directory, at, port, peerTls.isPresent());
+          NodeConfig.of(
+              host.config(), settings, directory, at, port.address(), peerTls.isPresent());
       try {
         NodeConfig.check(config);
         MemberActors.Settings modules = MemberActors.Settings.from(config);
@@ -365,6 +370,11 @@ public final class RunningMember implements AutoCloseable {
   /** Returns the state that the member publishes. A {@link #restart} replaces it. */
   CompletionStage<Publications> publications(Duration timeout) {
     return AskPattern.ask(system, NodeGuardian.GetPublications::new, timeout, system.scheduler());
+  }
+
+  /** Says whether {@link SuccessionWatch} still decides whose data this member continues from. */
+  void setMoving(boolean isMoving) {
+    this.isMoving = isMoving;
   }
 
   boolean hasBecomeReady() {

@@ -83,6 +83,7 @@ final class SuccessionWatch implements Runnable {
 
   /** Asks the other members if necessary, and returns whether the move has ended. */
   private boolean step(Publications published) throws IOException, StartRefused {
+    member.setMoving(!hasFormed(published));
     if (!hasFormed(published)) {
       Set<String> conflicts = new HashSet<>();
       Duration waited = Duration.ofNanos(System.nanoTime() - startNanos);

@@ -101,7 +101,10 @@ final class ListenCheckTest {
   @Test
   void arteryGetsNoneOfTheMembersOwnPorts() throws Exception {
     Set<Integer> own = new HashSet<>();
-    int port = ListenCheck.freeLoopbackPort(found -> own.size() < 3 && own.add(found));
+    int port =
+        PrivatePort.choose(NodeConfig.ofServer(), found -> own.size() < 3 && own.add(found))
+            .address()
+            .getPort();
     assertEquals(3, own.size());
     assertFalse(own.contains(port));
   }

@@ -87,6 +87,14 @@ public final class PeerHandshakes {
       send(address, Boot.NONE, greeting);
     }
 
+    /**
+     * Whether this member has imported etcd's data, and its cluster has yet to form. If a majority
+     * forms with another import, the member joins that one instead of stopping (ADR 16).
+     */
+    default boolean isMoving() {
+      return false;
+    }
+
     /** Closes the connections to {@code address}. The next message opens new ones. */
     void reconnect(String address);
 
@@ -252,7 +260,8 @@ public final class PeerHandshakes {
     boolean isTrusted = isPinned(peer, sender.boot());
     switch (note) {
       case HandshakeNote.Starts(Lineage lineage) -> identity.descends(sender, lineage);
-      case HandshakeNote.Overruled(MemberId objector) when objector.equals(self) -> {
+      case HandshakeNote.Overruled(MemberId objector)
+          when objector.equals(self) && !effects.isMoving() -> {
         disputes.overruledBy(peer, sender.boot());
         if (sender.clusterId() == directory.origin().clusterId()) {
           disputes.overruledInOwnCluster(peer);

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -34,6 +35,7 @@ public final class PeerTransport implements PeerHandshakes.Effects {
   private final PinStore pins;
   private final PeerStreams streams;
   private final Predicate<String> mayReach;
+  private final BooleanSupplier isMoving;
   private final Predicate<MemberId> isReachable;
   private final PeerMetrics metrics;
   private final Executor files;
@@ -65,6 +67,7 @@ public final class PeerTransport implements PeerHandshakes.Effects {
       PinStore pins,
       PeerStreams streams,
       Predicate<String> mayReach,
+      BooleanSupplier isMoving,
       Predicate<MemberId> isReachable,
       Executor files,
       Consumer<Boolean> onPinsSaved,
@@ -74,6 +77,7 @@ public final class PeerTransport implements PeerHandshakes.Effects {
     this.pins = pins;
     this.streams = streams;
     this.mayReach = mayReach;
+    this.isMoving = isMoving;
     this.isReachable = isReachable;
     this.metrics = Metrics.of(system).peers;
     this.files = files;
@@ -104,6 +108,11 @@ public final class PeerTransport implements PeerHandshakes.Effects {
       metrics.of(member.toString()).sendFailures().increment();
     }
     send(address, Boot.NONE, greeting);
+  }
+
+  @Override
+  public boolean isMoving() {
+    return isMoving.getAsBoolean();
   }
 
   @Override

@@ -297,6 +297,7 @@ final class PeerTransportTest {
                             new PinStore(recovered, this::save),
                             new NoStreams(),
                             unused -> true,
+                            () -> false,
                             unused -> true,
                             Runnable::run,
                             saved -> context.getSelf().tell(new Order(each -> each.saved(saved))),

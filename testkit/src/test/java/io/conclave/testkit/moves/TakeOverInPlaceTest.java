@@ -3,6 +3,7 @@ package io.conclave.testkit.moves;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -12,6 +13,7 @@ import io.conclave.programs.Program;
 import io.conclave.programs.TestProcess;
 import io.conclave.repairs.ExpectsRepair;
 import io.conclave.testkit.process.FreePorts;
+import io.conclave.testkit.process.Keys;
 import io.conclave.testkit.process.LaunchCommand;
 import io.conclave.testkit.process.MemberProcess;
 import io.conclave.testkit.process.RealEtcd;
@@ -19,6 +21,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -192,7 +195,7 @@ class TakeOverInPlaceTest {
 
       try (MemberProcess successor = successor(etcd)) {
         successor.start(List.of());
-        while (!successor.log().contains("waiting for it to stop")) {
+        while (!successor.log().contains("ready for the move")) {
           successor.requireAlive();
           client.call("", "kv/put", put.formatted("AAAA"));
         }
@@ -200,6 +203,46 @@ class TakeOverInPlaceTest {
         etcd.kill();
         successor.awaitReady();
         assertEquals(expected, keys(successor));
+      }
+    }
+  }
+
+  @Test
+  void membersThatStartFirstNameAClosedPortAndWaitForEtcdsLeader() throws Exception {
+    try (var etcd = RealEtcd.V3_5.cluster(3, home)) {
+      etcd.form("--enable-v2");
+      MemberProcess leader = etcd.awaitLeader();
+      List<MemberProcess> followers = etcd.others(leader);
+      etcdctl(leader, "put", "early", "1");
+      String expected = keys(leader);
+      try (MemberProcess first = successor(followers.getFirst());
+          MemberProcess second = successor(followers.getLast());
+          MemberProcess last = successor(leader)) {
+        first.start(List.of());
+        second.start(List.of());
+        for (MemberProcess waiting : List.of(first, second)) {
+          etcd.awaitFact("the check", () -> waiting.log().contains("and every peer responds"));
+        }
+        followers.getFirst().kill();
+        followers.getLast().kill();
+        // The leader stores this entry, but cannot commit it. So its log is the longest.
+        assertThrows(
+            IOException.class,
+            () -> new Keys(leader, Duration.ofMillis(300)).trySet("uncommitted", "1"));
+        last.start(List.of());
+        etcd.awaitFact("the check", () -> last.log().contains("not ready for the move"));
+        assertTrue(
+            last.log().contains("cannot connect to the peer at " + first.peerUrl()), last::logTail);
+        etcd.awaitFact(
+            "the wait", () -> first.log().contains("still runs: waiting for it to stop"));
+        last.pause();
+        leader.kill();
+        first.awaitReady();
+        last.resume();
+        for (MemberProcess member : List.of(second, last)) {
+          member.awaitReady();
+          assertEquals(expected, keys(member));
+        }
       }
     }
   }

@@ -142,6 +142,46 @@ final class HeapSizeTest {
   }
 
   @Test
+  void aLimitThatThrottlesCountsToo() throws Exception {
+    write("proc/self/cgroup", "0::/a");
+    write("proc/self/mountinfo", "3 2 0:3 / groups ro - cgroup2 cgroup rw");
+    write("groups/memory.high", "536870912");
+    write("groups/a/memory.high", "max");
+    write("groups/a/memory.max", "1073741824");
+    assertEquals("512", run("memory_limit proc", "", ""));
+    assertEquals("1024", run("memory_limit proc high", "", ""));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "true, false",
+    "mkdir -p d/member; touch d/member/identity, true",
+    "mkdir -p d/conclave/member, true",
+    "mkdir -p d/member; touch -t 200001010000 d/member/identity; echo 248 >d/member/heap, false",
+    "mkdir -p d/member; touch -t 200001010000 d/member/identity; echo 564 >d/member/heap, true",
+    "mkdir -p d/member; touch d/member/identity; echo 248 >d/member/heap; touch -t 200001010000"
+        + " d/member/heap, true"
+  })
+  void aStoreKeepsTheHeapOfTheHardLimitUntilItIsKnownToFit(String files, boolean hasReserve)
+      throws Exception {
+    assertEquals(
+        "-Dconclave.memory.planned-heap-mib=248"
+            + (hasReserve ? "\n-XX:ErgoHeapSizeLimit=564m" : ""),
+        run(files + "; reserve_options 0 512 1024 d", "", ""));
+    assertEquals("", run("reserve_options 0 1024 1024 d", "", ""));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      value = {"data-dir: /a b # c | /a b", "data-dir: '/a' | /a", "{\"data-dir\": \"/a\"} | ``"})
+  void theDataDirectoryOfAFileIsFoundOrUnknown(String line, String found) throws Exception {
+    write("config", line);
+    assertEquals(found, run("data_in_file config", "", ""));
+  }
+
+  @Test
   void aContainerHasItsLimitAtTheRootOfItsCgroups() throws Exception {
     write("proc/self/cgroup", "0::/");
     write("proc/self/mountinfo", "3 2 0:3 / groups ro - cgroup2 cgroup rw,memory_recursiveprot");
