@@ -65,8 +65,15 @@ public record TreeLimit(long quotaSetting, long heapBytesMax, long earlierHeapBy
     }
 
     private boolean fitsMargin(Optional<GrowthMargin> margin, long pendingBytes, long growth) {
+      // Only a lowered limit leaves a store beyond every margin. Its pods must still be able to
+      // end.
+      boolean isBeyond =
+          margin.equals(Optional.of(GrowthMargin.POD))
+              && !GrowthMargin.POD.admits(bytesMax, 0, bytes);
       return margin.isPresent()
-          && margin.get().admits(bytesMax, growth, bytes + pendingBytes + growth);
+          && margin
+              .get()
+              .admits(isBeyond ? bytes : bytesMax, growth, bytes + pendingBytes + growth);
     }
 
     private boolean isAmple(long pendingBytes) {

@@ -38,6 +38,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -390,15 +391,15 @@ final class CodecGoldenTest {
 
   @ParameterizedTest
   @CsvSource({
-    "/registry/pods/default/a, true",
-    "/kubernetes.io/pods/n/a, true",
-    "/registry/pods/a, false",
-    "/registry/pods/n/a/b, false",
-    "/registry/configmaps/pods/a, false",
-    "/registry/mypods/n/a, false"
+    "/registry/pods/default/a, POD",
+    "/kubernetes.io/pods/n/a, POD",
+    "/registry/pods/a, OBJECT",
+    "/registry/pods/n/a/b, OBJECT",
+    "/registry/configmaps/pods/a, OBJECT",
+    "/mypods/n/a, SMALL"
   })
-  void version13KnowsAPodByItsKey(String key, boolean isPod) {
-    assertEquals(isPod, GrowthMargin.isPod(Bytes.utf8(key)));
+  void version13ChoosesTheMarginByTheKey(String key, GrowthMargin margin) {
+    assertEquals(margin, GrowthMargin.of(Stream.of(Bytes.utf8(key))));
   }
 
   private static Command put(String key, Bytes value, long lease) {

@@ -122,21 +122,25 @@ final class PrefixQuotaTest {
   @Test
   void theLastStatusOfAPodFitsOnlyFromItsVersionOn() {
     store = new StoreRig(CommandVersion.QUOTA_MARGIN.number);
-    accepts(put("/r/pods/n/a", 3000), put("/r/pods/n/b", 3000), put("/r/secrets/n/a", 3000));
-    limit("/r/", 1);
-    refuses("/r/", put("/r/pods/n/a", 33_000));
+    accepts(
+        put("/registry/pods/n/a", 3000),
+        put("/registry/pods/n/b", 3000),
+        put("/registry/secrets/n/a", 3000));
+    limit("/registry/", 1);
+    refuses("/registry/", put("/registry/pods/n/a", 33_000));
     store.apply(new Command.RaiseVersion(CommandVersion.POD_MARGIN.number));
-    refuses("/r/", put("/r/secrets/n/a", 6000));
-    refuses("/r/", put("/r/pods/n/a", 33_000), put("/r/secrets/n/a", 3001));
-    refuses("/r/", put("/r/pods/n/new", 0));
-    refuses("/r/", put("/r/pods/n/a", 70_000));
-    accepts(put("/r/pods/n/a", 63_000));
-    accepts(put("/r/pods/n/a", 123_000));
+    refuses("/registry/", put("/registry/secrets/n/a", 6000));
+    refuses("/registry/", put("/registry/pods/n/a", 33_000), put("/registry/secrets/n/a", 3001));
+    refuses("/registry/", put("/registry/pods/n/new", 0));
+    refuses("/registry/", put("/registry/pods/n/a", 70_000));
+    accepts(put("/registry/pods/n/a", 63_000));
+    accepts(put("/registry/pods/n/a", 123_000));
     store.restart();
-    refuses("/r/", put("/r/pods/n/b", 33_000));
-    accepts(put("/r/pods/n/b", 3100));
-    accepts(delete("/r/pods/n/a"));
-    accepts(put("/r/pods/n/b", 33_000));
+    refuses("/registry/", put("/registry/pods/n/b", 33_000));
+    accepts(put("/registry/pods/n/b", 3100));
+    accepts(put("/registry/secrets/n/a", 3100));
+    accepts(delete("/registry/pods/n/a"));
+    accepts(put("/registry/pods/n/b", 33_000));
   }
 
   @Test

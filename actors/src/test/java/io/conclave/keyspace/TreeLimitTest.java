@@ -121,6 +121,8 @@ final class TreeLimitTest {
     var lastStatus = new Command.Operate(put("/registry/pods/n/a", 33_000));
     var byQuota = new TreeLimit(tree.treeBytes(), Long.MAX_VALUE);
     assertEquals(Optional.empty(), byQuota.refusal(tree, lastStatus, 0));
+    var lowered = new TreeLimit(tree.treeBytes() / 2, Long.MAX_VALUE);
+    assertEquals(Optional.empty(), lowered.refusal(tree, lastStatus, 0));
     assertTrue(
         byQuota.refusal(tree, new Command.Operate(put("/registry/pods/n/b", 1)), 0).isPresent());
   }

@@ -21,7 +21,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
@@ -159,21 +158,19 @@ final class Growth {
     return switch (command) {
       case Command.WithCaller withCaller -> marginOf(withCaller.command(), root);
       case Command.Operate(KeyOperation operation)
-          when putsOnly(operation, key -> root.keyOrNull(key) != null) ->
-          Optional.of(
-              putsOnly(operation, GrowthMargin::isPod) ? GrowthMargin.POD : GrowthMargin.SMALL);
+          when putKeys(operation).allMatch(key -> root.keyOrNull(key) != null) ->
+          Optional.of(GrowthMargin.of(putKeys(operation)));
       default -> Optional.empty();
     };
   }
 
-  private static boolean putsOnly(KeyOperation operation, Predicate<Bytes> keys) {
+  private static Stream<Bytes> putKeys(KeyOperation operation) {
     return switch (operation) {
-      case KeyOperation.Put put -> keys.test(put.key());
+      case KeyOperation.Put put -> Stream.of(put.key());
       case KeyOperation.Txn txn ->
-          Stream.concat(txn.success().stream(), txn.failure().stream())
-              .allMatch(each -> putsOnly(each, keys));
-      case KeyOperation.Range range -> true;
-      case KeyOperation.DeleteRange delete -> true;
+          Stream.concat(txn.success().stream(), txn.failure().stream()).flatMap(Growth::putKeys);
+      case KeyOperation.Range range -> Stream.empty();
+      case KeyOperation.DeleteRange delete -> Stream.empty();
     };
   }
 

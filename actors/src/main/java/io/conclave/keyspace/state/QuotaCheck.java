@@ -137,8 +137,7 @@ final class QuotaCheck {
     long start = quota.marginStart(used);
     GrowthMargin margin =
         version >= CommandVersion.POD_MARGIN.number
-                && written.stream().allMatch(GrowthMargin::isPod)
-            ? GrowthMargin.POD
+            ? GrowthMargin.of(written.stream())
             : GrowthMargin.SMALL;
     boolean fits =
         version >= CommandVersion.QUOTA_MARGIN.number
