@@ -33,15 +33,20 @@ public final class SocketBudget {
   private static final int UNSENT_BYTES_MIN = 16 << 10;
   private static final int UNSENT_BYTES_MAX = 256 << 10;
 
-  /** A connection is measured after it has sent this much, because a sweep may come too late. */
-  private static final int MEASURE_BYTES = 16 << 10;
-
-  /** A shorter stall ends a connection only if the sockets hold twice the budget. */
+  /** A shorter stall ends a connection only if the sockets exceed the budget by half. */
   private static final long STALL_MILLIS = 5000;
 
+  /** A connection whose bytes have moved this recently belongs to a client that reads. */
+  static final long MOVING_MILLIS = 200;
+
   private final long bytesMax;
+  private final LogInterval earlySweeps = new LogInterval(Duration.ofMillis(MOVING_MILLIS / 4));
   private final Set<Meter> meters = ConcurrentHashMap.newKeySet();
   private final AtomicLong heldBytes = new AtomicLong();
+
+  /** The bytes that were written since the last sweep, all of which the kernel may still hold. */
+  private final AtomicLong unmeasuredBytes = new AtomicLong();
+
   private final AtomicBoolean sweeping = new AtomicBoolean();
   private final LogInterval warnings = new LogInterval(Duration.ofMinutes(1));
 
@@ -80,6 +85,7 @@ public final class SocketBudget {
   public void sweep() {
     if (sweeping.compareAndSet(false, true)) {
       try {
+        unmeasuredBytes.set(0);
         meters.stream().filter(Meter::mayHoldBytes).forEach(Meter::measure);
         if (heldBytes.get() > bytesMax) {
           evict();
@@ -99,11 +105,12 @@ public final class SocketBudget {
             .map(meter -> new Stall(meter, meter.stalledMillis()))
             .sorted(Comparator.comparingLong(Stall::millis).reversed())
             .toList();
-    // The gap keeps the next write from causing the next sweep.
-    long urgentBytes = heldBytes.get() > 2 * bytesMax ? bytesMax * 7 / 4 : Long.MAX_VALUE;
+    // The gap to twice the budget keeps the next write from causing the next sweep.
+    long urgentBytes = bytesMax * 3 / 2;
     int evicted = 0;
     for (Stall stall : stalls) {
-      if (heldBytes.get() <= (stall.millis < STALL_MILLIS ? urgentBytes : bytesMax)) {
+      if (stall.millis < MOVING_MILLIS
+          || heldBytes.get() <= (stall.millis < STALL_MILLIS ? urgentBytes : bytesMax)) {
         break;
       }
       stall.meter.end();
@@ -127,7 +134,7 @@ public final class SocketBudget {
     private volatile long held;
     private volatile boolean hasSent;
     private volatile long emptyNanos = System.nanoTime();
-    private long unmeasuredBytes; // only the event loop uses it
+    private long unflushedBytes; // only the event loop uses it
 
     Meter(Channel connection) {
       this.connection = connection;
@@ -135,21 +142,18 @@ public final class SocketBudget {
 
     @Override
     public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
-      unmeasuredBytes += message instanceof ByteBuf bytes ? bytes.readableBytes() : 0;
+      unflushedBytes += message instanceof ByteBuf bytes ? bytes.readableBytes() : 0;
       var unused = context.write(message, promise);
     }
 
     @Override
     public void flush(ChannelHandlerContext context) {
       context.flush();
-      if (unmeasuredBytes >= MEASURE_BYTES) {
-        unmeasuredBytes = 0;
-        measure();
-        if (heldBytes.get() > 2 * bytesMax) {
-          sweep();
-        }
-      } else if (!hasSent) {
-        hasSent = true;
+      hasSent = true;
+      long possibleBytes = heldBytes.get() + unmeasuredBytes.addAndGet(unflushedBytes);
+      unflushedBytes = 0;
+      if (possibleBytes > 2 * bytesMax && earlySweeps.isDue()) {
+        sweep();
       }
     }
 

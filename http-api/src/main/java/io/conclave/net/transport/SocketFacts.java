@@ -40,13 +40,15 @@ public final class SocketFacts {
         + Math.max(memory.getInt(TRANSMITTED), memory.getInt(QUEUED));
   }
 
-  /** Returns how long the waiting bytes of a TCP connection have not moved. */
+  /** Returns how long the waiting bytes of a TCP connection have not moved; 0 if none wait. */
   static OptionalLong stalledMillis(Channel channel) {
     try {
       if (channel instanceof EpollSocketChannel linux) {
+        // In this order, bytes that are sent in between cannot look old.
+        ByteBuffer memory = memory(channel);
         EpollTcpInfo info = linux.tcpInfo();
-        return OptionalLong.of(
-            memory(channel).getInt(QUEUED) > 0 ? info.lastDataSent() : info.lastDataRecv());
+        long ofReceived = memory.getInt(RECEIVED) > 0 ? info.lastDataRecv() : 0;
+        return OptionalLong.of(memory.getInt(QUEUED) > 0 ? info.lastDataSent() : ofReceived);
       }
       return OptionalLong.empty();
     } catch (ChannelException closedMeanwhile) {

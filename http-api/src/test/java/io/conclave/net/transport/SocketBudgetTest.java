@@ -81,12 +81,15 @@ final class SocketBudgetTest {
   }
 
   private void assertWithinTwiceTheBudget() throws InterruptedException {
-    awaitLoops();
-    budget.sweep();
-    awaitLoops();
-    List<Channel> open = connections.stream().filter(Channel::isOpen).toList();
-    long held = open.stream().mapToLong(SocketFacts::bufferedBytes).sum();
-    assertTrue(held <= 2 * BUDGET_BYTES, held + " bytes");
+    List<Channel> open;
+    int sweeps = 0;
+    do {
+      assertTrue(sweeps++ < 15, "the sockets still exceed twice the budget");
+      Thread.sleep(SocketBudget.MOVING_MILLIS);
+      budget.sweep();
+      awaitLoops();
+      open = connections.stream().filter(Channel::isOpen).toList();
+    } while (open.stream().mapToLong(SocketFacts::bufferedBytes).sum() > 2 * BUDGET_BYTES);
     assertTrue(open.size() > 1 && open.size() < CLIENTS, open.size() + " connections are open");
   }
 
