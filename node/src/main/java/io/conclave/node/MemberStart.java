@@ -75,7 +75,11 @@ final class MemberStart {
       DataDirectory.refuseIfUsed(settings);
       content = DataDirectory.Content.NOTHING;
     }
-    Optional<Restoring> restoring = Restoring.begin(settings, content, log);
+    Optional<String> loopbackObstacle =
+        content == DataDirectory.Content.ETCD
+            ? PrivatePort.choose(host.config(), settings).obstacle()
+            : Optional.empty();
+    Optional<Restoring> restoring = Restoring.begin(settings, content, loopbackObstacle, log);
     ListenCheck.check(settings); // an etcd being replaced held the ports until now
     Optional<Bootstrap> bootstrap =
         content == DataDirectory.Content.NOTHING && restoring.isEmpty()

@@ -1,6 +1,7 @@
 package io.conclave.node;
 
 import com.typesafe.config.Config;
+import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -23,6 +24,10 @@ record PrivatePort(InetSocketAddress address, Optional<String> obstacle) {
 
   /** The kernel answers on loopback at once, unless a firewall drops the packet. */
   private static final int CONNECT_MILLIS = 900;
+
+  static PrivatePort choose(Config config, NodeSettings settings) throws StartRefused {
+    return choose(config, port -> ListenCheck.isListenedOn(settings, port));
+  }
 
   /**
    * Chooses the first loopback address at which a port is free and reachable, or else just free.

@@ -146,7 +146,7 @@ public final class RunningMember implements AutoCloseable {
             to -> Thread.ofPlatform().name("move").start(() -> move(to)),
             route::replace);
     for (int attempt = 1; ; attempt++) {
-      var port = PrivatePort.choose(host.config(), own -> ListenCheck.isListenedOn(settings, own));
+      var port = PrivatePort.choose(host.config(), settings);
       port.obstacle().ifPresent(LOG::error);
       Config config =
           NodeConfig.of(

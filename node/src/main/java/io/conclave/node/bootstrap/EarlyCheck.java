@@ -2,17 +2,13 @@ package io.conclave.node.bootstrap;
 
 import io.conclave.etcd.EtcdDirectory;
 import io.conclave.etcd.v3.ImportRefused;
-import io.conclave.net.http.MemberUrl;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.log.StartupLog;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
-import java.util.stream.Stream;
 
 /**
  * Finds the obstacles to a move while etcd still serves: peers that this host cannot connect to,
@@ -21,7 +17,6 @@ import java.util.stream.Stream;
  */
 final class EarlyCheck implements AutoCloseable {
   private static final Duration TIME_MAX = Duration.ofSeconds(20);
-  private static final Duration PEER_TIMEOUT = Duration.ofSeconds(2);
 
   private final boolean keepsPeers;
   private final StartupLog log;
@@ -33,12 +28,13 @@ final class EarlyCheck implements AutoCloseable {
   /**
    * Starts the check.
    *
-   * @param keepsPeers whether the new cluster has the peer URLs of etcd's members
+   * @param peers empty unless the new cluster has the peer URLs of etcd's members
    */
-  EarlyCheck(EtcdDirectory directory, boolean keepsPeers, NodeSettings settings, StartupLog log) {
-    this.keepsPeers = keepsPeers;
+  EarlyCheck(
+      EtcdDirectory directory, Optional<PeerCheck> peers, NodeSettings settings, StartupLog log) {
+    this.keepsPeers = peers.isPresent();
     this.log = log;
-    this.reachesPeers = start(new FutureTask<>(() -> !keepsPeers || connectToPeers(settings, log)));
+    this.reachesPeers = start(new FutureTask<>(() -> peers.isEmpty() || peers.get().passes()));
     this.data =
         start(
             new FutureTask<>(
@@ -72,9 +68,9 @@ final class EarlyCheck implements AutoCloseable {
               .formatted(ofData, keepsPeers ? ", and every peer responds" : ""));
     } else {
       log.errorAlsoOnStderr(
-          ("not ready for the move: %s, but not every peer has responded. Unless that peer is down,"
-               + " correct its firewall or certificate, and start this member again before you stop"
-               + " etcd")
+          ("not ready for the move: %s, but the connections to the peers have failed their check."
+                  + " Unless a peer is down, correct the error above, and start this member again"
+                  + " before you stop etcd")
               .formatted(ofData));
     }
   }
@@ -97,52 +93,6 @@ final class EarlyCheck implements AutoCloseable {
       Thread.currentThread().interrupt();
       throw new IOException("the start was interrupted", stopped);
     }
-  }
-
-  /**
-   * The peers are still members of etcd, whose ports and certificates their successors will use.
-   */
-  private static boolean connectToPeers(NodeSettings settings, StartupLog log)
-      throws InterruptedException, ExecutionException {
-    List<Future<Boolean>> probes = new ArrayList<>();
-    for (List<MemberUrl> urls : peers(settings)) {
-      probes.add(start(new FutureTask<>(() -> connect(urls, settings, log))));
-    }
-    boolean reachesAll = true;
-    for (Future<Boolean> probe : probes) {
-      reachesAll &= probe.get();
-    }
-    return reachesAll;
-  }
-
-  private static boolean connect(List<MemberUrl> urls, NodeSettings settings, StartupLog log) {
-    List<String> failures = new ArrayList<>();
-    var client = new RemoteCluster.Client(PEER_TIMEOUT, settings.peerTls(), failures::add);
-    boolean responds = client.text(urls, "/version").isPresent();
-    if (!responds) {
-      log.errorAlsoOnStderr(
-          "cannot connect to the peer at %s, whose port must be open to all members: %s"
-              .formatted(MemberUrl.join(urls), String.join("; ", failures)));
-    }
-    return responds;
-  }
-
-  /** Asks this host's etcd for the other members, because the flags are often out of date. */
-  private static List<List<MemberUrl>> peers(NodeSettings settings) {
-    List<MemberUrl> own =
-        Stream.concat(settings.advertisePeerUrls().stream(), settings.listenPeerUrls().stream())
-            .toList();
-    return new RemoteCluster.Client(PEER_TIMEOUT, settings.peerTls(), ignored -> {})
-        .members(own)
-        .map(
-            cluster ->
-                cluster.members().stream()
-                    .map(RemoteCluster.Member::peerUrls)
-                    .filter(urls -> MemberUrl.problemOf(urls).isEmpty())
-                    .map(MemberUrl::parse))
-        .orElseGet(() -> settings.initialCluster().members().values().stream())
-        .filter(urls -> urls.stream().noneMatch(own::contains))
-        .toList();
   }
 
   /** Ends what still runs. */

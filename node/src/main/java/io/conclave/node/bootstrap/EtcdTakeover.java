@@ -63,12 +63,12 @@ final class EtcdTakeover {
     EtcdImport imported =
         afterStop(
             directory,
-            false,
+            Optional.empty(),
             settings,
             log,
             () -> EtcdImport.ofOnlySource(directory, options(settings, log)));
     EtcdData data = imported.data();
-    if (!data.hasV3Data() || !EtcdImport.isFreshRestore(data.position())) {
+    if (!isCopy(data)) {
       refuseSurvivors(data, settings);
     }
     Backup backup = imported.backup(true);
@@ -123,11 +123,11 @@ final class EtcdTakeover {
    * Reads the directory when its etcd has stopped. A start that has waited for that also waits for
    * etcd's other members, which the operator stops one after the other.
    *
-   * @param keepsPeers whether the new cluster has the peer URLs of etcd's members
+   * @param peers empty unless the new cluster has the peer URLs of etcd's members
    */
   static EtcdImport afterStop(
       EtcdDirectory directory,
-      boolean keepsPeers,
+      Optional<PeerCheck> peers,
       NodeSettings settings,
       StartupLog log,
       Reading reading)
@@ -137,7 +137,7 @@ final class EtcdTakeover {
       return reading.read();
     }
     log.info("etcd still runs on " + directory.root() + ": waiting for it to stop");
-    try (var check = new EarlyCheck(directory, keepsPeers, settings, log)) {
+    try (var check = new EarlyCheck(directory, peers, settings, log)) {
       while (probe.isUsed()) {
         check.reportIfEnded();
         pause(POLL_INTERVAL);
@@ -147,7 +147,9 @@ final class EtcdTakeover {
       long written = directory.lastWrite();
       try {
         EtcdImport imported = reading.read();
-        awaitOthers(imported.data(), settings, log);
+        if (!isCopy(imported.data())) {
+          awaitOthers(imported.data(), settings, log);
+        }
         if (!probe.isUsed() && directory.lastWrite() == written) {
           return imported;
         }
@@ -161,11 +163,15 @@ final class EtcdTakeover {
     }
   }
 
+  /** The cluster whose snapshot was restored into a directory may keep running. */
+  private static boolean isCopy(EtcdData data) {
+    return data.hasV3Data() && EtcdImport.isFreshRestore(data.position());
+  }
+
   private static void awaitOthers(EtcdData data, NodeSettings settings, StartupLog log)
       throws IOException {
-    var client = new RemoteCluster.Client(RESPONSE_TIMEOUT, settings.peerTls(), ignored -> {});
     Predicate<MemberUrl> isEtcd =
-        url -> client.members(List.of(url)).filter(running -> isOld(running, data)).isPresent();
+        url -> clusterAt(url, settings).filter(running -> isOld(running, data)).isPresent();
     for (String logged = ""; ; pause(PEER_POLL_INTERVAL)) {
       Optional<String> running = EtcdShutdownCheck.findRunningMember(data.members(), isEtcd);
       if (running.isEmpty()) {
@@ -208,14 +214,18 @@ final class EtcdTakeover {
   }
 
   private static boolean survives(MemberUrl url, EtcdData data, NodeSettings settings) {
+    return clusterAt(url, settings)
+        .map(running -> isOld(running, data) || isRival(running, data.clusterId(), settings))
+        .orElse(true);
+  }
+
+  private static Optional<RemoteCluster> clusterAt(MemberUrl url, NodeSettings settings) {
     var client = new RemoteCluster.Client(RESPONSE_TIMEOUT, settings.peerTls(), ignored -> {});
-    for (int probe = 0; probe < PROBES; probe++) {
-      Optional<RemoteCluster> running = client.members(List.of(url));
-      if (running.isPresent()) {
-        return isOld(running.get(), data) || isRival(running.get(), data.clusterId(), settings);
-      }
+    Optional<RemoteCluster> running = Optional.empty();
+    for (int probe = 0; probe < PROBES && running.isEmpty(); probe++) {
+      running = client.members(List.of(url));
     }
-    return true;
+    return running;
   }
 
   /**

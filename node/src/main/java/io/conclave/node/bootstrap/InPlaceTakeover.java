@@ -47,7 +47,8 @@ final class InPlaceTakeover {
    * @throws IOException if etcd's files cannot be read; the message is one sentence
    * @throws StartRefused if this member cannot be part of the cluster that replaces etcd
    */
-  static Restoring begin(NodeSettings settings, StartupLog log) throws IOException, StartRefused {
+  static Restoring begin(NodeSettings settings, Optional<String> loopbackObstacle, StartupLog log)
+      throws IOException, StartRefused {
     DataLayout layout = DataDirectory.layoutOf(settings);
     if (layout.etcdLogFiles().isEmpty()) {
       throw StartRefused.because(
@@ -61,7 +62,9 @@ final class InPlaceTakeover {
     EtcdImport imported =
         EtcdTakeover.afterStop(
             etcd,
-            !settings.forceNewCluster(),
+            settings.forceNewCluster()
+                ? Optional.empty()
+                : Optional.of(new PeerCheck(settings, loopbackObstacle, log)),
             settings,
             log,
             () -> {

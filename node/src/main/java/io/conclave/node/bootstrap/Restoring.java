@@ -55,10 +55,19 @@ public record Restoring(
    */
   public static Optional<Restoring> begin(NodeSettings settings, Content content, StartupLog log)
       throws StartRefused {
+    return begin(settings, content, Optional.empty(), log);
+  }
+
+  /**
+   * Begins a start that knows why it cannot connect to its private port, and says so before a move.
+   */
+  public static Optional<Restoring> begin(
+      NodeSettings settings, Content content, Optional<String> loopbackObstacle, StartupLog log)
+      throws StartRefused {
     Optional<Path> given = settings.restoreFrom();
     ImportFlags flags = settings.importFlags();
     if (content == Content.ETCD) {
-      return Optional.of(inPlace(settings, log));
+      return Optional.of(inPlace(settings, loopbackObstacle, log));
     }
     if (content == Content.BACKUP && given.isEmpty()) {
       if (!settings.forceNewCluster()) {
@@ -89,7 +98,9 @@ public record Restoring(
     return given.isPresent() ? Optional.of(read(given.get(), settings, log)) : Optional.empty();
   }
 
-  private static Restoring inPlace(NodeSettings settings, StartupLog log) throws StartRefused {
+  private static Restoring inPlace(
+      NodeSettings settings, Optional<String> loopbackObstacle, StartupLog log)
+      throws StartRefused {
     Path root = settings.dataDirectory();
     try {
       Optional<Path> given = settings.restoreFrom();
@@ -99,7 +110,7 @@ public record Restoring(
                 + " choose an empty --data-dir",
             root);
       }
-      return InPlaceTakeover.begin(settings, log);
+      return InPlaceTakeover.begin(settings, loopbackObstacle, log);
     } catch (IOException e) {
       throw StartRefused.because("etcd's data can't be taken over: %s", StartRefused.problemOf(e));
     }
