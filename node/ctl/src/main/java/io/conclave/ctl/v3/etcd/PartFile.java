@@ -64,7 +64,7 @@ public final class PartFile implements Closeable {
       }
       if (channel.size() > 0) { // A command that was killed has left it.
         channel.truncate(0);
-        DurableFiles.restrict(part);
+        Files.setPosixFilePermissions(part, PRIVATE);
       }
       return new PartFile(file, part, channel);
     } catch (IOException | Failure failed) {
