@@ -224,9 +224,10 @@ maximum_heap() {
   heap_options "$1" "$2" | sed -n 's/^-XX:ErgoHeapSizeLimit=\(.*\)m$/\1/p'
 }
 
-# reserve_options QUOTA MEMORY HARD DATA: the options that follow heap_options if MEMORY is a limit that only throttles,
+# reserve_options QUOTA MEMORY HARD DATA [RECEIVES]: the options that follow heap_options if MEMORY is a limit that only throttles,
 # and HARD the one that kills. Releases up to 1.4.0 knew only HARD, so their stores may need its heap. A store gets that
 # heap as a reserve, unless the last start in the data directory DATA has noted that less suffices (HeapNote).
+# So does a member without data, if RECEIVES says that it gets a store from a backup or a cluster.
 reserve_options() {
   [ "${3:-0}" -gt "${2:-0}" ] || return 0
   conclave_planned=$(maximum_heap "$1" "$2")
@@ -234,7 +235,7 @@ reserve_options() {
   conclave_member=$4/conclave/member
   [ -d "$conclave_member" ] || conclave_member=$4/member
   if [ -n "$4" ]; then
-    [ -d "$conclave_member" ] || return 0
+    [ -d "$conclave_member" ] || [ -n "${5-}" ] || return 0
     conclave_noted=$(find "$conclave_member/heap" -newer "$conclave_member/identity" -exec cat {} + 2>&-) || :
     ! [ "$conclave_noted" -le "$conclave_planned" ] 2>&- || return 0
   fi

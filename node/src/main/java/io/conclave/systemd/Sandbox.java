@@ -65,17 +65,25 @@ public final class Sandbox {
 
   /**
    * Whether a mount is a file system in memory that only this service has. If the manager's mounts
-   * are hidden, only that of {@code PrivateTmp=disconnected} is recognized, by its directories.
+   * are hidden, only one at {@code /tmp} or {@code /var/tmp} is recognized: by the directories of
+   * {@code PrivateTmp=disconnected}, or because it does not follow a mount of the host.
    */
   private boolean isOwnTmpfs(MountEntry mount) {
     if (!mount.type().equals("tmpfs") || mount.isReadOnly()) {
       return false;
     }
     Predicate<MountEntry> isSame = other -> other.device().equals(mount.device());
-    return mountsOfManager.isEmpty()
-        ? DISCONNECTED_ROOTS.contains(mount.root())
-            && mounts.stream().filter(isSame).noneMatch(other -> other.root().equals("/"))
-        : mountsOfManager.stream().noneMatch(isSame);
+    if (!mountsOfManager.isEmpty()) {
+      return mountsOfManager.stream().noneMatch(isSame);
+    }
+    boolean isDisconnected =
+        DISCONNECTED_ROOTS.contains(mount.root())
+            && mounts.stream().filter(isSame).noneMatch(other -> other.root().equals("/"));
+    boolean isNew =
+        mount.root().equals("/")
+            && !mount.isInherited()
+            && mountOf(Path.of("/")).filter(MountEntry::isInherited).isPresent();
+    return TEMPORARY.contains(mount.point()) && (isDisconnected || isNew);
   }
 
   private static boolean isHome(MountEntry mount) {

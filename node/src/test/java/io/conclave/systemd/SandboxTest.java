@@ -88,6 +88,13 @@ final class SandboxTest {
     assertEquals(message, UNIT.explain(message));
   }
 
+  @ParameterizedTest
+  @CsvSource({"shared:5, true", "shared:5 master:2, false"})
+  void withAHiddenManagerATmpThatFollowsNoMountOfTheHostIsPrivate(String tags, boolean isDeleted) {
+    String mounts = "1 0 8:1 / / rw master:1 - ext4 a rw\n2 1 0:9 / /tmp rw %s - tmpfs tmpfs rw";
+    assertEquals(isDeleted, sandbox(mounts.formatted(tags), "").isDeletedAtStop(Path.of("/tmp/a")));
+  }
+
   @Test
   void aLinkIsFollowedToItsHiddenTarget(@TempDir Path directory) throws IOException {
     Path link = Files.createSymbolicLink(directory.resolve("certs"), Path.of("/srv/secret/certs"));

@@ -14,6 +14,7 @@ import java.util.regex.Pattern;
  *
  * @param device the major and minor number of the file system, such as {@code 8:1}
  * @param root the directory of the mounted file system that appears at {@code point}
+ * @param isInherited whether the mount follows one of another namespace
  * @param options the options of the file system, which all of its mounts share
  */
 public record MountEntry(
@@ -21,6 +22,7 @@ public record MountEntry(
     String root,
     String point,
     boolean isReadOnly,
+    boolean isInherited,
     String type,
     List<String> options) {
   private static final Pattern OCTAL_ESCAPE = Pattern.compile("\\\\([0-7]{3})");
@@ -48,6 +50,7 @@ public record MountEntry(
         fields.get(3),
         point,
         fields.get(5).startsWith("ro"),
+        fields.subList(6, fields.indexOf("-")).stream().anyMatch(tag -> tag.startsWith("master:")),
         fields.get(fields.indexOf("-") + 1),
         List.of(fields.getLast().split(",")));
   }
