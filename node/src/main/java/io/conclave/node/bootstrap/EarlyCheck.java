@@ -6,6 +6,7 @@ import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.log.StartupLog;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
