@@ -9,10 +9,8 @@ import io.conclave.watch.WatchRequest.Reply;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Iterator;
-import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.PostStop;
 import org.apache.pekko.actor.typed.PreRestart;
@@ -48,6 +46,7 @@ public final class WatcherHub extends AbstractMatchingBehavior<WatcherHub.Comman
   private final Consumer<WatchStats> stats;
   private final EventLog log;
   private final WatcherTable table = new WatcherTable();
+  private final ReplayIndex replays = new ReplayIndex();
 
   private long slow;
   private long evicted;
@@ -134,13 +133,13 @@ public final class WatcherHub extends AbstractMatchingBehavior<WatcherHub.Comman
     WatchQuery query = cursor.query();
     Iterator<KeyEvent> replay = Collections.emptyIterator();
     if (query.waitIndex() != 0) {
-      Optional<Stream<LiveEvent>> past = now.history().from(query.waitIndex());
-      if (past.isEmpty() || missesEvents(query, now.history())) {
+      if (now.history().from(query.waitIndex()).isEmpty() || missesEvents(query, now.history())) {
         cursor.close();
         return new Reply.Refused(now.history().cleared(query.waitIndex()));
       }
       replay =
-          past.get()
+          replays
+              .candidates(now.history(), query.key(), query.waitIndex())
               .filter(query::matches)
               .limit(query.stream() ? Long.MAX_VALUE : 1)
               .map(LiveEvent::event)

@@ -12,6 +12,7 @@ import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.HistoryLimits;
 import io.conclave.keyspace.command.Outcome;
+import io.conclave.keyspace.history.ChangeIndex;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.key.Ttl;
@@ -118,7 +119,7 @@ final class KeySpaceActorTest {
     apply(
         new Payload.Bootstrap(Membership.of(List.of(one))),
         encoded(new Command.Publish(one.id(), "one", List.of(), version.number)));
-    var watches = new RangeWatches();
+    var watches = new RangeWatches(new ChangeIndex(1 << 20));
     var stream = new WatchStream(watches, () -> {});
     watches.advance(published.get());
     var idle = new KeyRange(Bytes.utf8("/idle"), Bytes.EMPTY);

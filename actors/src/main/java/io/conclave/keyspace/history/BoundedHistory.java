@@ -121,8 +121,8 @@ final class BoundedHistory extends ChangeHistory {
   }
 
   @Override
-  public List<RevisionChanges> cachedOrNull(long revision) {
-    return load(revision);
+  public Selection select(long from, KeyRange keys, ChangeIndex index, boolean mayBlock) {
+    return new Selection(from, keys).addNewest(log);
   }
 
   private long positionOf(long revision) {

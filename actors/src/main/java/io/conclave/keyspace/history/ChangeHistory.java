@@ -119,8 +119,13 @@ public abstract sealed class ChangeHistory permits BoundedHistory, PagedHistory 
    */
   public abstract List<RevisionChanges> load(long revision);
 
-  /** Like {@link #load}, but never blocks: returns null if the page is not in the heap now. */
-  public abstract List<RevisionChanges> cachedOrNull(long revision);
+  /**
+   * Selects the next retained changes of some keys, from revision {@code from} on.
+   *
+   * @param mayBlock whether pages are read that have left the heap
+   * @throws UnreadableValue if such a page is damaged
+   */
+  public abstract Selection select(long from, KeyRange keys, ChangeIndex index, boolean mayBlock);
 
   /**
    * Returns the revision of the last write if that write ended at {@code index}, else the index.

@@ -92,6 +92,11 @@ public final class EventHistory {
                 .filter(Objects::nonNull));
   }
 
+  /** Returns the events from index {@code first} to {@code last}, all of which must be kept. */
+  public Stream<LiveEvent> between(long first, long last) {
+    return LongStream.rangeClosed(first, last).mapToObj(this::pastOrNull).filter(Objects::nonNull);
+  }
+
   private LiveEvent pastOrNull(long index) {
     KeyEvent event = events.at(index);
     return event != null

@@ -154,7 +154,7 @@ final class KeySearch {
 
   private void visit(long page) {
     boolean decoded = !history.hasObjects(page);
-    for (RevisionChanges changes : history.changesOf(page)) {
+    for (RevisionChanges changes : history.changesOf(page, range)) {
       if (changes.revision() > revision) {
         for (RevisionChanges.Part part : changes.parts()) {
           if (part instanceof RevisionChanges.Changed changed

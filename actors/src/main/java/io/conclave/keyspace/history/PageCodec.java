@@ -8,6 +8,7 @@ import io.conclave.base.Value;
 import io.conclave.keyspace.history.RevisionChanges.Changed;
 import io.conclave.keyspace.history.RevisionChanges.Part;
 import io.conclave.keyspace.history.RevisionChanges.Removed;
+import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.key.ValueKeeper;
 import io.conclave.keyspace.tree.FileNode;
 import java.util.ArrayList;
@@ -15,6 +16,8 @@ import java.util.BitSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
  * Packs revisions into a {@link Page} and decodes them again. Equal changes give equal bytes, which
@@ -127,6 +130,27 @@ final class PageCodec {
 
   /** Returns the revisions of {@code page}, oldest first, given the bytes of its blob. */
   static List<RevisionChanges> decode(Page page, Bytes blob) {
+    return decode(page, blob, key -> true);
+  }
+
+  /**
+   * Decodes only the changes of {@code keys} and the bulk removals, which is several times faster.
+   *
+   * @param changed receives the key of every change in the blob
+   */
+  static List<RevisionChanges> decode(
+      Page page, Bytes blob, KeyRange keys, Consumer<Bytes> changed) {
+    return decode(
+        page,
+        blob,
+        key -> {
+          changed.accept(key);
+          return keys.contains(key);
+        });
+  }
+
+  private static List<RevisionChanges> decode(Page page, Bytes blob, Predicate<Bytes> isWanted) {
+    List<Part> parts = new ArrayList<>();
     BinaryReader in = new BinaryReader(blob);
     int version = readVersion(in);
     Iterator<Value> large = page.large().iterator();
@@ -138,8 +162,14 @@ final class PageCodec {
       revision += in.readNatural();
       long lastIndex = revision + in.readNatural();
       Origin origin = version == WITHOUT_ORIGINS ? Origin.UNKNOWN : origins.read(in);
-      List<Part> parts = in.readList(1, same -> readPart(in, large, removals));
-      revisions.add(new RevisionChanges(revision, lastIndex, parts, origin));
+      int count = in.readCount(1);
+      parts.clear();
+      for (int i = 0; i < count; i++) {
+        readPart(in, large, removals, isWanted, parts);
+      }
+      if (count == 0 || !parts.isEmpty()) {
+        revisions.add(new RevisionChanges(revision, lastIndex, parts, origin));
+      }
     }
     return revisions;
   }
@@ -196,15 +226,28 @@ final class PageCodec {
     return (flags & IS_LARGE) == 0 ? 0 : large.next().length();
   }
 
-  private static Part readPart(
-      BinaryReader in, Iterator<Value> large, Iterator<Page.Removal> removals) {
+  private static void readPart(
+      BinaryReader in,
+      Iterator<Value> large,
+      Iterator<Page.Removal> removals,
+      Predicate<Bytes> isWanted,
+      List<Part> to) {
     int flags = in.readByte();
-    return flags == REMOVAL
-        ? removals.next().part()
-        : new Changed(
-            in.readBytes(),
-            readFileOrNull(in, flags, large),
-            readFileOrNull(in, flags >> BEFORE_SHIFT, large));
+    if (flags == REMOVAL) {
+      to.add(removals.next().part());
+      return;
+    }
+    Bytes key = in.readBytes();
+    if (isWanted.test(key)) {
+      to.add(
+          new Changed(
+              key,
+              readFileOrNull(in, flags, large),
+              readFileOrNull(in, flags >> BEFORE_SHIFT, large)));
+    } else {
+      skipFile(in, flags, large);
+      skipFile(in, flags >> BEFORE_SHIFT, large);
+    }
   }
 
   private static FileNode readFileOrNull(BinaryReader in, int flags, Iterator<Value> large) {

@@ -2,7 +2,6 @@ package io.conclave.keyspace.history;
 
 import static io.conclave.base.Require.require;
 
-import io.conclave.base.Bytes;
 import io.conclave.base.Value;
 import io.conclave.keyspace.command.HistoryLimits;
 import io.conclave.keyspace.key.HeapBytes;
@@ -10,7 +9,6 @@ import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.key.ValueKeeper;
 import io.conclave.keyspace.tree.KeyCount;
 import java.util.List;
-import java.util.function.Function;
 
 /**
  * The history from command version 7 on, which only a compaction shortens. New revisions collect in
@@ -249,22 +247,34 @@ public final class PagedHistory extends ChangeHistory {
     return objects != null ? objects : PageCodec.decode(page(number), page(number).blob().read());
   }
 
+  /** Like {@link #changesOf(long)}, but may leave out the changes of other keys. */
+  List<RevisionChanges> changesOf(long number, KeyRange keys) {
+    if (hasObjects(number)) {
+      return changesOf(number);
+    }
+    // Clients that read single keys at one old revision need the same few pages again and again.
+    Value blob = page(number).blob();
+    return PageCodec.decode(
+        page(number), keys.isOneKey() ? blob.readAndCache() : blob.read(), keys, key -> {});
+  }
+
+  BoundedLog<RevisionChanges> openLog() {
+    return open.log();
+  }
+
   @Override
   public boolean isRecent(long revision) {
     return hasObjects(pageOf(Math.max(revision, retention.first())));
   }
 
   @Override
-  public List<RevisionChanges> load(long revision) {
-    return loadOrNull(Math.max(revision, retention.first()), Value::readAndCache);
+  public Selection select(long from, KeyRange keys, ChangeIndex index, boolean mayBlock) {
+    return new Selection(Math.max(from, retention.first()), keys).addPages(this, index, mayBlock);
   }
 
   @Override
-  public List<RevisionChanges> cachedOrNull(long revision) {
-    return loadOrNull(Math.max(revision, retention.first()), Value::cachedOrNull);
-  }
-
-  private List<RevisionChanges> loadOrNull(long revision, Function<Value, Bytes> readOrNull) {
+  public List<RevisionChanges> load(long from) {
+    long revision = Math.max(from, retention.first());
     long number = pageOf(revision);
     if (number == openPage()) {
       long position = open.positionOf(revision);
@@ -274,11 +284,8 @@ public final class PagedHistory extends ChangeHistory {
     if (objects != null) {
       return List.of(objects.get(positionIn(objects, revision)));
     }
-    Bytes blob = readOrNull.apply(page(number).blob());
-    if (blob == null) {
-      return null;
-    }
-    List<RevisionChanges> decoded = PageCodec.decode(page(number), blob);
+    List<RevisionChanges> decoded =
+        PageCodec.decode(page(number), page(number).blob().readAndCache());
     return decoded.subList(positionIn(decoded, revision), decoded.size());
   }
 
@@ -463,7 +470,7 @@ public final class PagedHistory extends ChangeHistory {
     long firstPage = pageOf(revision + 1);
     for (long number = openPage(); number >= firstPage; number--) {
       boolean decoded = !hasObjects(number);
-      for (RevisionChanges changes : changesOf(number).reversed()) {
+      for (RevisionChanges changes : changesOf(number, range).reversed()) {
         if (changes.revision() > revision) {
           rollback.undo(changes, range, decoded);
         }

@@ -316,6 +316,16 @@ public final class RevisionChanges {
     return bytes + padding;
   }
 
+  /** Returns false if none of these keys has changed. A bulk removal always counts. */
+  boolean mayChange(KeyRange keys) {
+    for (int i = 0; i < parts.size(); i++) {
+      if (!(parts.get(i) instanceof Changed one) || keys.contains(one.key)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   /** Passes the changes of {@code keys} to {@code action}, in the order in which they were made. */
   public void forEach(KeyRange keys, Consumer<KeyChange> action) {
     iterator(keys, true, true, true).forEachRemaining(action);

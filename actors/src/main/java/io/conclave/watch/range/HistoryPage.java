@@ -1,52 +1,26 @@
 package io.conclave.watch.range;
 
 import io.conclave.keyspace.history.ChangeHistory;
-import io.conclave.keyspace.history.RevisionChanges;
-import java.util.List;
+import io.conclave.keyspace.history.ChangeIndex;
+import io.conclave.keyspace.history.Selection;
+import io.conclave.keyspace.key.KeyRange;
 
-/**
- * Consecutive changes of the history that were decoded from a page, for watches that are behind.
- */
-public final class HistoryPage {
-  private final long from;
-  private final List<RevisionChanges> changes;
-
-  /**
-   * @param changes the first changes at {@code from} or later; not empty
-   */
-  HistoryPage(long from, List<RevisionChanges> changes) {
-    this.from = from;
-    this.changes = changes;
-  }
-
-  /** A page that a stream needs and that is not in the heap. */
-  public record Request(ChangeHistory history, long revision) {
+/** The changes that were read from the pages of the history for one watch that is behind. */
+public record HistoryPage(Request request, Selection selection) {
+  /** The changes of some keys that a watch needs next, and that are not in the heap. */
+  public record Request(ChangeHistory history, long revision, KeyRange keys, ChangeIndex index) {
     /**
-     * Reads the page, and may block on the disk for that.
+     * Reads the pages, and may block on the disk for that.
      *
-     * @throws io.conclave.base.UnreadableValue if the page is damaged
+     * @throws io.conclave.base.UnreadableValue if a page is damaged
      */
     public HistoryPage load() {
-      return new HistoryPage(revision, history.load(revision));
+      return new HistoryPage(this, history.select(revision, keys, index, true));
     }
   }
 
-  boolean covers(long revision) {
-    return from <= revision && revision <= changes.getLast().revision();
-  }
-
-  /** Returns the first changes at or after a revision that this page {@link #covers}. */
-  RevisionChanges from(long revision) {
-    int low = 0;
-    int high = changes.size() - 1;
-    while (low < high) {
-      int middle = (low + high) >>> 1;
-      if (changes.get(middle).revision() < revision) {
-        low = middle + 1;
-      } else {
-        high = middle;
-      }
-    }
-    return changes.get(low);
+  /** Whether a watch can continue with these changes. */
+  boolean continues(RangeWatch watch) {
+    return request.revision == watch.next() && request.keys.equals(watch.spec().keys());
   }
 }

@@ -4,6 +4,7 @@ import io.conclave.collection.LazyList;
 import io.conclave.keyspace.command.KeyChange;
 import io.conclave.keyspace.history.ChangeHistory;
 import io.conclave.keyspace.history.RevisionChanges;
+import io.conclave.keyspace.history.Selection;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -15,8 +16,8 @@ import java.util.Optional;
  * no work.
  */
 final class RangeWatch {
-  /** Size at which a response is closed. A revision is never split, so a response can be larger. */
-  private static final long RESPONSE_BYTES_MAX = 256 << 10;
+  /** The size of keys at which a response is closed. A selection counts a bulk removal as less. */
+  private static final long KEY_BYTES_MAX = 256 << 10;
 
   /** The changes of a larger revision are not copied, and get a response of their own. */
   private static final long COPIED_BYTES_MAX = 1 << 20;
@@ -77,41 +78,40 @@ final class RangeWatch {
   }
 
   /**
-   * Reads from the history and advances the cursor until there is enough for one response. It never
-   * stops within a revision, and it stops before a page that is not decoded.
+   * Takes one response from the changes that were selected at the cursor, and advances the cursor.
+   * It never stops within a revision.
    *
-   * @param newest the newest revision of the store
-   * @param revisionsMax the maximum number of revisions to scan. A decoded page is scanned to its
-   *     end, because the next watch may replace it
    * @return the changes that match the watch; may be empty, or a {@link LazyList}
    */
-  List<KeyChange> read(RangeWatches history, long newest, int revisionsMax) {
+  List<KeyChange> read(Selection selection) {
+    List<KeyChange> found = readWhileRoom(selection);
+    quiet &= found.isEmpty();
+    return found;
+  }
+
+  private List<KeyChange> readWhileRoom(Selection selection) {
     List<KeyChange> found = new ArrayList<>();
-    long bytes = 0;
-    for (int left = revisionsMax; bytes < RESPONSE_BYTES_MAX; left--) {
-      if (!(left > 0 ? history.isDecoded(next) : history.isInPage(next))) {
-        break;
-      }
-      Optional<RevisionChanges> revision = history.changesFrom(next);
-      if (revision.isEmpty()) {
-        next = Math.max(next, newest + 1);
-        behind = false;
-        break;
-      }
-      Optional<List<KeyChange>> copied = copyIfSmall(revision.get());
+    long keyBytes = 0;
+    for (RevisionChanges revision : selection.revisions()) {
+      Optional<List<KeyChange>> copied =
+          keyBytes < KEY_BYTES_MAX ? copyIfSmall(revision) : Optional.empty();
       if (copied.isEmpty()) {
-        found = found.isEmpty() ? readLarge(revision.get()) : found;
-        break;
+        return found.isEmpty() ? readLarge(revision) : found;
       }
       for (KeyChange change : copied.get()) {
         found.add(change);
-        bytes += change.key().length();
+        keyBytes += change.key().length();
       }
-      bytes += copied.get().isEmpty() ? 0 : revision.get().bytes();
-      next = revision.get().revision() + 1;
+      next = revision.revision() + 1;
     }
-    quiet &= found.isEmpty();
+    next = selection.next();
     return found;
+  }
+
+  /** Records that all matching changes up to the store's newest revision have been read. */
+  void catchUp(long newest) {
+    next = Math.max(next, newest + 1);
+    behind = false;
   }
 
   /** The size of a revision counts the name of a removed directory once, not for each key. */

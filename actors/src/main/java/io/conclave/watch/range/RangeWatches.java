@@ -2,6 +2,7 @@ package io.conclave.watch.range;
 
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.history.ChangeHistory;
+import io.conclave.keyspace.history.ChangeIndex;
 import io.conclave.keyspace.history.RevisionChanges;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.state.KeySpace;
@@ -27,9 +28,7 @@ public final class RangeWatches {
    */
   private static final int KEYS_MAX = 1_000;
 
-  /** A page is kept only briefly, because an installed snapshot releases the values in it. */
-  private static final long PAGE_MILLIS = 1_000;
-
+  private final ChangeIndex index;
   private final Map<Bytes, Set<RangeWatch>> byKey = new HashMap<>();
 
   /** Range watches, by the prefix that all keys of their range share. */
@@ -51,11 +50,10 @@ public final class RangeWatches {
 
   private long clusterTime;
 
-  /** The page that was used last, because it often yields several responses; or null. */
-  private HistoryPage pageOrNull;
-
-  /** The cluster time at which {@link #pageOrNull} is dropped. */
-  private long pageEndMillis;
+  /** Creates the watches of a thread. All threads of a member should share the index. */
+  public RangeWatches(ChangeIndex index) {
+    this.index = index;
+  }
 
   public boolean isEmpty() {
     return byKey.isEmpty() && byPrefix.isEmpty();
@@ -65,38 +63,8 @@ public final class RangeWatches {
     return changes;
   }
 
-  /** Whether the page that was decoded last has the changes from {@code revision} on. */
-  boolean isInPage(long revision) {
-    return pageOrNull != null && pageOrNull.covers(revision);
-  }
-
-  /** Whether {@link #changesFrom} can return the changes from {@code revision} on. */
-  boolean isDecoded(long revision) {
-    return changes.isRecent(revision) || isInPage(revision);
-  }
-
-  /** Decodes the page of a revision if necessary. Returns false if that needs the disk. */
-  boolean decodeIfCached(long revision) {
-    if (isDecoded(revision)) {
-      return true;
-    }
-    List<RevisionChanges> cached = changes.cachedOrNull(revision);
-    if (cached != null) {
-      keep(new HistoryPage(revision, cached));
-    }
-    return cached != null;
-  }
-
-  /** Returns the first changes at or after a revision that {@link #isDecoded}. */
-  Optional<RevisionChanges> changesFrom(long revision) {
-    return isInPage(revision)
-        ? Optional.of(pageOrNull.from(revision))
-        : changes.retainedFrom(revision);
-  }
-
-  void keep(HistoryPage page) {
-    pageOrNull = page;
-    pageEndMillis = clusterTime + PAGE_MILLIS;
+  ChangeIndex index() {
+    return index;
   }
 
   /** Returns the newest known revision. Watches that are not behind are up to date with it. */
@@ -116,9 +84,6 @@ public final class RangeWatches {
     changes = tree.changes();
     newest = tree.revision();
     clusterTime = tree.stamp().clusterTime();
-    if (clusterTime > pageEndMillis) {
-      pageOrNull = null;
-    }
     List.copyOf(fragmenting).forEach(WatchStream::dropStalledFragments);
     if (isEmpty() || from > newest) {
       return;
@@ -205,7 +170,6 @@ public final class RangeWatches {
   public void release() {
     changes = null;
     newest = 0; // The next tree may replace one that differed from the majority.
-    pageOrNull = null;
   }
 
   void add(RangeWatch watch) {

@@ -3,6 +3,7 @@ package io.conclave.watch.range;
 import io.conclave.keyspace.command.HistoryLimits;
 import io.conclave.keyspace.command.KeyChange;
 import io.conclave.keyspace.history.ChangeHistory;
+import io.conclave.keyspace.history.Selection;
 import io.conclave.keyspace.key.KeyRange;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -21,11 +22,8 @@ import java.util.function.Function;
  * changes are buffered, except for the remaining fragments of a partly sent response.
  */
 public final class WatchStream {
-  /** Number of revisions that one {@link #next} scans before it yields to other work. */
-  private static final int REVISIONS_MAX = 2_000;
-
-  /** Number of pages that the watches scan before {@link #next} yields to other work. */
-  private static final int PAGES_MAX = 4;
+  /** The {@linkplain Selection#steps work} after which {@link #next} yields to other work. */
+  private static final int STEPS_MAX = 2_000;
 
   /** Limit on one fragment, unless it holds a single change. */
   private static final long FRAGMENT_BYTES_MAX = 1 << 20;
@@ -61,8 +59,8 @@ public final class WatchStream {
   /** The page that was loaded for the next read, or null. */
   private HistoryPage loadedOrNull;
 
-  /** The pages that were scanned since the stream last yielded. */
-  private int scannedPages;
+  /** The work of the present call of {@link #next}. */
+  private int steps;
 
   private long nextId;
   private boolean progressRequested;
@@ -266,17 +264,12 @@ public final class WatchStream {
     if (!responses.isEmpty()) {
       return first(responses);
     }
-    if (loadedOrNull != null) {
-      all.keep(loadedOrNull);
-      loadedOrNull = null;
-    }
-    int turns = behind.size();
-    for (int i = 0; i < turns && !awaitsPage; i++) {
-      if (scannedPages == PAGES_MAX) {
-        scannedPages = 0;
+    steps = 0;
+    for (int turns = behind.size(); turns > 0 && !awaitsPage; turns--) {
+      if (steps >= STEPS_MAX) {
         return Optional.empty();
       }
-      Optional<WatchResponse> response = next(behind.remove(), REVISIONS_MAX / turns + 1);
+      Optional<WatchResponse> response = next(behind.remove());
       if (response.isPresent()) {
         return response;
       }
@@ -298,22 +291,32 @@ public final class WatchStream {
     return Optional.of(response);
   }
 
-  private Optional<WatchResponse> next(RangeWatch watch, int revisionsMax) {
+  private Optional<WatchResponse> next(RangeWatch watch) {
     ChangeHistory changes = all.changes();
     WatchSpec spec = watch.spec();
+    HistoryPage loaded = loadedOrNull;
+    loadedOrNull = null;
     if (watch.isCompacted(changes)) {
       endAsCompacted(spec.id());
       return first(responses);
     }
-    if (!all.decodeIfCached(watch.next())) {
+    boolean isLoaded = loaded != null && loaded.continues(watch);
+    Selection selection =
+        isLoaded
+            ? loaded.selection()
+            : changes.select(watch.next(), spec.keys(), all.index(), false);
+    steps += selection.steps();
+    List<KeyChange> found = watch.read(selection);
+    // A loaded selection may stem from an older tree, so its end says nothing.
+    Selection.End end =
+        isLoaded || watch.next() < selection.next() ? Selection.End.LIMIT : selection.end();
+    if (end == Selection.End.HISTORY) {
+      watch.catchUp(all.newest());
+    } else if (end == Selection.End.PAGE && found.isEmpty()) {
       behind.addFirst(watch);
       awaitsPage = true;
-      pageRequestOrNull = new HistoryPage.Request(changes, watch.next());
-      return Optional.empty();
-    }
-    scannedPages += all.isInPage(watch.next()) ? 1 : 0;
-    List<KeyChange> found = watch.read(all, all.newest(), revisionsMax);
-    if (watch.isBehind()) {
+      pageRequestOrNull = new HistoryPage.Request(changes, watch.next(), spec.keys(), all.index());
+    } else {
       behind.add(watch);
     }
     if (found.isEmpty()) {

@@ -2,7 +2,6 @@ package io.conclave.keyspace.state;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -25,7 +24,9 @@ import io.conclave.keyspace.command.KeyResult;
 import io.conclave.keyspace.command.KeyResult.KeyValue;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.history.ChangeHistory;
+import io.conclave.keyspace.history.ChangeIndex;
 import io.conclave.keyspace.history.RevisionChanges;
+import io.conclave.keyspace.history.Selection;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.key.Ttl;
@@ -327,7 +328,8 @@ final class PagedHistoryTest {
     assertTrue(history.isRecent(tree.revision() - 30));
     assertEquals(31, watch(history, tree.revision() - 30).size());
     assertFalse(history.isRecent(old));
-    assertNull(history.cachedOrNull(old));
+    assertEquals(
+        Selection.End.PAGE, history.select(old, key("a"), new ChangeIndex(0), false).end());
     assertThrows(UnreadableValue.class, () -> history.load(old));
     assertThrows(UnreadableValue.class, () -> readAt(old, key("a")));
   }

@@ -14,6 +14,7 @@ import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.command.KeyOperation.DeleteRange;
 import io.conclave.keyspace.command.KeyOperation.Put;
 import io.conclave.keyspace.command.KeyOperation.Txn;
+import io.conclave.keyspace.history.ChangeIndex;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.state.KeySpace;
@@ -37,7 +38,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class WatchStreamTest {
   private static final KeyRange DIRECTORY = new KeyRange(Bytes.utf8("/d/"), Bytes.utf8("/d0"));
 
-  private final RangeWatches watches = new RangeWatches();
+  private final RangeWatches watches = new RangeWatches(new ChangeIndex(1 << 20));
   private KeySpace tree = tree();
   private int wakes;
   private final WatchStream stream = new WatchStream(watches, () -> wakes++);

@@ -6,12 +6,14 @@ import io.conclave.api.v3.response.ReplyHeader;
 import io.conclave.api.v3.response.WatchMessages;
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.keyspace.Published;
+import io.conclave.keyspace.history.ChangeIndex;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.metrics.V3Metrics;
 import io.conclave.net.clients.Client;
 import io.conclave.net.clients.SharedLimit;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.StreamedCall;
+import io.conclave.settings.PlannedHeap;
 import io.conclave.watch.range.RangeWatches;
 import io.netty.channel.EventLoop;
 import java.time.Duration;
@@ -32,6 +34,10 @@ import java.util.function.Function;
  * events from the change history as fast as its client reads.
  */
 public final class WatchCalls {
+  /** The share of the heap for the index of the history, while watches resume. */
+  private static final int INDEX_DIVISOR = 16;
+
+  private final ChangeIndex index = new ChangeIndex(PlannedHeap.maximum() / INDEX_DIVISOR);
   private final Published<KeySpace> tree;
   private final WatchCall.Shared shared;
   private final List<Loop> loops;
@@ -71,6 +77,7 @@ public final class WatchCalls {
    * arrived while this member was cut off. Must be called every second.
    */
   public void sweep() {
+    index.sweep();
     for (Loop loop : loops) {
       if (!loop.streams.isEmpty() || loop.watchCount > 0) {
         loop.thread.execute(loop::cancelForbidden);
@@ -82,7 +89,7 @@ public final class WatchCalls {
   /** The watches and streams of one event loop. */
   final class Loop {
     final EventLoop thread;
-    final RangeWatches watches = new RangeWatches();
+    final RangeWatches watches = new RangeWatches(index);
     final WatchMessages messages;
     private final Set<WatchCall> streams = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean woken = new AtomicBoolean();

@@ -1,5 +1,6 @@
 package io.conclave.testkit.sim;
 
+import io.conclave.keyspace.history.ChangeIndex;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.watch.range.RangeWatches;
 import io.conclave.watch.range.WatchStream;
@@ -9,7 +10,7 @@ import java.util.random.RandomGenerator;
 final class SimWatches {
   private static final int WAKE_MICROS_MAX = 2_000;
 
-  private final RangeWatches watches = new RangeWatches();
+  private final RangeWatches watches = new RangeWatches(new ChangeIndex(16 << 10));
   private final ProcessScheduler life;
   private final RandomGenerator random;
   private KeySpace published;

@@ -1,0 +1,100 @@
+package io.conclave.keyspace.history;
+
+import io.conclave.base.Bytes;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.WeakHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Remembers which keys the pages of the history change. The first watch that resumes across a page
+ * reads it, and all others skip it unless it has one of their keys. Runs of 16 and of 256 pages
+ * have the keys of all their pages, so a watch skips a long history in a few steps. The index is
+ * local to a member, and only speed depends on it. Thread-safe.
+ */
+public final class ChangeIndex {
+  /** The index is dropped after this many calls of {@link #sweep} without a use. */
+  private static final int IDLE_SWEEPS = 60;
+
+  static final int TOP_LEVEL = 2;
+
+  /** A run consists of this many runs of the level below. Those of level 0 are single pages. */
+  private static final int FAN_OUT = 16;
+
+  private final long bytesMax;
+
+  /**
+   * For each level, the keys of the runs by their first pages. A page that every history has
+   * released takes its entries with it.
+   */
+  private final List<Map<Page, PageKeys>> levels =
+      List.of(new WeakHashMap<>(), new WeakHashMap<>(), new WeakHashMap<>());
+
+  private long bytes;
+  private int idleSweeps;
+
+  /** Creates an index that takes no further pages once it has {@code bytesMax} of heap. */
+  public ChangeIndex(long bytesMax) {
+    this.bytesMax = bytesMax;
+  }
+
+  static long pagesOfRun(int level) {
+    return level == 0 ? 1 : FAN_OUT * pagesOfRun(level - 1);
+  }
+
+  synchronized @Nullable PageKeys keysOf(int level, Page first) {
+    idleSweeps = 0;
+    return levels.get(level).get(first);
+  }
+
+  /**
+   * Adds the run that begins with page {@code first}, if all its parts are known. A run never has a
+   * page with a bulk removal, whose keys are not in the blob.
+   */
+  @Nullable PageKeys addRun(int level, PagedHistory history, long first) {
+    List<PageKeys> parts = new ArrayList<>();
+    for (int i = FAN_OUT - 1; i >= 0; i--) {
+      Page page = history.page(first + i * pagesOfRun(level - 1));
+      PageKeys part = keysOf(level - 1, page);
+      if (part == null || !page.removals().isEmpty() || !hasRoom()) {
+        return null;
+      }
+      parts.add(part);
+    }
+    return add(level, history.page(first), PageKeys.unionOf(parts.reversed()));
+  }
+
+  synchronized boolean hasRoom() {
+    return bytes < bytesMax;
+  }
+
+  PageKeys add(Page page, List<Bytes> changed) {
+    return add(0, page, new PageKeys(changed));
+  }
+
+  private synchronized PageKeys add(int level, Page first, PageKeys keys) {
+    if (hasRoom() && levels.get(level).putIfAbsent(first, keys) == null) {
+      bytes += keys.heapBytes();
+    }
+    return keys;
+  }
+
+  /** Frees the room of released pages, and of an unused index. Must be called every second. */
+  public synchronized void sweep() {
+    if (++idleSweeps >= IDLE_SWEEPS) {
+      idleSweeps = 0;
+      levels.forEach(Map::clear);
+    }
+    bytes =
+        levels.stream()
+            .flatMap(runs -> runs.values().stream())
+            .mapToLong(PageKeys::heapBytes)
+            .sum();
+  }
+
+  /** Returns the heap that the index takes. */
+  public synchronized long bytes() {
+    return bytes;
+  }
+}
