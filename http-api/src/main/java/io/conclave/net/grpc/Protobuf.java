@@ -102,7 +102,9 @@ public final class Protobuf {
 
   private static long measure(Message message) {
     long size = 0;
-    for (Field field : message.type().fields()) {
+    List<Field> fields = message.type().fields();
+    for (int i = 0; i < fields.size(); i++) { // an iterator for each message is measurably slower
+      Field field = fields.get(i);
       Object value = message.valueOrNull(field);
       if (field.repeated() && value instanceof List<?> list) {
         int elements = 0;
@@ -172,7 +174,9 @@ public final class Protobuf {
     }
 
     private void write(Message message) {
-      for (Field field : message.type().fields()) {
+      List<Field> fields = message.type().fields();
+      for (int i = 0; i < fields.size(); i++) {
+        Field field = fields.get(i);
         Object value = message.valueOrNull(field);
         if (field.repeated() && value instanceof List<?> list) {
           list.forEach(each -> write(field, each));
