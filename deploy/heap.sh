@@ -190,6 +190,17 @@ least() {
   echo $(($1 < $2 ? $1 : $2))
 }
 
+# young_options HEAP: lets a heavy load have more room for new objects (HeapResizer), which G1 uses only if a pause may be
+# longer. A small heap has no such room, and other collectors would take it from the old objects for good.
+young_options() (
+  JAVA_OPTS="@${CONCLAVE_DEPLOY-}/jvm.options ${JAVA_OPTS-}"
+  for conclave_option in -Xmx MaxHeapSize=; do
+    ! user_sets "${conclave_option}[1-9][0-9][mM]" "${conclave_option}[1-4][0-9][0-9][mM]" || return 0
+  done
+  user_sets -UseG1GC NewSize= -Xmn MaxGCPauseMillis= ||
+    printf '%s\n' "-XX:MaxNewSize=$(least 448 $(($1 / 2)))m" -XX:MaxGCPauseMillis=30
+)
+
 # heap_options QUOTA [MEMORY]: the options that follow those of jvm.options and precede $JAVA_OPTS. They only limit the
 # heap that the JVM chooses, so -Xmx wins wherever it is given.
 heap_options() {
@@ -216,6 +227,7 @@ heap_options() {
     conclave_mib=$(least "$conclave_mib" "$conclave_heap")
   fi
   echo "-XX:ErgoHeapSizeLimit=${conclave_mib}m"
+  [ "$conclave_mib" -lt 512 ] || young_options "$conclave_mib"
   ! user_sets_small_heap || echo -Xms8m
 }
 

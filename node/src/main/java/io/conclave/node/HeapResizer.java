@@ -3,6 +3,7 @@ package io.conclave.node;
 import com.sun.management.HotSpotDiagnosticMXBean;
 import com.sun.management.ThreadMXBean;
 import com.sun.management.VMOption;
+import io.conclave.settings.PlannedHeap;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryPoolMXBean;
 import java.time.Duration;
@@ -13,7 +14,8 @@ import java.util.stream.Stream;
 
 /**
  * Keeps the heap at 1.5 to 2 times the live data plus room for new objects, however large its
- * maximum is. Under a light load, the whole heap is about 1.5 times the live data.
+ * maximum is. That room follows the load. Under a light load, the whole heap is about 1.5 times the
+ * live data.
  *
  * <p>G1 resizes the heap when it has marked it, by the share that is free at that moment. But it
  * marks when the heap is nearly full, whether of garbage or of live data. So fixed ratios either
@@ -23,6 +25,7 @@ import java.util.stream.Stream;
 final class HeapResizer {
   private static final String FREE_MIN = "MinHeapFreeRatio";
   private static final String FREE_MAX = "MaxHeapFreeRatio";
+  private static final String PERIOD = "G1PeriodicGCInterval";
 
   /**
    * The option of {@code deploy/tuning-jvm.options} that leaves the growth of the heap to this
@@ -32,69 +35,86 @@ final class HeapResizer {
 
   private static final Duration INTERVAL = Duration.ofSeconds(1);
 
+  /**
+   * Ratios for growth hold only for the present size of the old objects, so they are renewed more
+   * often.
+   */
+  private static final Duration GROWTH_INTERVAL = Duration.ofMillis(100);
+
   /** A member without a quorum does not become ready, but must not keep a large heap. */
   private static final Duration RECOVERY_MAX = Duration.ofSeconds(30);
 
   /** A larger heap grows as usual, because a busy member would fill the surplus with garbage. */
   private static final long RECOVERY_HEAP_MAX = 256 << 20;
 
-  /** Room for new objects: {@code MaxNewSize} in {@code deploy/tuning-jvm.options}. */
+  /**
+   * Nearly all that a starting member reads stays alive, so marking it again and again is wasted.
+   */
+  private static final Ratios RECOVERY = new Ratios(75, 90);
+
+  /** The room for new objects under a moderate load. A heavy one gets up to {@code MaxNewSize}. */
   private static final long YOUNG_BYTES = 48 << 20;
 
   /** Below this rate of allocation, marking a small heap takes little processor time. */
-  private static final long LIGHT_BYTES_PER_INTERVAL = 10 << 20;
+  private static final long LIGHT_BYTES_PER_SECOND = 10 << 20;
+
+  /** Of the allocation above this rate, the room for new objects holds {@link #YOUNG_SECONDS}. */
+  private static final long HEAVY_BYTES_PER_SECOND = 30 << 20;
+
+  private static final int YOUNG_SECONDS = 4;
 
   /** The rate is a moving average, so that a small burst does not count as a heavy load. */
-  private static final int AVERAGED_INTERVALS = 10;
+  private static final double AVERAGED_SECONDS = 10;
+
+  /**
+   * For this long after a heavy load, G1 marks after {@link #RETURN_MILLIS} without a collection.
+   */
+  private static final Duration RETURN_MAX = Duration.ofSeconds(100);
+
+  private static final long RETURN_MILLIS = 3000;
 
   /** The share of the heap that the live data fills under a light load. */
   private static final int LIGHT_LIVE_PERCENT = 65;
 
-  /** The least and the greatest percentage of free heap after a marking. */
+  /**
+   * The least and the greatest percentage of free heap after a marking. G1 counts the garbage among
+   * the old objects as used, so {@code oldBytes} includes it.
+   */
   record Ratios(int freeMin, int freeMax) {
+    static final Ratios KEEP = new Ratios(5, 100);
+
     /**
-     * Returns the ratios that give the live data its share, or else leave no free heap. G1 counts
-     * the garbage in {@code oldBytes} as used, and lets more of it accumulate while the machine is
-     * busy. With a range of ratios, the heap would grow then and keep that size.
+     * Returns the ratios that give the live data its share, or else leave no free heap. More
+     * garbage accumulates while the machine is busy. With a range of ratios, the heap would grow
+     * then and keep that size.
      */
     static Ratios underLightLoad(long liveBytes, long oldBytes) {
       int free =
-          Math.clamp(100 - LIGHT_LIVE_PERCENT * oldBytes / liveBytes, 0, 100 - LIGHT_LIVE_PERCENT);
+          Math.min(free(oldBytes, liveBytes * 100 / LIGHT_LIVE_PERCENT), 100 - LIGHT_LIVE_PERCENT);
       return new Ratios(free, free);
+    }
+
+    /** Returns the ratios that lead to the least size, if the heap has left its range. */
+    static Ratios underLoad(long liveBytes, long oldBytes, long youngBytes, long heapBytes) {
+      long smallest = liveBytes * 3 / 2 + youngBytes;
+      if (heapBytes > liveBytes * 2 + youngBytes) {
+        return new Ratios(0, free(oldBytes, smallest));
+      }
+      // The gap keeps a heap that has almost reached its size from growing at every marking.
+      return heapBytes < smallest - youngBytes / 8
+          ? new Ratios(Math.max(KEEP.freeMin, free(oldBytes + youngBytes / 32, smallest)), 100)
+          : KEEP;
+    }
+
+    private static int free(long usedBytes, long heapBytes) {
+      return Math.clamp(100 - 100 * usedBytes / heapBytes, 0, 95);
     }
   }
 
-  /** A direction, with the percentages of free heap that make G1 take it. */
-  enum Resize {
-    /**
-     * Nearly all that a starting member reads stays alive, so marking it again and again is wasted.
-     */
-    RECOVER(75, 90),
-    GROW(35, 50),
-    KEEP(5, 50),
-    SHRINK(5, 15),
-    /**
-     * Returns all free heap, because the garbage alone will leave enough room. Under a moderate
-     * load, G1 marks with less free heap than {@link #SHRINK} keeps. The regions that G1 adds
-     * whenever a busy machine lengthens its pauses would then never be returned.
-     */
-    SHRINK_TO_USED(0, 0);
-
-    private final Ratios ratios;
-
-    Resize(int freeMin, int freeMax) {
-      ratios = new Ratios(freeMin, freeMax);
-    }
-
-    /** Chooses the direction. {@code oldBytes} includes the garbage among the old objects. */
-    static Resize of(long liveBytes, long oldBytes, long heapBytes) {
-      long smallest = liveBytes * 3 / 2 + YOUNG_BYTES;
-      long largest = liveBytes * 2 + YOUNG_BYTES;
-      if (heapBytes > largest) {
-        return oldBytes < smallest ? SHRINK : SHRINK_TO_USED;
-      }
-      return heapBytes < smallest ? GROW : KEEP;
-    }
+  /** Returns the room for new objects at a rate of allocation. */
+  static long youngBytes(long bytesPerSecond, long youngBytesMax) {
+    long more = YOUNG_SECONDS * Math.max(0, bytesPerSecond - HEAVY_BYTES_PER_SECOND);
+    return Math.min(YOUNG_BYTES + more, Math.max(YOUNG_BYTES, youngBytesMax));
   }
 
   private final Thread thread =
@@ -137,36 +157,60 @@ final class HeapResizer {
 
   private void steer(HotSpotDiagnosticMXBean jvm, MemoryPoolMXBean old) {
     var threads = ManagementFactory.getPlatformMXBean(ThreadMXBean.class);
-    long allocatedBefore = 0;
-    long bytesPerInterval = 0;
-    for (Optional<Ratios> current = Optional.empty();
+    long youngBytesMax = Math.min(number(jvm, "MaxNewSize"), PlannedHeap.maximum() / 2);
+    long usualPeriod = number(jvm, PERIOD);
+    long allocated = threads.getTotalThreadAllocatedBytes();
+    long heavyNanos = System.nanoTime() - RETURN_MAX.toNanos();
+    double bytesPerSecond = 0;
+    for (Duration pause = INTERVAL;
         !thread.isInterrupted();
-        LockSupport.parkNanos(INTERVAL.toNanos())) {
-      long allocated = threads.getTotalThreadAllocatedBytes();
-      bytesPerInterval += (allocated - allocatedBefore - bytesPerInterval) / AVERAGED_INTERVALS;
-      allocatedBefore = allocated;
-      Ratios next = choose(old, bytesPerInterval < LIGHT_BYTES_PER_INTERVAL);
-      if (!current.equals(Optional.of(next))) {
+        LockSupport.parkNanos(pause.toNanos())) {
+      long before = allocated;
+      allocated = threads.getTotalThreadAllocatedBytes();
+      bytesPerSecond +=
+          (allocated - before - bytesPerSecond * pause.toMillis() / 1000) / AVERAGED_SECONDS;
+      long youngBytes = youngBytes((long) bytesPerSecond, youngBytesMax);
+      heavyNanos = youngBytes > YOUNG_BYTES ? System.nanoTime() : heavyNanos;
+      Ratios next = choose(old, bytesPerSecond < LIGHT_BYTES_PER_SECOND, youngBytes);
+      if (number(jvm, FREE_MIN) != next.freeMin || number(jvm, FREE_MAX) != next.freeMax) {
         jvm.setVMOption(FREE_MIN, "0"); // the minimum must never exceed the maximum
-        jvm.setVMOption(FREE_MAX, Integer.toString(next.freeMax()));
-        jvm.setVMOption(FREE_MIN, Integer.toString(next.freeMin()));
-        current = Optional.of(next);
+        jvm.setVMOption(FREE_MAX, Integer.toString(next.freeMax));
+        jvm.setVMOption(FREE_MIN, Integer.toString(next.freeMin));
       }
+      // Only a marking returns memory, and a large heap would not need one for a long time.
+      boolean returns =
+          System.nanoTime() - heavyNanos < RETURN_MAX.toNanos()
+              && Runtime.getRuntime().totalMemory() > 2 * liveBytes(old) + youngBytes;
+      long period = returns ? Math.min(usualPeriod, RETURN_MILLIS) : usualPeriod;
+      if (number(jvm, PERIOD) != period) {
+        jvm.setVMOption(PERIOD, Long.toString(period));
+      }
+      pause =
+          next.freeMax == 100 && next.freeMin > Ratios.KEEP.freeMin ? GROWTH_INTERVAL : INTERVAL;
     }
   }
 
-  private Ratios choose(MemoryPoolMXBean old, boolean isLoadLight) {
+  private static long number(HotSpotDiagnosticMXBean jvm, String option) {
+    return Long.parseLong(jvm.getVMOption(option).getValue());
+  }
+
+  /** Returns the old objects that the last marking has left, or 0 before the first. */
+  private static long liveBytes(MemoryPoolMXBean old) {
+    return old.getCollectionUsage().getUsed();
+  }
+
+  private Ratios choose(MemoryPoolMXBean old, boolean isLoadLight, long youngBytes) {
     long heapBytes = Runtime.getRuntime().totalMemory();
     if (recovers.getAsBoolean() && heapBytes < RECOVERY_HEAP_MAX) {
-      return Resize.RECOVER.ratios;
+      return RECOVERY;
     }
-    long liveBytes = old.getCollectionUsage().getUsed();
-    if (liveBytes == 0) { // before the first marking
-      return Resize.KEEP.ratios;
+    long liveBytes = liveBytes(old);
+    if (liveBytes == 0) {
+      return new Ratios(Ratios.KEEP.freeMin, 50);
     }
     long oldBytes = old.getUsage().getUsed();
     return isLoadLight
         ? Ratios.underLightLoad(liveBytes, oldBytes)
-        : Resize.of(liveBytes, oldBytes, heapBytes).ratios;
+        : Ratios.underLoad(liveBytes, oldBytes, youngBytes, heapBytes);
   }
 }

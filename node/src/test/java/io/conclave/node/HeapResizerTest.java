@@ -1,36 +1,45 @@
 package io.conclave.node;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.node.HeapResizer.Ratios;
-import io.conclave.node.HeapResizer.Resize;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 final class HeapResizerTest {
   @ParameterizedTest
   @CsvSource({
-    "50, 110, GROW",
-    "50, 135, KEEP",
-    "50, 160, SHRINK",
-    "2000, 2900, GROW",
-    "2000, 3500, KEEP",
-    "2000, 4100, SHRINK"
+    "50, 50, 48, 110, 110, 123",
+    "50, 50, 48, 135, 135, 135",
+    "50, 50, 48, 160, 120, 125",
+    "2000, 2000, 48, 2900, 2990, 3100",
+    "2000, 2000, 48, 3500, 3500, 3500",
+    "2000, 2000, 48, 4100, 2990, 3100",
+    "72, 225, 48, 247, 225, 225", // G1 cannot return what is still used
+    "50, 100, 448, 123, 440, 523",
+    "50, 100, 448, 523, 523, 523",
+    "50, 60, 48, 523, 120, 125"
   })
-  void theHeapIsSteeredTowardTheLiveData(long liveMib, long heapMib, Resize expected) {
-    assertEquals(expected, Resize.of(liveMib << 20, liveMib << 20, heapMib << 20));
+  void aMarkingLeadsToTheLiveDataPlusTheRoomForNewObjects(
+      long live, long old, long young, long heap, long least, long most) {
+    Ratios ratios = Ratios.underLoad(live << 20, old << 20, young << 20, heap << 20);
+    long largest = ratios.freeMax() == 100 ? Long.MAX_VALUE : old * 100 / (100 - ratios.freeMax());
+    long after = Math.clamp(heap, old * 100 / (100 - ratios.freeMin()), largest);
+    assertTrue(least <= after && after <= most, after + " MiB");
   }
 
   @ParameterizedTest
   @CsvSource({
-    "225, 247, SHRINK_TO_USED",
-    "156, 247, SHRINK_TO_USED",
-    "155, 247, SHRINK",
-    "175, 192, KEEP"
+    "0, 448, 48",
+    "30, 448, 48",
+    "50, 448, 128",
+    "900, 448, 448",
+    "900, 48, 48",
+    "900, 8, 48"
   })
-  void anOversizedHeapReturnsAllFreeSpaceIfItsGarbageLeavesEnoughRoom(
-      long oldMib, long heapMib, Resize expected) {
-    assertEquals(expected, Resize.of(72 << 20, oldMib << 20, heapMib << 20));
+  void theRoomForNewObjectsFollowsTheLoadUpToItsLimit(long rate, long limit, long room) {
+    assertEquals(room << 20, HeapResizer.youngBytes(rate << 20, limit << 20));
   }
 
   @ParameterizedTest

@@ -226,7 +226,24 @@ final class HeapSizeTest {
   @CsvSource({"0, 131072, 7168", "8589934592, 20480, 11264", "-1, 131072, 29696"})
   void theLimitCombinesQuotaAndMemory(String quota, int memoryMib, long mib) throws Exception {
     String options = run("heap_options \"$1\" " + memoryMib, quota, "");
-    assertTrue(options.endsWith("-XX:ErgoHeapSizeLimit=" + mib + "m"), options);
+    assertTrue(options.contains("-XX:ErgoHeapSizeLimit=" + mib + "m"), options);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "16000, '', 448",
+    "1024, '', 282",
+    "512, '', 0",
+    "16000, -Xmx256m, 0",
+    "16000, -Xmx4g, 448",
+    "16000, -XX:MaxGCPauseMillis=5, 0",
+    "16000, -XX:-UseG1GC, 0"
+  })
+  void newObjectsGetMoreRoomOnlyInALargeHeapOfG1(String memoryMib, String javaOpts, int mib)
+      throws Exception {
+    String options = run("heap_options 0 \"$1\"", memoryMib, javaOpts);
+    Matcher young = Pattern.compile("MaxNewSize=(\\d+)m").matcher(options);
+    assertEquals(mib, young.find() ? Integer.parseInt(young.group(1)) : 0, options);
   }
 
   @ParameterizedTest
