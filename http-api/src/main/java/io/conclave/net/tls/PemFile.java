@@ -3,9 +3,9 @@ package io.conclave.net.tls;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.StringReader;
 import java.nio.ByteBuffer;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -26,21 +26,24 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.bouncycastle.openssl.PEMKeyPair;
-import org.bouncycastle.openssl.PEMParser;
 
 /**
  * The content of a PEM file (RFC 7468); text outside its blocks is ignored. The JDK parses
- * certificates, revocation lists and PKCS#8 and RSA keys. Bouncy Castle parses the older EC keys
- * that OpenSSL and cfssl write, and is loaded only for those (ADR 7).
+ * certificates, revocation lists and PKCS#8 keys. The older RSA and EC keys that OpenSSL and cfssl
+ * write are wrapped as PKCS#8, because loading Bouncy Castle would take half a second (ADR 7).
  */
 record PemFile(String name, String text) {
   private static final int BYTES_MAX = 4 << 20;
   private static final int DER_SEQUENCE = 0x30;
   private static final int DER_OCTETS = 0x04;
 
-  /** The fields that precede an RSA key in PKCS#8: version 0 and the algorithm (RFC 5208, 5). */
-  private static final String RSA_KEY_INFO = "020100300d06092a864886f70d0101010500";
+  /** The tag of the curve in an EC key (RFC 5915, 3). */
+  private static final int DER_CURVE = 0xa0;
+
+  // The version of PKCS#8, and the contents of its field for the algorithm (RFC 5208, 5).
+  private static final byte[] VERSION_0 = HexFormat.of().parseHex("020100");
+  private static final byte[] RSA = HexFormat.of().parseHex("06092a864886f70d0101010500");
+  private static final byte[] EC_WITHOUT_CURVE = HexFormat.of().parseHex("06072a8648ce3d0201");
 
   /**
    * Matches a PEM block, even one without an END line, so that a truncated file is not mistaken for
@@ -164,7 +167,7 @@ record PemFile(String name, String text) {
     }
     try {
       return key(key.label().equals("PRIVATE KEY") ? key.bytes() : toPkcs8(key));
-    } catch (GeneralSecurityException | IOException | RuntimeException broken) {
+    } catch (GeneralSecurityException | RuntimeException broken) {
       throw new UnusableFile(name, "the key is damaged, or neither RSA nor EC with a named curve");
     }
   }
@@ -198,25 +201,55 @@ record PemFile(String name, String text) {
     throw new InvalidKeySpecException("unknown");
   }
 
-  /** Encodes a DER value with two bytes of length, which fit RSA keys of all supported sizes. */
-  private static byte[] der(int tag, byte[] head, byte[] tail) {
-    int length = head.length + tail.length;
-    ByteBuffer value = ByteBuffer.allocate(4 + length).put((byte) tag).put((byte) 0x82);
-    return value.putShort((short) length).put(head).put(tail).array();
+  /** Converts a PKCS#1 or SEC1 key to PKCS#8. */
+  private static byte[] toPkcs8(Block old) {
+    byte[] key = old.bytes();
+    byte[] algorithm =
+        old.label().equals("RSA PRIVATE KEY")
+            ? der(DER_SEQUENCE, RSA)
+            : der(DER_SEQUENCE, EC_WITHOUT_CURVE, curveOf(key));
+    return der(DER_SEQUENCE, VERSION_0, algorithm, der(DER_OCTETS, key));
   }
 
-  /** Converts a PKCS#1 or SEC1 key to PKCS#8. */
-  private static byte[] toPkcs8(Block old) throws IOException {
-    if (old.label().equals("RSA PRIVATE KEY")) {
-      return der(
-          DER_SEQUENCE,
-          HexFormat.of().parseHex(RSA_KEY_INFO),
-          der(DER_OCTETS, new byte[0], old.bytes()));
+  /** Throws an unchecked exception if the key is malformed or has no curve. */
+  private static byte[] curveOf(byte[] sec1) {
+    ByteBuffer in = ByteBuffer.wrap(sec1, 1, sec1.length - 1);
+    readLength(in);
+    while (true) {
+      int tag = Byte.toUnsignedInt(in.get());
+      byte[] content = new byte[readLength(in)];
+      in.get(content);
+      if (tag == DER_CURVE) {
+        return content;
+      }
     }
-    String pem =
-        "-----BEGIN " + old.label() + "-----" + old.text() + "-----END " + old.label() + "-----";
-    try (PEMParser parser = new PEMParser(new StringReader(pem))) {
-      return ((PEMKeyPair) parser.readObject()).getPrivateKeyInfo().getEncoded();
+  }
+
+  private static int readLength(ByteBuffer in) {
+    int first = Byte.toUnsignedInt(in.get());
+    return switch (first) {
+      case 0x81 -> Byte.toUnsignedInt(in.get());
+      case 0x82 -> Short.toUnsignedInt(in.getShort());
+      default -> first;
+    };
+  }
+
+  /** Encodes a DER value of up to 64 KiB, which fits keys of all supported sizes. */
+  private static byte[] der(int tag, byte[]... parts) {
+    var content = new ByteArrayOutputStream();
+    for (byte[] part : parts) {
+      content.writeBytes(part);
     }
+    var value = new ByteArrayOutputStream();
+    value.write(tag);
+    if (content.size() > 0xff) {
+      value.write(0x82);
+      value.write(content.size() >> Byte.SIZE);
+    } else if (content.size() > 0x7f) {
+      value.write(0x81);
+    }
+    value.write(content.size());
+    value.writeBytes(content.toByteArray());
+    return value.toByteArray();
   }
 }
