@@ -3,6 +3,7 @@
 CONCLAVE_JDK_NEEDED=21
 # The AOT caches, java25.options and the packages need this version.
 CONCLAVE_JDK_PREFERRED=25
+unset conclave_version_of
 
 # jdk_suits HOME: is there a JDK of version $CONCLAVE_JDK_NEEDED or later?
 jdk_suits() {
@@ -12,10 +13,12 @@ jdk_suits() {
 # read_java_version HOME: sets conclave_version, such as 21.0.2, and conclave_feature, such as 21.
 # It starts a process only for a JDK without a release file. The stub /usr/bin/java of macOS is no JDK.
 read_java_version() {
+  [ "${conclave_version_of-}" != "$1" ] || return 0 # the shell reads a file byte by byte
+  conclave_version_of=
   conclave_version=
   if [ -r "$1/release" ]; then
     while IFS='=' read -r conclave_key conclave_value; do
-      [ "$conclave_key" != JAVA_VERSION ] || conclave_version=$conclave_value
+      [ "$conclave_key" != JAVA_VERSION ] || { conclave_version=$conclave_value && break; }
     done <"$1/release"
   elif [ -f "$1/lib/modules" ]; then
     conclave_version=$("$1/bin/java" -fullversion 2>&1) || return 1
@@ -24,7 +27,7 @@ read_java_version() {
   conclave_version=${conclave_version#\"}
   conclave_version=${conclave_version%%[!0-9.]*}
   conclave_feature=${conclave_version%%.*}
-  [ -n "$conclave_feature" ]
+  [ -n "$conclave_feature" ] && conclave_version_of=$1
 }
 
 # java_is_at_least HOME FEATURE
@@ -71,22 +74,26 @@ jdk_home_of_path() {
   echo "${conclave_java_on_path%/bin/java}"
 }
 
-# jdk_of_build FILE: the java.home in the properties that the build wrote.
+# jdk_of_build FILE: sets CONCLAVE_JDK to the java.home in the properties that the build wrote.
 jdk_of_build() {
   [ -r "$1" ] || return 1
   while read -r conclave_key conclave_equals conclave_value; do
     if [ "$conclave_key $conclave_equals" = "java.home =" ]; then
-      echo "$conclave_value"
+      CONCLAVE_JDK=$conclave_value
       return
     fi
   done <"$1"
+  return 1
 }
 
 # find_jdk FILE: sets CONCLAVE_JDK to the first home that suits: the one that FILE says the build chose,
 # $JAVA_HOME, java on PATH, then the places where systems and tools install JDKs. Fails with one sentence
 # if there is none.
 find_jdk() {
-  for CONCLAVE_JDK in "$(jdk_of_build "$1")" "${JAVA_HOME:-}" "$(jdk_home_of_path)"; do
+  if jdk_of_build "$1" && jdk_suits "$CONCLAVE_JDK"; then
+    return
+  fi
+  for CONCLAVE_JDK in "${JAVA_HOME:-}" "$(jdk_home_of_path)"; do
     if [ -n "$CONCLAVE_JDK" ] && jdk_suits "$CONCLAVE_JDK"; then
       return
     fi

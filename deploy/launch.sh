@@ -27,17 +27,27 @@ launch() {
   fi
   # In a POSIX locale, and in one that is not installed, Java would lose every letter beyond ASCII in an argument or
   # path, and two keys could become one. On macOS, Java always uses UTF-8, and the locale C.UTF-8 may be missing.
-  case $(locale charmap 2>&-) in
+  # The usual locales are known without a further process.
+  case ${LC_ALL:-${LC_CTYPE:-${LANG:-C}}} in
+    C | POSIX) conclave_charmap= ;;
+    C.UTF-8) conclave_charmap=UTF-8 ;;
+    *) conclave_charmap=$(locale charmap 2>&-) || : ;;
+  esac
+  case $conclave_charmap in
     '' | ANSI_X3.4-1968 | US-ASCII) [ -d /System/Library ] || export LC_ALL=C.UTF-8 ;;
   esac
   # A cache of another JDK does not fit; then the JVM goes on without it, and silently. Of newer jars it notices
   # nothing (JDK 25) and would mix their classes with those of the cache.
   conclave_cache=$conclave_target/${CONCLAVE_CACHE-$conclave_module}.aot
-  if [ ! -f "$conclave_cache" ] ||
-    [ -n "$(cd / && find "$conclave_target/${conclave_module##*/}.jar" "$conclave_target/lib" -name '*.jar' -newer "$conclave_cache")" ]; then
-    conclave_cache=
-  fi
+  conclave_classes=$conclave_target/${conclave_module##*/}.jar
+  [ -f "$conclave_cache" ] || conclave_cache=
+  for conclave_jar in "$conclave_classes" "$conclave_target"/lib/*.jar; do
+    [ -z "$conclave_cache" ] || ! [ "$conclave_jar" -nt "$conclave_cache" ] || conclave_cache=
+  done
   java_is_at_least "$CONCLAVE_JDK" "$CONCLAVE_JDK_PREFERRED" || conclave_cache=
+  case ${conclave_cache##*/} in
+    ctl.aot | brief.aot) conclave_classes=$conclave_target/picocli.jar:${conclave_cache%.aot}.jar ;;
+  esac
   # Without /proc, Linux does not tell the JVM where its own libraries are.
   [ -e /proc/self/exe ] || [ -d /System/Library ] || export LD_LIBRARY_PATH="$CONCLAVE_JDK/lib${LD_LIBRARY_PATH:+:$LD_LIBRARY_PATH}"
   [ "${SYSTEMD_EXEC_PID-}" != $$ ] || require_executable_memory
@@ -46,7 +56,7 @@ launch() {
   # shellcheck disable=SC2086
   with_options become_java "${CONCLAVE_JVM_OPTIONS-jvm.options}" ${CONCLAVE_JVM_FLAG-} \
     ${conclave_cache:+"-XX:AOTCache=$conclave_cache" -Xlog:aot=off -Xlog:cds=off} ${JAVA_OPTS-} \
-    -classpath "$conclave_target/${conclave_module##*/}.jar" "$@"
+    -classpath "$conclave_classes" "$@"
 }
 
 # A unit that was written for etcd may forbid what every JVM needs, and Java's own message blames the kernel.

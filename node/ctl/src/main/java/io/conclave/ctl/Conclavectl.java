@@ -13,6 +13,7 @@ import io.conclave.ctl.operator.Import;
 import io.conclave.ctl.operator.Overruled;
 import io.conclave.ctl.operator.RevertMove;
 import io.conclave.ctl.operator.Top;
+import io.conclave.ctl.process.BriefCommands;
 import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.process.HeapGrowth;
@@ -65,9 +66,22 @@ public final class Conclavectl {
 
   /** Runs the command and ends the process with its status. */
   public static void main(String[] words) {
+    Console console = prepare(words);
+    int status = run(Words.ofProcess(words), console);
+
+    if (status == 0 && console.out().checkError()) {
+      console.err().println("cannot write the output");
+      status = Failure.REFUSED;
+    }
+    // Halt instead of exit: nothing is left to clean up, and exit is slow.
+    Runtime.getRuntime().halt(status);
+  }
+
+  /** Sets up this process for a command, and returns its console. */
+  public static Console prepare(String[] words) {
     Locale.setDefault(Locale.ROOT); // other locales format digits differently
     TlsWarmUp.startIfLikely(List.of(words), System.getenv());
-    if (!ApiChoice.isBrief(List.of(words))) {
+    if (!BriefCommands.ARE_ALONE && !ApiChoice.isBrief(List.of(words))) {
       DnsCache.shorten(); // takes long, because the JVM searches every jar for a logger
     }
     LogbackFile.selectForCommand();
@@ -76,15 +90,7 @@ public final class Conclavectl {
     WorkerFailures.endProcess(err);
     HeapGrowth.watch();
     var console = new Console(System.in, out, err, System.getenv());
-    int status =
-        run(Words.ofProcess(words), Boolean.getBoolean(ETCD_3) ? console.asEtcd37() : console);
-
-    if (status == 0 && out.checkError()) {
-      err.println("cannot write the output");
-      status = Failure.REFUSED;
-    }
-    // Halt instead of exit: nothing is left to clean up, and exit is slow.
-    Runtime.getRuntime().halt(status);
+    return Boolean.getBoolean(ETCD_3) ? console.asEtcd37() : console;
   }
 
   /**

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.conclave.client.DnsCache;
 import io.conclave.ctl.Conclavectl;
+import io.conclave.ctl.process.BriefCommands;
 import io.conclave.ctl.process.Console;
 import io.conclave.net.tls.TlsFiles;
 import io.conclave.node.log.LogbackFile;
@@ -35,6 +36,7 @@ import javax.net.ssl.SSLServerSocket;
  * speed depends on it.
  */
 final class CtlRehearsal {
+  private static final String PASSWORD = "rehearsal";
   private static final int BACKLOG = 50;
   private static final int DATA = 0;
   private static final int HEADERS = 1;
@@ -67,6 +69,9 @@ final class CtlRehearsal {
           "txn",
           "lease list",
           "member list -w table",
+          "member list",
+          "get a",
+          "get a --prefix --keys-only",
           "endpoint status",
           "endpoint health",
           "cluster-health",
@@ -75,7 +80,7 @@ final class CtlRehearsal {
           "put --help",
           "--help");
 
-  private static final List<String> TLS_COMMANDS = List.of("get /a", "put a 1");
+  private static final List<String> TLS_COMMANDS = List.of("get /a", "put a 1", "endpoint health");
 
   private CtlRehearsal() {}
 
@@ -85,44 +90,74 @@ final class CtlRehearsal {
     DnsCache.shorten();
     LogbackFile.selectForCommand();
     InetAddress loopback = InetAddress.getLoopbackAddress();
-    rehearse(new ServerSocket(0, BACKLOG, loopback), "http", List.of());
-    Path pem = Files.createTempFile(Path.of(words[0]), "rehearsal", ".pem");
+    rehearse(new ServerSocket(0, BACKLOG, loopback), "http://localhost", List.of());
+    rehearseTls(Path.of(words[0]), "RSA", "2048");
+    rehearseTls(Path.of(words[0]), "EC", "256");
+    // A class that the cache lacks makes the JVM open a jar, so this covers what only main does.
+    Conclavectl.prepare(new String[] {"get", "https://"});
+  }
+
+  private static void rehearseTls(Path directory, String algorithm, String bits)
+      throws IOException, GeneralSecurityException, InterruptedException {
+    Path pem = Files.createTempFile(directory, "rehearsal", ".pem");
+    Path authority = Path.of(pem + ".ca");
     try {
-      String file = Files.writeString(pem, certificateAndKey(Path.of(pem + ".jks"))).toString();
-      var sockets = TlsFiles.of(file, file, file).read().context().getServerSocketFactory();
-      var server = (SSLServerSocket) sockets.createServerSocket(0, BACKLOG, loopback);
+      issue(pem, authority, algorithm, bits);
+      String file = pem.toString();
+      var sockets =
+          TlsFiles.of(file, file, authority.toString()).read().context().getServerSocketFactory();
+      var server =
+          (SSLServerSocket)
+              sockets.createServerSocket(0, BACKLOG, InetAddress.getLoopbackAddress());
       server.setNeedClientAuth(true);
       rehearse(
-          server, "https", List.of("--ca-file", file, "--cert-file", file, "--key-file", file));
+          server,
+          algorithm.equals("EC") ? "https://localhost" : "https://127.0.0.1",
+          List.of("--ca-file", authority.toString(), "--cert-file", file, "--key-file", file));
     } finally {
       Files.delete(pem);
+      Files.deleteIfExists(authority);
     }
   }
 
   /**
-   * Returns a self-signed certificate and its key as PEM text. They come from keytool, because a
-   * cached class that uses Bouncy Castle makes the JVM check that library's signature at every
-   * start.
+   * Writes a certificate with its key, and the CA that has signed it. They come from keytool,
+   * because a cached class that uses Bouncy Castle makes the JVM check that library's signature at
+   * every start.
    */
-  private static String certificateAndKey(Path scratch)
+  private static void issue(Path pem, Path authority, String algorithm, String bits)
       throws IOException, GeneralSecurityException, InterruptedException {
-    String name = "rehearsal";
-    String keytool = Path.of(System.getProperty("java.home"), "bin", "keytool").toString();
-    List<String> line = new ArrayList<>(List.of(keytool, "-genkeypair", "-keyalg", "RSA"));
-    line.addAll(List.of("-keysize", "2048", "-dname", "CN=" + name, "-ext", "san=ip:127.0.0.1"));
-    line.addAll(List.of("-storetype", "JKS", "-keystore", scratch.toString(), "-alias", name));
-    line.addAll(List.of("-storepass", name, "-keypass", name));
+    Path scratch = Path.of(pem + ".jks");
+    String generate = "-genkeypair -keyalg %s -keysize %s ".formatted(algorithm, bits);
+    keytool(scratch, generate + "-alias ca -dname CN=ca -ext bc:c -ext ku:c=keyCertSign");
+    keytool(
+        scratch,
+        generate
+            + "-alias own -dname CN=own -signer ca -ext san=ip:127.0.0.1,dns:localhost"
+            + " -ext ku:c=dig,keyEnc -ext eku=serverAuth,clientAuth");
+    KeyStore store = KeyStore.getInstance("JKS");
+    try (var in = Files.newInputStream(scratch, StandardOpenOption.DELETE_ON_CLOSE)) {
+      store.load(in, PASSWORD.toCharArray());
+    }
+    Files.writeString(authority, pem("CERTIFICATE", store.getCertificate("ca").getEncoded()));
+    Files.writeString(
+        pem,
+        pem("CERTIFICATE", store.getCertificate("own").getEncoded())
+            + pem("PRIVATE KEY", store.getKey("own", PASSWORD.toCharArray()).getEncoded()));
+  }
+
+  private static void keytool(Path store, String words) throws IOException, InterruptedException {
+    List<String> line = new ArrayList<>();
+    line.add(Path.of(System.getProperty("java.home"), "bin", "keytool").toString());
+    line.addAll(List.of(words.split(" ")));
+    line.addAll(
+        List.of("-J-XX:TieredStopAtLevel=1", "-storetype", "JKS", "-keystore", store.toString()));
+    line.addAll(List.of("-storepass", PASSWORD, "-keypass", PASSWORD));
     Process process = new ProcessBuilder(line).redirectErrorStream(true).start();
     String output = new String(process.getInputStream().readAllBytes(), UTF_8);
     if (process.waitFor() != 0) {
       throw new IOException("keytool failed: " + output);
     }
-    KeyStore store = KeyStore.getInstance("JKS");
-    try (var in = Files.newInputStream(scratch, StandardOpenOption.DELETE_ON_CLOSE)) {
-      store.load(in, name.toCharArray());
-    }
-    return pem("CERTIFICATE", store.getCertificate(name).getEncoded())
-        + pem("PRIVATE KEY", store.getKey(name, name.toCharArray()).getEncoded());
   }
 
   private static String pem(String label, byte[] der) {
@@ -130,18 +165,21 @@ final class CtlRehearsal {
         .formatted(label, Base64.getMimeEncoder().encodeToString(der), label);
   }
 
-  private static void rehearse(ServerSocket server, String scheme, List<String> flags)
+  private static void rehearse(ServerSocket server, String host, List<String> flags)
       throws IOException {
     try (server;
         var nowhere = new PrintStream(PrintStream.nullOutputStream(), false, UTF_8)) {
-      String url = scheme + "://127.0.0.1:" + server.getLocalPort();
+      String url = host + ":" + server.getLocalPort();
       Thread.ofPlatform().daemon().start(() -> serve(server, url));
       for (String command : flags.isEmpty() ? COMMANDS : TLS_COMMANDS) {
         var in = new ByteArrayInputStream("value\n".getBytes(UTF_8));
         Map<String, String> variables = Map.of("ETCDCTL_ENDPOINTS", url);
         List<String> line = new ArrayList<>(flags);
         line.addAll(List.of(command.split(" ")));
-        Conclavectl.run(line, new Console(in, nowhere, nowhere, variables));
+        if (!BriefCommands.ARE_ALONE || BriefCommands.NAMES.contains(command.split(" ")[0])) {
+          Conclavectl.run(line, new Console(in, nowhere, nowhere, variables));
+          Conclavectl.run(line, new Console(in, nowhere, nowhere, variables).asEtcd37());
+        }
       }
     }
   }

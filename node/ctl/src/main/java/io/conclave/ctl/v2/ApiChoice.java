@@ -2,6 +2,7 @@ package io.conclave.ctl.v2;
 
 import io.conclave.ctl.http.Cluster;
 import io.conclave.ctl.http.Cluster.ErrorFormat;
+import io.conclave.ctl.process.BriefCommands;
 import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.process.Words;
@@ -12,7 +13,6 @@ import io.conclave.ctl.v3.Root;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * Decides whether a command line is one of etcdctl 2 or of etcdctl 3. {@code ETCDCTL_API} decides
@@ -24,9 +24,6 @@ public final class ApiChoice {
   private static final List<String> V3_TLS_VARIABLES =
       List.of("ETCDCTL_CACERT", "ETCDCTL_CERT", "ETCDCTL_INSECURE_SKIP_TLS_VERIFY");
 
-  private static final Set<String> BRIEF_COMMANDS =
-      Set.of("get", "put", "del", "endpoint", "set", "ls", "rm");
-
   private ApiChoice() {}
 
   /**
@@ -35,7 +32,9 @@ public final class ApiChoice {
    */
   public static boolean isBrief(List<String> words) {
     List<String> names = names(words);
-    return !names.isEmpty() && BRIEF_COMMANDS.contains(names.getFirst());
+    return !names.isEmpty()
+        && BriefCommands.NAMES.contains(names.getFirst())
+        && (!names.getFirst().equals("member") || names.getLast().equals("list"));
   }
 
   /** Returns whether the user has left the choice of the API to the command. */

@@ -1,13 +1,16 @@
 package io.conclave.ctl.v3;
 
 import io.conclave.ctl.grpc.Client;
+import io.conclave.ctl.process.BriefCommands;
 import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.process.Words;
 import io.conclave.ctl.v3.command.Exit;
 import io.conclave.ctl.v3.command.GlobalFlags;
+import io.conclave.ctl.v3.command.ModelTable;
 import io.conclave.ctl.v3.command.Printer;
 import io.conclave.ctl.v3.command.Program;
+import io.conclave.ctl.v3.command.QuickModel;
 import io.conclave.ctl.v3.command.Syntax;
 import io.conclave.ctl.v3.command.V3Command;
 import io.conclave.ctl.v3.etcd.AlarmGroup;
@@ -43,6 +46,7 @@ import java.util.function.Supplier;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 
@@ -85,12 +89,15 @@ public final class Root implements Program.Online {
   public static final List<String> OWN_COMMANDS =
       List.of("history", "undo", "dump", "load", "du", "quota", "archive");
 
+  private static final Optional<QuickModel> QUICK =
+      BriefCommands.ARE_ALONE ? QuickModel.stored() : Optional.empty();
+
   @Mixin private final GlobalFlags flags = new GlobalFlags();
   private final Console console;
   private final List<String> words;
   private Client clientOrNull;
 
-  private Root(Console console, List<String> words) {
+  Root(Console console, List<String> words) {
     this.console = console;
     this.words = words;
   }
@@ -157,14 +164,48 @@ public final class Root implements Program.Online {
           "an argument is not UTF-8: pass such a value on standard input");
     }
     try {
-      new Root(console, words).run(ofOperators);
+      Optional<ParseResult> parsed = parseQuickly(words, words, console);
+      if (parsed.isPresent()) {
+        of(parsed.get()).runWithVariables(parsed.get(), words);
+      } else {
+        new Root(console, words).run(ofOperators);
+      }
     } catch (ParameterException invalid) {
       throw Syntax.failure(invalid).ofInvalidSetting();
     }
   }
 
+  private static Root of(ParseResult parsed) {
+    return (Root) parsed.commandSpec().userObject();
+  }
+
+  private static Optional<ParseResult> parseQuickly(
+      List<String> given, List<String> words, Console consoleOrNull) {
+    return QUICK.flatMap(
+        model ->
+            model.parse(
+                new Root(consoleOrNull, words),
+                "conclavectl",
+                given,
+                flag -> consoleOrNull != null && Variables.isSet(flag, consoleOrNull)));
+  }
+
+  /** Returns the {@link ModelTable} of the brief commands, which the build stores. */
+  public static String modelTable() {
+    List<Class<?>> commands = new ArrayList<>();
+    for (String name : COMMANDS) {
+      if (BriefCommands.NAMES.contains(name)) {
+        commands.add(create(name).orElseThrow().getClass());
+      }
+    }
+    return ModelTable.of(Root.class, commands);
+  }
+
   /** Returns whether the v3 commands have all the flags of a command line. */
   public static boolean accepts(List<String> words) {
+    if (parseQuickly(words, words, null).isPresent()) {
+      return true;
+    }
     try {
       new Root(null, words).commandLine(words).parseArgs(words.toArray(String[]::new));
       return true;
@@ -190,11 +231,15 @@ public final class Root implements Program.Online {
   }
 
   /** Builds only the commands that the words name, because reflection on all of them is slow. */
-  private CommandLine commandLine(List<String> names) {
+  CommandLine commandLine(List<String> names) {
     var line = new CommandLine(this);
+    // picocli reads an initial value late, so a switch after the command would undo the same one
+    // before it.
+    line.getCommandSpec().options().forEach(OptionSpec::initialValue);
     for (String word : names) {
       String name = expanded(word);
-      if (!line.getSubcommands().containsKey(name)) {
+      if (!line.getSubcommands().containsKey(name)
+          && (!BriefCommands.ARE_ALONE || BriefCommands.NAMES.contains(name))) {
         create(name).ifPresent(command -> line.addSubcommand(name, command));
       }
     }
@@ -215,15 +260,24 @@ public final class Root implements Program.Online {
                   : V3Help.of(last.getCommandSpec(), Map.of()));
       return;
     }
+    runWithVariables(parsed, given);
+  }
+
+  private void runWithVariables(ParseResult parsed, List<String> given) throws Failure {
     boolean isOwn = OWN_COMMANDS.contains(parsed.subcommand().commandSpec().name());
-    List<String> fromVariables = Variables.flags(parsed, console, isOwn);
-    if (!fromVariables.isEmpty()) {
-      given.addAll(0, fromVariables);
-      var complete = new Root(console, words);
-      complete.execute(complete.commandLine(given).parseArgs(given.toArray(String[]::new)));
-    } else {
-      execute(parsed);
+    List<String> all = Variables.flags(parsed, console, isOwn);
+    ParseResult complete = parsed;
+    if (!all.isEmpty()) {
+      all.addAll(given);
+      complete =
+          parseQuickly(all, words, console)
+              .orElseGet(
+                  () ->
+                      new Root(console, words)
+                          .commandLine(all)
+                          .parseArgs(all.toArray(String[]::new)));
     }
+    of(complete).execute(complete);
   }
 
   private void execute(ParseResult parsed) throws Failure {

@@ -42,7 +42,7 @@ final class Variables {
       String flag = option.names()[0];
       boolean isSet = isGiven(parsed, flag);
       for (String name : option.names()) {
-        String variable = PREFIX + name.substring(2).toUpperCase(Locale.ROOT).replace('-', '_');
+        String variable = variableOf(name);
         if (!name.equals(flag) && !(readsV2 && OF_V2.contains(variable))) {
           continue;
         }
@@ -69,6 +69,15 @@ final class Variables {
       }
     }
     return flags;
+  }
+
+  /** Whether the environment has the variable of a flag, even if it is empty. */
+  static boolean isSet(String flag, Console console) {
+    return console.variables().containsKey(variableOf(flag));
+  }
+
+  private static String variableOf(String flag) {
+    return PREFIX + flag.substring(2).toUpperCase(Locale.ROOT).replace('-', '_');
   }
 
   private static boolean isGiven(ParseResult parsed, String flag) {
