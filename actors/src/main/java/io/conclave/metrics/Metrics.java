@@ -377,9 +377,10 @@ public final class Metrics extends Declarations implements Extension {
   public final Value build =
       gauge("conclave_build_info", "Always 1; the label is the version of Conclave.", "version");
 
+  private final RuntimeMetrics runtime = new RuntimeMetrics(registry);
+
   Metrics() {
     super(new PrometheusRegistry());
-    RuntimeMetrics.register(registry);
     total(
             "conclave_repairs_total",
             "Faults that this member has healed, also before its last start.",
@@ -432,6 +433,7 @@ public final class Metrics extends Declarations implements Extension {
    */
   @Override
   public String toString() {
+    runtime.addJvm();
     var text = new ByteArrayOutputStream(96 << 10);
     try {
       PrometheusTextFormatWriter.builder().build().write(text, registry.scrape());

@@ -15,9 +15,22 @@ import java.lang.management.ManagementFactory;
 
 /** Selects the metrics of the JVM and of the process. */
 final class RuntimeMetrics {
-  private RuntimeMetrics() {}
+  private final PrometheusRegistry registry;
+  private boolean hasJvm;
 
-  static void register(PrometheusRegistry registry) {
+  RuntimeMetrics(PrometheusRegistry registry) {
+    this.registry = registry;
+    ProcessMetrics.builder().register(registry);
+  }
+
+  /**
+   * Adds the metrics of the JVM, once. They would slow down the start, so the first scrape does.
+   */
+  synchronized void addJvm() {
+    if (hasJvm) {
+      return;
+    }
+    hasJvm = true;
     JvmThreadsMetrics.builder().register(registry);
     JvmBufferPoolMetrics.builder().register(registry);
     JvmClassLoadingMetrics.builder().register(registry);
@@ -26,7 +39,6 @@ final class RuntimeMetrics {
     JvmMemoryPoolAllocationMetrics.builder().register(registry);
     JvmMemoryMetrics.builder().register(registry);
     JvmRuntimeInfoMetric.builder().register(registry);
-    ProcessMetrics.builder().register(registry);
     // This collector would start the MBean server only to learn that there is nothing to report.
     if (ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
         .anyMatch(flag -> flag.contains("NativeMemoryTracking"))) {

@@ -248,6 +248,7 @@ public final class Main {
     private final FlagValues flags;
     private final NodeSettings settings;
     private final StartupLog startup;
+    private final Config config = NodeConfig.ofServer();
     private final CompletableFuture<RunningMember> member = new CompletableFuture<>();
 
     ServerHost(FlagValues flags, NodeSettings settings, StartupLog startup) {
@@ -264,7 +265,7 @@ public final class Main {
 
     @Override
     public Config config() {
-      return NodeConfig.ofServer();
+      return config;
     }
 
     @Override

@@ -104,7 +104,6 @@ public final class AccessControl {
     this.freshNanos = nanoTime.getAsLong();
     this.certificatesNameUsers = certificatesNameUsers;
     this.passwords = new Passwords(queue, bcryptCost);
-    gateways.published().caughtUp().thenRun(passwords::warm);
   }
 
   public void showIn(Metrics metrics) {

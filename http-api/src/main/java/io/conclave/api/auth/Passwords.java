@@ -20,7 +20,6 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -38,14 +37,6 @@ public final class Passwords {
   public static final int USUAL_COST_MAX = 12;
 
   private static final Pattern BCRYPT = Pattern.compile("\\$2[aby]\\$(\\d\\d)\\$[./A-Za-z0-9]{53}");
-
-  /**
-   * The cost of the warm-up hash. With a lower one, the JVM does not compile all the hashing code.
-   */
-  private static final int WARMING_COST = 9;
-
-  /** All members of a JVM share the compiled code, so only the first one warms it up. */
-  private static final AtomicBoolean WARMED = new AtomicBoolean();
 
   /**
    * Maximum number of cache entries in each of the two generations. A login adds two entries, of a
@@ -223,17 +214,6 @@ public final class Passwords {
               }
             });
     return mine;
-  }
-
-  /**
-   * Warms up bcrypt with a dummy hash. The first hash of a process takes five times as long as
-   * later ones, and {@code etcdctl} waits only one second for the first user to be created.
-   */
-  void warm() {
-    if (!WARMED.getAndSet(true)) {
-      queue.add(
-          InetAddress.getLoopbackAddress(), () -> HASHER.hash(WARMING_COST, new byte[] {1, 0}));
-    }
   }
 
   /** Computes the bcrypt hash that is stored for a new password. */
