@@ -17,7 +17,8 @@ record CommandSections(Servers servers, Scale scale, Origin origin) {
 
   Table commandLine() throws IOException, InterruptedException {
     // One server for all leaves only the differences between the commands.
-    String endpoint = "--endpoints=" + servers.start(Side.ETCD, 1).clientUrl();
+    String endpoint =
+        "--endpoints=http://localhost:" + servers.start(Side.ETCD, 1).clientUrl().getPort();
     var samples = new Samples(servers.sides(), scale);
     for (String call : List.of("put /key value", "get /key", "endpoint health")) {
       samples.inRounds(
@@ -38,7 +39,9 @@ record CommandSections(Servers servers, Scale scale, Origin origin) {
     }
     return new Table(
         origin,
-        "`conclavectl` and `etcdctl` each call the same etcd " + CALLS + " times, through v3.",
+        "`conclavectl` and `etcdctl` each call the same etcd "
+            + CALLS
+            + " times, through v3 and by a host name.",
         samples.rows());
   }
 

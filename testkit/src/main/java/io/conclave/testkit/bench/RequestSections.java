@@ -5,6 +5,7 @@ import io.conclave.testkit.bench.page.Origin;
 import io.conclave.testkit.bench.page.Table;
 import io.conclave.testkit.process.MemberProcess;
 import java.io.IOException;
+import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -110,7 +111,29 @@ record RequestSections(Servers servers, Scale scale, Origin origin) {
             Workload.V3_WATCH,
             Workload.V3_WATCH_KEYS);
     rows.addAll(rows(List.of(10_000), Workload.WATCH, Workload.V3_WATCH));
-    return compare(start(1), rows, 2000, "");
+    List<URI> urls = new ArrayList<>();
+    List<Target> targets = new ArrayList<>();
+    for (Side side : servers.sides()) {
+      MemberProcess member = servers.start(side, 1);
+      urls.add(member.clientUrl());
+      targets.add(Servers.target(side, member));
+      SharedWatches.rate(member.clientUrl(), 1000, scale.millis(side == Side.ETCD ? 1000 : 8000));
+    }
+    Table apart = compare(targets, rows, 5000, "");
+    var shared = new Samples(servers.sides(), scale);
+    shared.inRounds(
+        ROUNDS,
+        turn ->
+            turn.rate(
+                "`v3-watch`, 1,000 watchers on " + Crowd.CONNECTIONS + " connections",
+                SharedWatches.rate(
+                    urls.get(servers.sides().indexOf(turn.side)),
+                    1000,
+                    scale.millis(ROUND_MILLIS))));
+    return new Table(
+        origin,
+        apart.text(),
+        Stream.concat(apart.rows().stream(), shared.rows().stream()).toList());
   }
 
   private List<Target> start(int members) throws IOException, InterruptedException {

@@ -18,6 +18,7 @@ enum Section {
   RESTART,
   EVERYDAY,
   WATCHES,
+  CROWDS,
   CLUSTER,
   TLS,
   LARGE_STORE,
@@ -64,6 +65,7 @@ enum Section {
       case RESTART -> new RestartSection(servers, scale).measure(origin);
       case EVERYDAY -> requests.everyday();
       case WATCHES -> requests.watches();
+      case CROWDS -> new CrowdSection(servers, scale).measure(origin);
       case CLUSTER -> requests.threeMembers();
       case TLS -> writes.tls();
       case LARGE_STORE -> objects.largeStore();
