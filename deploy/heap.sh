@@ -2,9 +2,9 @@
 # The member derives its budgets from the heap. docs/sizing.md has the results.
 
 # user_sets PATTERN...: do the user's options for the JVM contain one of the patterns? The JVM reads three of the
-# variables itself, and each may name files with further options.
+# variables itself, and each may name files with further options. $conclave_also has more such words.
 user_sets() {
-  conclave_given="${JAVA_TOOL_OPTIONS-} ${JDK_JAVA_OPTIONS-} ${JAVA_OPTS-} ${_JAVA_OPTIONS-}"
+  conclave_given="${conclave_also-} ${JAVA_TOOL_OPTIONS-} ${JDK_JAVA_OPTIONS-} ${JAVA_OPTS-} ${_JAVA_OPTIONS-}"
   for conclave_word in $conclave_given; do
     case $conclave_word in
       @*) conclave_word=${conclave_word#@} ;;
@@ -192,14 +192,13 @@ least() {
 
 # young_options HEAP: lets a heavy load have more room for new objects (HeapResizer), which G1 uses only if a pause may be
 # longer. A small heap has no such room, and other collectors would take it from the old objects for good.
-young_options() (
-  JAVA_OPTS="@${CONCLAVE_DEPLOY-}/jvm.options ${JAVA_OPTS-}"
-  for conclave_option in -Xmx MaxHeapSize=; do
-    ! user_sets "${conclave_option}[1-9][0-9][mM]" "${conclave_option}[1-4][0-9][0-9][mM]" || return 0
-  done
-  user_sets -UseG1GC NewSize= -Xmn MaxGCPauseMillis= ||
+young_options() {
+  conclave_also="@${CONCLAVE_DEPLOY-}/jvm.options"
+  user_sets -UseG1GC NewSize= -Xmn MaxGCPauseMillis= '-Xmx[1-9][0-9][mM]' '-Xmx[1-4][0-9][0-9][mM]' \
+    'MaxHeapSize=[1-9][0-9][mM]' 'MaxHeapSize=[1-4][0-9][0-9][mM]' ||
     printf '%s\n' "-XX:MaxNewSize=$(least 448 $(($1 / 2)))m" -XX:MaxGCPauseMillis=30
-)
+  conclave_also=
+}
 
 # heap_options QUOTA [MEMORY]: the options that follow those of jvm.options and precede $JAVA_OPTS. They only limit the
 # heap that the JVM chooses, so -Xmx wins wherever it is given.

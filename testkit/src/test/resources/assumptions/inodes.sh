@@ -1,6 +1,7 @@
 #!/bin/sh
 # inodes.sh DEPLOY: lets another program use up the inodes of a member's volume, and free them again. It must run in network
 # and mount namespaces of its own, in an empty directory.
+# shellcheck disable=SC2016,SC2034 # The function eventually expands its command.
 set -eux
 bin=$1/bin/etcd3
 ip link set lo up

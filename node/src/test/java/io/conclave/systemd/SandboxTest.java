@@ -91,8 +91,9 @@ final class SandboxTest {
   @ParameterizedTest
   @CsvSource({"shared:5, true", "shared:5 master:2, false"})
   void withAHiddenManagerATmpThatFollowsNoMountOfTheHostIsPrivate(String tags, boolean isDeleted) {
-    String mounts = "1 0 8:1 / / rw master:1 - ext4 a rw\n2 1 0:9 / /tmp rw %s - tmpfs tmpfs rw";
-    assertEquals(isDeleted, sandbox(mounts.formatted(tags), "").isDeletedAtStop(Path.of("/tmp/a")));
+    String mounts =
+        "1 0 8:1 / / rw master:1 - ext4 a rw\n2 1 0:9 / /tmp rw " + tags + " - tmpfs tmpfs rw";
+    assertEquals(isDeleted, sandbox(mounts, "").isDeletedAtStop(Path.of("/tmp/a")));
   }
 
   @Test

@@ -89,7 +89,7 @@ final class EarlyCheck implements AutoCloseable {
       }
       throw failed.getCause() instanceof IOException cause
           ? cause
-          : new IOException(failed.getCause().toString(), failed);
+          : new IOException(String.valueOf(failed.getCause()), failed);
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();
       throw new IOException("the start was interrupted", stopped);

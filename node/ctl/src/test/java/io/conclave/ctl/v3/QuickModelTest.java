@@ -52,7 +52,7 @@ final class QuickModelTest {
       List<String> words = new ArrayList<>();
       for (CommandLine line = all; ; ) {
         List<OptionSpec> options = line.getCommandSpec().options();
-        for (int flags = random.nextInt(line == all ? 2 : 3); flags > 0; flags--) {
+        for (int flags = random.nextInt(line.getParent() == null ? 2 : 3); flags > 0; flags--) {
           OptionSpec option = options.get(random.nextInt(options.size()));
           String name = option.names()[random.nextInt(option.names().length)];
           String value = VALUES.get(random.nextInt(VALUES.size()));
@@ -105,6 +105,7 @@ final class QuickModelTest {
   void theTableRefusesAnAttributeThatItCannotExpress() {
     final class WithSplit {
       @CommandLine.Option(names = "--list", split = ",")
+      @SuppressWarnings("UnusedVariable") // only its annotation matters
       List<String> list = List.of();
     }
     assertThrows(IllegalArgumentException.class, () -> ModelTable.of(WithSplit.class, List.of()));

@@ -95,16 +95,13 @@ public final class ModelTable {
       return;
     }
     requireKnown(annotation);
-    if (annotation instanceof Mixin) {
-      addFields(command, field.getType(), path + "/");
-    } else if (annotation instanceof Parameters && field.getType() == List.class) {
-      add(QuickModel.PARAMETERS, command, path, elementOf(field));
-    } else if (annotation instanceof Spec) {
-      add(QuickModel.SPEC, command, path);
-    } else if (annotation instanceof ParentCommand) {
-      add(QuickModel.PARENT, command, path);
-    } else {
-      throw new IllegalArgumentException("the table cannot express " + field);
+    switch (annotation) {
+      case Mixin mixin -> addFields(command, field.getType(), path + "/");
+      case Parameters parameters when field.getType() == List.class ->
+          add(QuickModel.PARAMETERS, command, path, elementOf(field));
+      case Spec spec -> add(QuickModel.SPEC, command, path);
+      case ParentCommand parent -> add(QuickModel.PARENT, command, path);
+      default -> throw new IllegalArgumentException("the table cannot express " + field);
     }
   }
 
