@@ -142,6 +142,14 @@ groups:
         annotations:
           summary: "member {{ $labels.peer }} lacks {{ $value }} entries of the log"
           runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#a-member-or-its-network-is-slow"
+      - alert: ConclaveLearnerBehind
+        expr: min by (job, peer) (conclave_learner_behind_seconds) > 30
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "the learner {{ $labels.peer }} may lack the writes of the last {{ $value }} seconds"
+          runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#a-member-or-its-network-is-slow"
       - alert: ConclaveKeysNearLimit
         expr: etcd_store_tree_bytes > 0.8 * etcd_store_tree_limit_bytes
         for: 5m

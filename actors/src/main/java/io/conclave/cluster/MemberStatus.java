@@ -137,6 +137,8 @@ public record MemberStatus(
     JOURNAL_STALLS("journalStalls"),
     /** 1 while the log is full because no snapshot gets saved; otherwise absent. */
     SNAPSHOT_STALLS("snapshotStalls"),
+    /** 1 while the leader's entries wait, and its commit index stands still; otherwise absent. */
+    WRITES_WAIT("writesWait"),
     /** 1 while the member is paused or busy for most of the time; otherwise absent. */
     STARVED("starved"),
     /** 1 while the member applies writes five election timeouts late; otherwise absent. */

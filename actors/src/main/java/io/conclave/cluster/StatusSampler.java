@@ -128,6 +128,9 @@ public final class StatusSampler implements Supplier<MemberStatus> {
       case LAGGING -> figures.put(Figure.LAGS, 1L);
       default -> {}
     }
+    if (raft.fitness().get().writesWait(view.leader(), view.commitIndex())) {
+      figures.put(Figure.WRITES_WAIT, 1L);
+    }
     addRepairs(figures);
     Role role = view.isLeader() ? Role.LEADER : view.hasLeader() ? Role.FOLLOWER : Role.NO_LEADER;
     return new MemberStatus(role, version, figures, peerLag(raft.progress().get()));

@@ -40,7 +40,7 @@ public final class CommandCodec {
    * The latest command version that this program reads. It introduced the newest kind, flag or
    * rule.
    */
-  public static final int VERSION = 13;
+  public static final int VERSION = 14;
 
   /** The {@link #VERSION} of the previous release, 1.4.0; see {@link VersionPolicy}. */
   public static final int PREVIOUS_RELEASE_VERSION = 12;
@@ -78,6 +78,7 @@ public final class CommandCodec {
   private static final int FETCH_STATE = 25;
   private static final int SET_QUOTA = 26;
   private static final int REVOKE_UNUSED = 27;
+  private static final int SKIP_INDEXES = 28;
 
   /** Flags of {@link #WITH_CALLER}. */
   private static final int SLASH = 1;
@@ -169,6 +170,8 @@ public final class CommandCodec {
           begin(CommandVersion.VALUE_FILES, AUTO_COMPACT, 0).writeVarint(revision).finish();
       case Command.DiscardHistory(long index) ->
           begin(CommandVersion.VALUE_FILES, DISCARD_HISTORY, 0).writeVarint(index).finish();
+      case Command.SkipIndexes(long distance) ->
+          begin(CommandVersion.SKIP_INDEXES, SKIP_INDEXES, 0).writeVarint(distance).finish();
       case Command.SetQuota(Bytes prefix, long limitBytes) ->
           begin(CommandVersion.PREFIX_QUOTA, SET_QUOTA, prefix.length())
               .writeBytes(prefix)
@@ -298,6 +301,15 @@ public final class CommandCodec {
     return command.length() > 1 && command.at(1) == AUTO_COMPACT;
   }
 
+  /** Whether an encoded command may change the members' attributes or the command version. */
+  public static boolean isAboutMembers(Bytes command) {
+    int kind = command.length() > 1 ? command.at(1) : 0;
+    return kind == FIRST_PUBLISH
+        || kind == PUBLISH
+        || kind == RAISE_VERSION
+        || kind == SKIP_INDEXES;
+  }
+
   /** Whether an encoded command is a {@link Command.OfAgreement}. */
   public static boolean isOfAgreement(Bytes command) {
     return command.length() > 1 && command.at(1) >= CHECK_STATE && command.at(1) <= FETCH_STATE;
@@ -377,6 +389,7 @@ public final class CommandCodec {
       case EXPIRE_LEASES -> new Command.ExpireLeases(StoredParts.readLeaseClock(in));
       case AUTO_COMPACT -> new Command.AutoCompact(in.readNatural());
       case DISCARD_HISTORY -> new Command.DiscardHistory(in.readNatural());
+      case SKIP_INDEXES -> new Command.SkipIndexes(in.readNatural());
       case SET_QUOTA -> new Command.SetQuota(in.readBytes(), in.readNatural());
       case CHECK_STATE -> new Command.CheckState();
       case REPORT_STATE ->

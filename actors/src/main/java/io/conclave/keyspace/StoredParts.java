@@ -119,7 +119,8 @@ final class StoredParts {
         new RevisionTimes(
             in.readList(
                 2, each -> new RevisionTimes.Sample(each.readNatural(), each.readNatural()))),
-        PrefixQuotas.NONE);
+        PrefixQuotas.NONE,
+        List.of());
   }
 
   static void write(BinaryWriter out, PrefixQuota quota) {

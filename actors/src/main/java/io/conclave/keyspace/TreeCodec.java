@@ -22,6 +22,7 @@ import io.conclave.keyspace.lease.Lease;
 import io.conclave.keyspace.lease.LeaseClock;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.KeySpaceRestore;
+import io.conclave.keyspace.state.RevisionGap;
 import io.conclave.keyspace.state.StorageState;
 import io.conclave.keyspace.state.StoredHeader;
 import io.conclave.keyspace.state.StoredKeySpace;
@@ -134,6 +135,9 @@ public final class TreeCodec {
   /** Follows a {@link #LEASE}, and occurs only from {@link CommandVersion#RENEWED_LEASE} on. */
   private static final int LEASE_KEPT_ALIVE = 34;
 
+  /** Follows {@link #STORAGE}, and occurs only after a {@link Command.SkipIndexes}. */
+  private static final int REVISION_GAP = 35;
+
   private static final int LENGTH_BYTES = 4;
 
   private TreeCodec() {}
@@ -213,6 +217,9 @@ public final class TreeCodec {
       StoredParts.write(blocks.records.writeByte(STORAGE), tree.storage());
     }
     if (isWhole) {
+      for (RevisionGap gap : tree.storage().gaps()) {
+        blocks.records.writeByte(REVISION_GAP).writeVarint(gap.before()).writeVarint(gap.after());
+      }
       tree.quotas().list().forEach(blocks::quota);
       boolean marksRenewals = tree.supports(CommandVersion.RENEWED_LEASE);
       tree.allLeases().forEach(lease -> blocks.lease(lease, marksRenewals));
@@ -513,6 +520,7 @@ public final class TreeCodec {
               restore.leaseSchedule(in.readLong(), in.readNatural(), in.readNatural());
           case LEASE_CLOCK -> restore.leaseClock(StoredParts.readLeaseClock(in));
           case STORAGE -> restore.storage(StoredParts.readStorage(in));
+          case REVISION_GAP -> restore.gap(new RevisionGap(in.readNatural(), in.readNatural()));
           case QUOTA -> restore.quota(StoredParts.readQuota(in));
           case QUOTA_WITH_MARGIN ->
               restore.quota(StoredParts.readQuota(in).withMarginFrom(in.readNatural()));

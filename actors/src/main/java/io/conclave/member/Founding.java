@@ -1,5 +1,6 @@
 package io.conclave.member;
 
+import io.conclave.member.recovery.ForcedStart;
 import io.conclave.member.recovery.Holdings;
 import io.conclave.raft.core.Membership;
 
@@ -38,6 +39,11 @@ public interface Founding {
    */
   default boolean forcesNewCluster() {
     return false;
+  }
+
+  /** Returns how the member is forced, if it {@link #forcesNewCluster}. */
+  default ForcedStart.Options forcing() {
+    return ForcedStart.Options.DEFAULT;
   }
 
   /**

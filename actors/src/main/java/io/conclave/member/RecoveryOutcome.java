@@ -12,6 +12,7 @@ import io.conclave.raft.core.RecoveredState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -61,12 +62,11 @@ sealed interface RecoveryOutcome {
             .map(found -> found.withHistory(setup.keySpace().history()))
             .orElseGet(() -> emptyTree(setup));
     Run run = new Run(state, recovered.durableSeq(), tree, true);
-    return setup.founding().forcesNewCluster()
-        ? forceNewCluster(run, setup.identity().self())
-        : run;
+    return setup.founding().forcesNewCluster() ? forceNewCluster(run, setup) : run;
   }
 
-  private static RecoveryOutcome forceNewCluster(Run run, MemberId self) {
+  private static RecoveryOutcome forceNewCluster(Run run, MemberSetup setup) {
+    MemberId self = setup.identity().self();
     RecoveredState state = run.recovered();
     Membership membership = state.membership();
     if (!membership.members().containsKey(self)) {
@@ -75,12 +75,22 @@ sealed interface RecoveryOutcome {
           "--force-new-cluster: this member was removed from its cluster; take a backup of"
               + " its data directory and restore that.");
     }
-    Optional<JournalEvent.Appended> removals = ForcedStart.removals(state, self);
-    if (removals.isEmpty()) {
+    ForcedStart.Plan plan =
+        ForcedStart.plan(
+            state,
+            run.tree(),
+            self,
+            setup.identity().versions(),
+            setup.founding().forcing(),
+            setup.clocks().wallMillis().getAsLong());
+    if (plan.event().isPresent()) {
+      logForcedCluster(membership, run.tree(), self);
+    }
+    logConsequences(plan, setup.founding().forcing());
+    if (plan.event().isEmpty()) {
       return run;
     }
-    logForcedCluster(membership, run.tree(), self);
-    JournalEvent.Appended event = removals.get();
+    JournalEvent.Appended event = plan.event().get();
     List<LogEntry> log = new ArrayList<>(state.entries());
     log.addAll(event.entries());
     var changed =
@@ -98,6 +108,25 @@ sealed interface RecoveryOutcome {
         .addKeyValue("member", known.name(self))
         .addKeyValue("dropped", known.names(others))
         .log("forced a new cluster with this member as its only member");
+  }
+
+  private static void logConsequences(ForcedStart.Plan plan, ForcedStart.Options options) {
+    var log = LoggerFactory.getLogger(RecoveryOutcome.class);
+    if (plan.distance() > 0) {
+      log.atWarn()
+          .addKeyValue("distance", plan.distance())
+          .log("the revision jumps beyond those of the lost members, so their clients list again");
+    } else if (plan.mayRepeat() || options.alwaysJumps()) {
+      log.warn(
+          "the revision does not jump, because of {}. If clients have seen writes that this member"
+              + " lacks, their watches silently miss changes: restart all clients",
+          options.distance().equals(OptionalLong.of(0)) ? "--bump-revision=0" : "--hold-version");
+    }
+    if (!plan.expected().isEmpty()) {
+      log.atWarn()
+          .addKeyValue("members", String.join(",", plan.expected()))
+          .log("the former learners will join as voters, and the former voters as learners");
+    }
   }
 
   private static RecoveryOutcome ofEmptyJournal(MemberSetup setup) {

@@ -303,6 +303,11 @@ public final class Metrics extends Declarations implements Extension {
           "Running voters whose disks are not known to be slow, hung or full, minus the quorum.");
 
   // The other members. Only the leader knows how far behind they are.
+  public final Value learnerBehind =
+      gauge(
+          "conclave_learner_behind_seconds",
+          "Age of the oldest write that the learner may lack. Every member reports every learner.",
+          "peer");
   public final Value peerLag =
       gauge(
           "etcd_peer_lag_entries",

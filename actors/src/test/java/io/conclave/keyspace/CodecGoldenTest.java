@@ -317,6 +317,13 @@ final class CodecGoldenTest {
   }
 
   @Test
+  void theJumpOfVersion14HasTheBytesOfTheGoldenFile() {
+    Command jump = new Command.SkipIndexes(5_000_000_000L);
+    KeySpace tree = KeySpace.initial(10).apply(jump, Stamp.ZERO).after();
+    requireGolden("command-codec-v14.txt", Map.of("skip-indexes", jump), tree);
+  }
+
+  @Test
   void theCommandsAndQuotasOfVersion11HaveTheBytesOfTheGoldenFile() {
     Command prune = new Command.RevokeUnused(List.of(-1L, 7L));
     Map<String, Command> commands = new LinkedHashMap<>();

@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /** Describes all members from what this one knows, without a request to any other. */
 public final class LocalReports {
@@ -50,7 +51,10 @@ public final class LocalReports {
               MemberReport.Contact.NONE,
               anonymousAccess,
               fitness.stuck().contains(id),
-              links));
+              links,
+              Stream.ofNullable(fitness.behindMillis().get(id))
+                  .mapToLong(millis -> millis / 1000)
+                  .findAny()));
     }
     return reports;
   }

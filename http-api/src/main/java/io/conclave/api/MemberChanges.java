@@ -8,8 +8,6 @@ import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.MemberReply;
 import io.conclave.member.StrictReconfiguration;
-import io.conclave.member.peer.PeerAddress;
-import io.conclave.member.recovery.Conflict;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.MemberIds;
@@ -24,29 +22,13 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
-/** Proposes adding, updating and removing members, for both v2 and v3. */
+/** Proposes the changes of members, for both v2 and v3. */
 public final class MemberChanges {
-  private static final Logger LOG = LoggerFactory.getLogger(MemberChanges.class);
-
   private final MemberGateways gateways;
-  private final boolean isOfOperator;
 
-  /** Makes an operator's changes. The removal of a member also gives up its overruled writes. */
   public MemberChanges(MemberGateways gateways) {
-    this(gateways, true);
-  }
-
-  private MemberChanges(MemberGateways gateways, boolean isOfOperator) {
     this.gateways = gateways;
-    this.isOfOperator = isOfOperator;
-  }
-
-  /** Makes the changes that the cluster decides on by itself. */
-  public static MemberChanges automatic(MemberGateways gateways) {
-    return new MemberChanges(gateways, false);
   }
 
   /** The result of a membership change. */
@@ -104,6 +86,11 @@ public final class MemberChanges {
     return make(new Proposal.Change(removal, supported));
   }
 
+  /** Adds the successor of a standby that was just removed, whatever the limit on learners is. */
+  public CompletionStage<Result> replaceStandby(Change.Add addition) {
+    return make(new Proposal.Change(addition, true));
+  }
+
   private CompletionStage<Result> make(Proposal.Change proposal) {
     Change change = proposal.change();
     if (change instanceof Change.Add
@@ -117,46 +104,12 @@ public final class MemberChanges {
     Optional<String> problem = gateways.strictReconfigCheck() ? problem(change) : Optional.empty();
     Optional<Result> refusal =
         problem.<Result>map(Result.TooFew::new).or(() -> unhealthy(proposal));
-    Optional<ClusterMember> entry =
-        gateways.published().tree().get().members().stream()
-            .filter(member -> member.id().equals(change.id()))
-            .findAny();
     return refusal.isPresent()
         ? CompletableFuture.completedFuture(refusal.get())
         : gateways
             .member()
             .change(proposal, gateways.deadlineNanos())
-            .thenApply(reply -> result(change, reply))
-            .thenCompose(
-                result ->
-                    isOfOperator
-                            && change instanceof Change.Remove
-                            && result instanceof Result.Done
-                            && entry.isPresent()
-                        ? gateways
-                            .member()
-                            .giveUp(conflict -> isOf(entry.get(), conflict))
-                            .thenApply(
-                                settled -> {
-                                  settled.orElse(List.of()).forEach(MemberChanges::logGivenUp);
-                                  return result;
-                                })
-                        : CompletableFuture.completedFuture(result));
-  }
-
-  private static void logGivenUp(Conflict conflict) {
-    LOG.atWarn()
-        .addKeyValue("peer", conflict.member())
-        .addKeyValue("address", conflict.address())
-        .log(
-            "the removal of an overruled member gives up its writes: only its data directory"
-                + " still has them");
-  }
-
-  /** After a restore, the entry of an overruled member has another id, and has never started. */
-  private static boolean isOf(ClusterMember entry, Conflict conflict) {
-    return conflict.member().equals(entry.id())
-        || (entry.clientUrls().isEmpty() && PeerAddress.isIn(entry.peerUrls(), conflict.address()));
+            .thenApply(reply -> result(change, reply));
   }
 
   /**
@@ -201,6 +154,7 @@ public final class MemberChanges {
       case Change.Remove remove -> StrictReconfiguration.problemOfRemoving(members, remove.id());
       case Change.UpdatePeerUrls update -> Optional.empty();
       case Change.Promote promote -> Optional.empty();
+      case Change.Demote demote -> Optional.empty();
     };
   }
 

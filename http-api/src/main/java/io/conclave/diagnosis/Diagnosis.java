@@ -56,6 +56,9 @@ public record Diagnosis(
 
   static final long LAG_MAX = 1000;
 
+  /** The alert {@code ConclaveLearnerBehind} has the same limit. */
+  private static final long BEHIND_SECONDS_MAX = 30;
+
   /** The overall health of a cluster. */
   public enum State {
     /** The cluster tolerates the failure of another member, or consists of a single running one. */
@@ -101,6 +104,15 @@ public record Diagnosis(
     started.stream()
         .filter(member -> member.isLearner() && !member.runs())
         .forEach(member -> findings.add("the learner " + down(member)));
+    for (MemberReport member : started) {
+      long seconds = member.behindSeconds().orElse(0);
+      if (seconds > BEHIND_SECONDS_MAX) {
+        findings.add(
+            ("the learner %s is %d s behind, so a takeover by it would lose the writes of that"
+                    + " time: check its link to the leader, its disk and its processor.")
+                .formatted(member.title(), seconds));
+      }
+    }
     findings.addAll(new NetworkFindings(members).findings());
     members.forEach(member -> checkMember(member, findings));
     findings.addAll(Rollback.findings(members));
@@ -141,6 +153,10 @@ public record Diagnosis(
     count += cutOff == 0 ? "" : " (" + cutOff + " cut off from the leader)";
     if (running - hung - cutOff < quorum) {
       return new Diagnosis(Verdict.NO_QUORUM, count + ". Writes fail.", findings, notes);
+    }
+    if (members.stream().anyMatch(member -> member.current(Figure.WRITES_WAIT).isPresent())) {
+      String text = count + ", but no quorum has the leader's entries. Writes wait or fail.";
+      return new Diagnosis(Verdict.NO_QUORUM, text, findings, notes);
     }
     if (members.stream().anyMatch(Diagnosis::hasOtherData)) {
       String text = "%s, but their data differs.".formatted(count);
@@ -219,7 +235,10 @@ public record Diagnosis(
     if (member.isLearner()) {
       notes.add(
           "%s is a learner: it has no vote and is not counted for the quorum."
-              .formatted(member.title()));
+                  .formatted(member.title())
+              + (member.behindSeconds().isPresent()
+                  ? " It is %d s behind.".formatted(member.behindSeconds().getAsLong())
+                  : ""));
     }
     notes.addAll(RepairFindings.notes(member));
     member.gap().ifPresent(gap -> notes.add(note(member, gap)));

@@ -22,6 +22,7 @@ import java.util.OptionalLong;
  * @param anonymousAccess the member's {@link AccessWarning}, if it was asked and has one
  * @param isStuck whether the leader makes no progress with the member
  * @param links its links by the peers' ids, as far as they are known
+ * @param behindSeconds for a learner, the age of the oldest write that it may lack
  */
 public record MemberReport(
     String id,
@@ -33,7 +34,33 @@ public record MemberReport(
     Contact contact,
     Optional<String> anonymousAccess,
     boolean isStuck,
-    Map<String, Link> links) {
+    Map<String, Link> links,
+    OptionalLong behindSeconds) {
+  /** Creates the report of a member whose lag in seconds is unknown. */
+  public MemberReport(
+      String id,
+      String name,
+      boolean isLearner,
+      boolean runs,
+      Optional<KnownStatus> status,
+      Optional<StatusGap> gap,
+      Contact contact,
+      Optional<String> anonymousAccess,
+      boolean isStuck,
+      Map<String, Link> links) {
+    this(
+        id,
+        name,
+        isLearner,
+        runs,
+        status,
+        gap,
+        contact,
+        anonymousAccess,
+        isStuck,
+        links,
+        OptionalLong.empty());
+  }
 
   /** Creates the report of a member about whose network nothing is known. */
   public MemberReport(

@@ -13,6 +13,7 @@ import io.conclave.etcd.v3.RestoredDatabase;
 import io.conclave.etcd.v3.V3Replay;
 import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.keyspace.state.KeySpace;
+import io.conclave.persistence.backup.ClusterOrigin;
 import io.conclave.persistence.backup.Progress;
 import io.conclave.persistence.disk.DataFile;
 import io.conclave.persistence.disk.DurableFiles;
@@ -246,12 +247,16 @@ public final class EtcdWriter {
   /** Writes the v3 store and returns its size. */
   private long writeDatabase(Path file) throws IOException {
     Map<Bytes, Bytes> meta = version == Version.THREE_SIX ? raftState() : Map.of();
-    Map<String, Bucket> cluster =
-        Map.of(
-            "members",
-            membersBucket(),
-            "cluster",
-            Bucket.of(Map.of(Bytes.utf8("clusterVersion"), Bytes.utf8(version.clusterVersion))));
+    Map<String, Bucket> cluster = new HashMap<>();
+    cluster.put("members", membersBucket());
+    cluster.put(
+        "cluster",
+        Bucket.of(Map.of(Bytes.utf8("clusterVersion"), Bytes.utf8(version.clusterVersion))));
+    if (version == Version.THREE_SIX) {
+      // Without a v2 store, only this tells 'undo --snapshot' which keys expire.
+      cluster.put(
+          ConclaveBucket.NAME, EtcdExport.ownBucket(tree, term, ClusterOrigin.ETCD_3_WITHOUT_V2));
+    }
     try (EtcdExport export =
         EtcdExport.plan(tree, v2Tree.revision(), position, meta, cluster, file.getParent())) {
       try (OutputStream out = open(file, "writing the v3 store", export.sizeBytes())) {

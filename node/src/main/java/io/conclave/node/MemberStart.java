@@ -2,6 +2,7 @@ package io.conclave.node;
 
 import io.conclave.keyspace.DiskLimit;
 import io.conclave.member.loop.Clocks;
+import io.conclave.member.recovery.ForcedStart;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.net.tls.UnusableFile;
 import io.conclave.node.autojoin.EmptyStart;
@@ -92,7 +93,7 @@ final class MemberStart {
   /** The system's error would be "No space left on device", although the disk has free bytes. */
   private static void requireInodes(Path directory) throws StartRefused {
     Path existing = directory.toAbsolutePath();
-    while (!Files.exists(existing)) {
+    while (!Files.exists(existing) && existing.getParent() != null) {
       existing = existing.getParent();
     }
     try {
@@ -178,11 +179,19 @@ final class MemberStart {
       NodeConfig.warn(host.config(), NodeConfig.ofFlags(settings, directory), log::warn);
       ArteryAddress address = address(directory, settings, log);
       applyLogLevels.run();
+      boolean leavesVoters = restoring.filter(Restoring::leavesVoters).isPresent();
       var member =
           new RunningMember(
               settings,
               directory,
-              Bootstrap.founding(directory, bootstrap, prepareForce(directory, settings)),
+              Bootstrap.founding(
+                  directory,
+                  bootstrap,
+                  prepareForce(directory, settings) || leavesVoters,
+                  new ForcedStart.Options(
+                      settings.importFlags().distance(),
+                      settings.importFlags().bumpRevision() || leavesVoters,
+                      settings.autoJoin().isPresent())),
               origin,
               peerTls(settings, log),
               log.ignoredFlags(),

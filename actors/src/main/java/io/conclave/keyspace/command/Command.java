@@ -170,6 +170,13 @@ public sealed interface Command {
    */
   record DiscardHistory(long index) implements Command {}
 
+  /**
+   * Raises the store index by {@code distance}, past the indexes that lost members may have issued.
+   * Only a forced start writes it, and removes those members with it. So it needs nobody's upgrade,
+   * and raises the command version itself.
+   */
+  record SkipIndexes(long distance) implements Command {}
+
   /** Sets the quota of a prefix, or removes it if the limit is 0. It takes one store index. */
   record SetQuota(Bytes prefix, long limitBytes) implements Command {}
 

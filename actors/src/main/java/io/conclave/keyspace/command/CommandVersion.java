@@ -53,7 +53,12 @@ public enum CommandVersion {
   /** Snapshots record which leases a client has renewed. */
   RENEWED_LEASE(12),
   /** The last status of a pod fits into a full prefix. */
-  POD_MARGIN(13);
+  POD_MARGIN(13),
+
+  /** {@link Command.SkipIndexes}. */
+  SKIP_INDEXES(14),
+  /** A voter can become a standby. */
+  DEMOTION(14);
 
   /** The first command version that has this command or rule. */
   public final int number;

@@ -84,6 +84,7 @@ final class Growth {
       case Command.Compact compact -> 0;
       case Command.OfAgreement step -> 0;
       case Command.DiscardHistory discard -> 0;
+      case Command.SkipIndexes skip -> 0;
       case Command.AutoCompact compact -> 0;
       case Command.Sync() -> 0;
       case Command.RaiseVersion raise -> 0;

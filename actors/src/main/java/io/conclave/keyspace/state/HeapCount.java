@@ -104,6 +104,9 @@ public final class HeapCount implements StoredKeySpace, ValueKeeper {
   public void storage(StorageState stored) {}
 
   @Override
+  public void gap(RevisionGap stored) {}
+
+  @Override
   public void quota(PrefixQuota stored) {}
 
   @Override

@@ -514,7 +514,8 @@ public final class KeySpace implements ClientView {
 
   @Override
   public boolean canReadAt(long revision) {
-    return revision == revision() || changes.reaches(revision);
+    return revision == revision()
+        || (changes.reaches(revision) && storage().gapAt(revision).isEmpty());
   }
 
   /** Returns a key space that is only for reading {@code old}: all but its keys is current. */

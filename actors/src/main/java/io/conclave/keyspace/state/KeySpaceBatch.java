@@ -172,6 +172,7 @@ public final class KeySpaceBatch {
       case Command.Compact(long revision) -> compact(revision);
       case Command.AutoCompact(long revision) -> autoCompact(revision);
       case Command.DiscardHistory(long index) -> discardHistory(index);
+      case Command.SkipIndexes(long distance) -> skipIndexes(distance);
       case Command.Sync() -> writes.expireDue(cluster.isOfFirstRelease());
       case Command.OfAgreement step -> new Outcome.Done(writes.index());
       case Command.Publish publish -> publish(publish);
@@ -194,7 +195,7 @@ public final class KeySpaceBatch {
 
   /**
    * Applies a configuration change: the index moves by one for an added member or changed URLs, by
-   * two for a removed member, and not for a promotion.
+   * two for a removed member, and not for a promotion or demotion.
    *
    * @param membership the configuration after {@code change}
    */
@@ -212,6 +213,7 @@ public final class KeySpaceBatch {
         writes.internalChange(Counter.CREATE_SUCCESS);
       }
       case Membership.Change.Promote(MemberId id) -> {}
+      case Membership.Change.Demote(MemberId id) -> {}
     }
     return applied(new Outcome.Done(writes.index()));
   }
@@ -283,6 +285,18 @@ public final class KeySpaceBatch {
   private Outcome discardHistory(long index) {
     autoCompact(Math.min(index, writes.revision()));
     return writes.discardHistory(index);
+  }
+
+  private Outcome skipIndexes(long distance) {
+    changeMembers(
+        cluster
+            .withCommandVersion(CommandVersion.SKIP_INDEXES.number)
+            .withStorage(
+                cluster
+                    .storage()
+                    .withGap(new RevisionGap(writes.index(), writes.index() + distance))));
+    writes.skipIndexes(distance);
+    return new Outcome.Done(writes.index());
   }
 
   /** Stores a member's attributes, unless the member has been removed meanwhile. */

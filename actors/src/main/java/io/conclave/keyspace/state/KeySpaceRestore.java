@@ -89,6 +89,11 @@ public final class KeySpaceRestore implements StoredKeySpace {
   }
 
   @Override
+  public void gap(RevisionGap stored) {
+    storage = storage.withGap(stored);
+  }
+
+  @Override
   public void quota(PrefixQuota stored) {
     storage = storage.withQuotas(storage.quotas().with(stored));
   }

@@ -333,6 +333,14 @@ final class KeyWrites {
     return new Outcome.Done(revision());
   }
 
+  /** The v2 history has a slot for every index, so it begins anew. The v3 history stays. */
+  void skipIndexes(long distance) {
+    flushChanges();
+    index += distance;
+    history = EventHistory.startingAfter(index, history.limits());
+    followHistory();
+  }
+
   /** Carries out a {@link Command.DiscardHistory}, after the compaction to the same revision. */
   Outcome discardHistory(long last) {
     flushChanges();

@@ -56,6 +56,7 @@ record Rights(AuthState auth, Leases leases, Directory root, int commandVersion)
           case Command.AutoCompact compact -> true;
           case Command.OfAgreement step -> true;
           case Command.DiscardHistory discard -> true;
+          case Command.SkipIndexes skip -> true;
           case Command.Sync sync -> true;
           case Command.RaiseVersion raise -> true;
           case Command.ExpireLeases expiry -> true;

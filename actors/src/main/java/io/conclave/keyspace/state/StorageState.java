@@ -3,6 +3,9 @@ package io.conclave.keyspace.state;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.key.PrefixQuotas;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * The replicated facts on which the quota and the automatic compaction depend. They are recorded
@@ -13,24 +16,44 @@ import io.conclave.keyspace.key.PrefixQuotas;
  * @param clientCompaction the revision of the last {@link Command.Compact} if a {@link
  *     Command.AutoCompact} has gone beyond it, and otherwise {@link #NOT_OVERTAKEN}
  * @param quotas the quotas of prefixes, from {@link CommandVersion#PREFIX_QUOTA} on
+ * @param gaps the jumps of forced starts, the oldest first
  */
 public record StorageState(
-    long inheritedBytes, long clientCompaction, RevisionTimes times, PrefixQuotas quotas) {
+    long inheritedBytes,
+    long clientCompaction,
+    RevisionTimes times,
+    PrefixQuotas quotas,
+    List<RevisionGap> gaps) {
   static final long NOT_OVERTAKEN = -1;
 
   public static final StorageState NONE =
-      new StorageState(0, NOT_OVERTAKEN, RevisionTimes.NONE, PrefixQuotas.NONE);
+      new StorageState(0, NOT_OVERTAKEN, RevisionTimes.NONE, PrefixQuotas.NONE, List.of());
 
   StorageState withInheritedBytes(long bytes) {
-    return new StorageState(bytes, clientCompaction, times, quotas);
+    return new StorageState(bytes, clientCompaction, times, quotas, gaps);
   }
 
   StorageState withClientCompaction(long revision) {
-    return new StorageState(inheritedBytes, revision, times, quotas);
+    return new StorageState(inheritedBytes, revision, times, quotas, gaps);
   }
 
   StorageState withQuotas(PrefixQuotas changed) {
-    return new StorageState(inheritedBytes, clientCompaction, times, changed);
+    return new StorageState(inheritedBytes, clientCompaction, times, changed, gaps);
+  }
+
+  StorageState withGap(RevisionGap next) {
+    List<RevisionGap> all = Stream.concat(gaps.stream(), Stream.of(next)).toList();
+    return new StorageState(inheritedBytes, clientCompaction, times, quotas, all);
+  }
+
+  /** Returns the gap in which a revision lies, if a forced start has skipped it. */
+  public Optional<RevisionGap> gapAt(long revision) {
+    for (RevisionGap gap : gaps) {
+      if (gap.contains(revision)) {
+        return Optional.of(gap);
+      }
+    }
+    return Optional.empty();
   }
 
   StorageState withSample(long clusterTime, long revision) {
@@ -38,7 +61,8 @@ public record StorageState(
         inheritedBytes,
         clientCompaction,
         times.with(new RevisionTimes.Sample(clusterTime, revision)),
-        quotas);
+        quotas,
+        gaps);
   }
 
   /** Returns the last revision that a client compacted to, given that of any last compaction. */

@@ -29,6 +29,9 @@ public interface StoredKeySpace extends StoredChanges {
   /** Sets the storage state. It is not called for {@link StorageState#NONE}. */
   void storage(StorageState stored);
 
+  /** Adds the next jump of a forced start. All of them follow the {@link #storage}. */
+  void gap(RevisionGap stored);
+
   /** Adds the quota of a prefix. All quotas follow the {@link #storage}. */
   void quota(PrefixQuota stored);
 

@@ -63,6 +63,13 @@ final class Contenders {
         .map(peer -> of(peer.peer(), peer.matchIndex()));
   }
 
+  /** Whether a learner that responds has waited an election timeout for an entry. */
+  boolean feedsLearner() {
+    return core.peers().stream()
+        .filter(peer -> peer.active() && core.membership().isLearner(peer.peer()))
+        .anyMatch(peer -> timerOf(peer.peer()).ticks >= electionTicks);
+  }
+
   Optional<Contender> best(Predicate<Contender> isEligible) {
     return others().filter(isEligible).max(Contender.rankBeside(self()));
   }

@@ -16,6 +16,10 @@ final class FitnessExchange {
   private final BiConsumer<MemberId, FitnessReport> send;
   private final long intervalNanos;
   private final Map<MemberId, Arrival> arrivals = new HashMap<>();
+
+  /** The last report of each learner, however old it is. */
+  private final Map<MemberId, Arrival> ofLearners = new HashMap<>();
+
   private Optional<Fitness> reported = Optional.empty();
   private long reportedNanos;
 
@@ -29,6 +33,7 @@ final class FitnessExchange {
   /** Reports once per interval, and a change at once. */
   void tick(Fitness own, Collection<MemberId> members, MemberId leader, long now) {
     arrivals.values().removeIf(arrival -> now - arrival.nanos >= VALID_INTERVALS * intervalNanos);
+    ofLearners.keySet().retainAll(members);
     if (reported.map(own::isNewsAfter).orElse(true) || now - reportedNanos >= intervalNanos) {
       reported = Optional.of(own);
       reportedNanos = now;
@@ -44,6 +49,31 @@ final class FitnessExchange {
     if (report.details().isPresent() || of(from).isEmpty()) {
       arrivals.put(from, new Arrival(report, now));
     }
+    report
+        .details()
+        .ifPresent(
+            details ->
+                ofLearners.compute(
+                    from,
+                    (id, old) ->
+                        details.behindMillis().isEmpty() ? null : new Arrival(report, now)));
+  }
+
+  /** Returns the time after which the next report of a peer is overdue. */
+  long silenceNanos() {
+    return intervalNanos * 3 / 2;
+  }
+
+  /** Returns how far each learner is behind. A silent one may lack every write since its report. */
+  Map<MemberId, Long> behindMillis(long now) {
+    Map<MemberId, Long> behind = new HashMap<>();
+    ofLearners.forEach(
+        (learner, last) ->
+            behind.put(
+                learner,
+                last.report.details().orElseThrow().behindMillis().orElseThrow()
+                    + (now - last.nanos > silenceNanos() ? (now - last.nanos) / 1_000_000 : 0)));
+    return behind;
   }
 
   /** A member that sends no reports, like one of release 1.2.0, is unfit. */

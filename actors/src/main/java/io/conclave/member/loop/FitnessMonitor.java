@@ -2,12 +2,15 @@ package io.conclave.member.loop;
 
 import io.conclave.member.peer.Fitness;
 import io.conclave.member.peer.Fitness.Condition;
+import io.conclave.member.peer.PeerMessage.FitnessReport;
 import io.conclave.raft.core.MemberId;
+import io.conclave.raft.core.PeerProgress;
 import io.conclave.raft.core.RaftCore;
 import io.conclave.raft.core.Role;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 
 /** Judges this member and its peers at each tick, and keeps the {@link FitnessTable}. */
@@ -20,6 +23,7 @@ final class FitnessMonitor {
   private final DelayWindows delays;
   private final FitnessExchange exchange;
   private final StuckPeers stuckPeers;
+  private final OwnLag lag;
   private final long periodTicks;
   private FitnessTable table = FitnessTable.EMPTY;
   private Fitness.Departure departure = Fitness.Departure.NONE;
@@ -29,6 +33,7 @@ final class FitnessMonitor {
   private long awaitedCommit;
   private long ticksAwaited;
   private boolean isLagging;
+  private long ticksWithoutCommit;
 
   /** A period is an election timeout, or the interval of the reports if that is longer. */
   FitnessMonitor(
@@ -36,7 +41,9 @@ final class FitnessMonitor {
       RaftCore core,
       MemberPort port,
       DelayWindows delays,
-      FitnessExchange exchange) {
+      FitnessExchange exchange,
+      long newestEntryNanos) {
+    this.lag = new OwnLag(millis(newestEntryNanos), millis(exchange.silenceNanos()));
     this.core = core;
     this.port = port;
     this.delays = delays;
@@ -63,13 +70,57 @@ final class FitnessMonitor {
             peer -> table.conditionOf(peer).canStore() ? port.deliveriesTo(peer) : 0);
     Set<MemberId> withoutDisk = new HashSet<>(reports.keySet());
     withoutDisk.removeIf(peer -> table.conditionOf(peer).canStore());
+    OptionalLong behind = lag.millis(core.durableCommit(), !core.leader().isNone(), millis(now));
+    ticksWithoutCommit =
+        commitIndex == core.commitIndex() && awaitsQuorum() ? ticksWithoutCommit + 1 : 0;
     var own =
-        new Fitness(condition(isReady), links, stuck, withoutDisk, core.commitIndex(), departure);
+        new Fitness(
+            condition(isReady),
+            links,
+            stuck,
+            withoutDisk,
+            core.commitIndex(),
+            departure,
+            ticksWithoutCommit > PATIENCE * periodTicks,
+            core.membership().isLearner(core.self()) ? behind : OptionalLong.empty());
     reports.put(core.self(), own);
     exchange.tick(own, members, core.leader(), now);
     Fitness leader = reports.getOrDefault(core.leader(), own);
     countTicksBehind(leader);
-    table = new FitnessTable(reports, leader.stuck(), ticksBehind > periodTicks);
+    Map<MemberId, Long> learners = exchange.behindMillis(now);
+    own.behindMillis().ifPresent(millis -> learners.put(core.self(), millis));
+    learners.keySet().removeIf(core.membership()::isVoter);
+    table = new FitnessTable(reports, leader.stuck(), ticksBehind > periodTicks, learners);
+  }
+
+  void received(MemberId from, FitnessReport report, long now) {
+    exchange.received(from, report, now);
+    if (from.equals(core.leader())) {
+      report.details().ifPresent(leader -> lag.leaderReported(leader.commitIndex(), millis(now)));
+    }
+  }
+
+  private static long millis(long nanos) {
+    return Math.floorDiv(nanos, 1_000_000);
+  }
+
+  /**
+   * Whether this member leads, and no quorum of responding voters has stored its whole log. A full
+   * disk has its own alarm, and must not keep clients from reading.
+   */
+  private boolean awaitsQuorum() {
+    if (core.role() != Role.LEADER) {
+      return false;
+    }
+    long last = core.lastPosition().index();
+    long ready = core.commitIndex() == last || core.canStore() || !core.diskHasSpace() ? 1 : 0;
+    for (PeerProgress peer : core.peers()) {
+      boolean isReady =
+          (peer.active() && peer.matchIndex() == last)
+              || table.conditionOf(peer.peer()) == Condition.FULL;
+      ready += isReady && core.membership().isVoter(peer.peer()) ? 1 : 0;
+    }
+    return ready < core.membership().quorum();
   }
 
   /**

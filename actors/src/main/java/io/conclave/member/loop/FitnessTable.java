@@ -17,9 +17,19 @@ import java.util.stream.LongStream;
  * @param reports the current reports, including its own
  * @param stuck the members with which its leader makes no progress
  * @param isLeftBehind whether it is stuck itself, and gets no new writes
+ * @param behindMillis for each learner that has ever reported, the age of the oldest write that it
+ *     may lack
  */
 public record FitnessTable(
-    Map<MemberId, Fitness> reports, Set<MemberId> stuck, boolean isLeftBehind) {
+    Map<MemberId, Fitness> reports,
+    Set<MemberId> stuck,
+    boolean isLeftBehind,
+    Map<MemberId, Long> behindMillis) {
+  /** Creates the table of a cluster without learners. */
+  public FitnessTable(Map<MemberId, Fitness> reports, Set<MemberId> stuck, boolean isLeftBehind) {
+    this(reports, stuck, isLeftBehind, Map.of());
+  }
+
   public static final FitnessTable EMPTY = new FitnessTable(Map.of(), Set.of(), false);
 
   private static final long LONG_MICROS = 250_000;
@@ -63,17 +73,23 @@ public record FitnessTable(
       return Optional.of(
           "the leader makes no progress with this member: check its disk, the network and its MTU");
     }
-    return lacksQuorum(membership) && hasSeen(leader, commitIndex)
+    return writesWait(leader, commitIndex)
+            || (lacksQuorum(membership) && hasSeen(leader, commitIndex))
         ? Optional.of(
             "no quorum stores the leader's entries: check the disks, the network and its MTU")
         : Optional.empty();
+  }
+
+  /** Whether the leader reports that its entries wait in vain, and no commit has disproved it. */
+  public boolean writesWait(MemberId leader, long commitIndex) {
+    return of(leader).filter(Fitness::awaitsQuorum).isPresent() && hasSeen(leader, commitIndex);
   }
 
   private boolean hasSeen(MemberId member, long commitIndex) {
     return of(member).filter(report -> report.commitIndex() >= commitIndex).isPresent();
   }
 
-  /** Full disks have their own alarm, and must not keep clients from reading. */
+  /** Judges for a leader of 1.4.0, which reports only its stuck peers. Full disks have an alarm. */
   private boolean lacksQuorum(Membership membership) {
     return !stuck.isEmpty()
         && membership.voters().stream()

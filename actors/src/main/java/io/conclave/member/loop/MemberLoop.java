@@ -38,6 +38,7 @@ import io.conclave.raft.core.RaftOptions;
 import io.conclave.raft.core.RecoveredState;
 import io.conclave.raft.core.Role;
 import io.conclave.raft.core.SnapshotMeta;
+import io.conclave.raft.core.Stamp;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -76,7 +77,6 @@ public final class MemberLoop {
   private final MemberCompactions compactions;
   private final AlarmExchange alarms;
   private final DelayWindows delays;
-  private final FitnessExchange fitness;
   private final FitnessMonitor monitor;
   private final Succession succession;
   private final ClientWrites writes;
@@ -186,14 +186,16 @@ public final class MemberLoop {
     this.snapshots = new MemberSnapshots(port, core, directory);
     this.alarms = new AlarmExchange(directory, port);
     this.delays = new DelayWindows(settings.core().timing(), intervals.tick(), clock.nanos());
-    this.fitness = new FitnessExchange(this::sendFitness, intervals.greeting());
+    var fitness = new FitnessExchange(this::sendFitness, intervals.greeting());
     this.monitor =
         new FitnessMonitor(
             Math.max(electionTicks, intervals.greeting() / intervals.tick()),
             core,
             port,
             delays,
-            fitness);
+            fitness,
+            clock.nanos()
+                - ageMillis(core.now(), clock.wallMillis()) * LeaseTiming.NANOS_PER_MILLI);
     this.succession = new Succession(core, monitor, delays, electionTicks);
     core.preferAsSuccessors(succession::isBest);
     this.writes =
@@ -231,6 +233,11 @@ public final class MemberLoop {
     this.greetings = new Interval(intervals.greeting(), clock.nanos());
     this.notes = new Interval(intervals.note(), clock.nanos());
     updatePeers();
+  }
+
+  /** Returns the age of the log's newest entry at the start, or 0 if it has no time. */
+  private static long ageMillis(Stamp newest, long wallMillis) {
+    return newest.wallOffset() == 0 ? 0 : Math.clamp(wallMillis - newest.wallTime(), 0, 1L << 40);
   }
 
   public void take(Request request) {
@@ -372,7 +379,7 @@ public final class MemberLoop {
       }
     } else if (envelope.message() instanceof PeerMessage.FitnessReport report) {
       if (directory.accept(PeerLane.MEMBER, envelope)) {
-        fitness.received(envelope.origin().member(), report, clock.nanos());
+        monitor.received(envelope.origin().member(), report, clock.nanos());
       }
     } else if (envelope.message() instanceof LeaseResponse response) {
       if (directory.accept(PeerLane.MEMBER, envelope)) {
@@ -401,7 +408,7 @@ public final class MemberLoop {
     }
     alarms.received(envelope);
     if (envelope.message() instanceof PeerMessage.FitnessReport report) {
-      fitness.received(envelope.origin().member(), report, clock.nanos());
+      monitor.received(envelope.origin().member(), report, clock.nanos());
     }
     Optional<RaftMessage> whole = bulk.add(envelope);
     whole.ifPresent(message -> deliver(envelope.origin().member(), message));

@@ -88,9 +88,13 @@ final class Requests {
             || proposed.change() instanceof Membership.Change.Promote
             || proposed.change() instanceof Membership.Change.Add(Membership.Member added)
                 && added.standby();
-    return isNew && !tree.supports(CommandVersion.STANDBY)
-        ? Optional.of(tree.unsupportedVersionMessage(CommandVersion.STANDBY.number))
-        : Optional.empty();
+    CommandVersion needed =
+        proposed.change() instanceof Membership.Change.Demote
+            ? CommandVersion.DEMOTION
+            : isNew ? CommandVersion.STANDBY : CommandVersion.V2_KEYS;
+    return tree.supports(needed)
+        ? Optional.empty()
+        : Optional.of(tree.unsupportedVersionMessage(needed.number));
   }
 
   /** Proposes what waited for the founders, if {@code tree} shows that the wait is over. */

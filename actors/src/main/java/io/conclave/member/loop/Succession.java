@@ -121,7 +121,8 @@ final class Succession {
   }
 
   private void countWindow(DelayWindows.Grade grade) {
-    boolean isNearest = contenders.others().noneMatch(this::isNearer);
+    // A transfer fills the uplink of whoever leads, so the round trips then prove no distance.
+    boolean isNearest = contenders.feedsLearner() || contenders.others().noneMatch(this::isNearer);
     record(Reason.DISTANCE, !isNearest);
     record(Reason.REACH, contenders.others().anyMatch(this::reachesMore));
     windowsWithoutQuorum = canCommit() ? 0 : windowsWithoutQuorum + 1;

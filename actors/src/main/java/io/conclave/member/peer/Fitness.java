@@ -4,6 +4,7 @@ import io.conclave.raft.core.MemberId;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -14,6 +15,9 @@ import java.util.stream.Stream;
  * @param stuck if it leads, the members with which it makes no progress
  * @param withoutDisk the peers that report a full or hung disk, for a leader that is cut from them
  * @param departure its last attempt to end its own leadership
+ * @param awaitsQuorum if it leads, whether entries wait and its commit index has stood still for
+ *     long
+ * @param behindMillis if it is a learner, the age of the oldest committed write that it may lack
  */
 public record Fitness(
     Condition condition,
@@ -21,7 +25,20 @@ public record Fitness(
     Set<MemberId> stuck,
     Set<MemberId> withoutDisk,
     long commitIndex,
-    Departure departure) {
+    Departure departure,
+    boolean awaitsQuorum,
+    OptionalLong behindMillis) {
+  /** Creates the report of a voter whose entries do not wait. */
+  public Fitness(
+      Condition condition,
+      Map<MemberId, Link> links,
+      Set<MemberId> stuck,
+      Set<MemberId> withoutDisk,
+      long commitIndex,
+      Departure departure) {
+    this(condition, links, stuck, withoutDisk, commitIndex, departure, false, OptionalLong.empty());
+  }
+
   /** Why a leader leaves. The ordinals are sent to peers. */
   public enum Reason {
     OPERATOR,
@@ -39,7 +56,8 @@ public record Fitness(
   }
 
   public Fitness with(Departure next) {
-    return new Fitness(condition, links, stuck, withoutDisk, commitIndex, next);
+    return new Fitness(
+        condition, links, stuck, withoutDisk, commitIndex, next, awaitsQuorum, behindMillis);
   }
 
   /** The state of a member itself. The ordinals are sent to peers. */
@@ -129,6 +147,7 @@ public record Fitness(
   public boolean isNewsAfter(Fitness earlier) {
     return condition != earlier.condition
         || !stuck.equals(earlier.stuck)
+        || awaitsQuorum != earlier.awaitsQuorum
         || !departure.equals(earlier.departure)
         || links.entrySet().stream()
             .anyMatch(

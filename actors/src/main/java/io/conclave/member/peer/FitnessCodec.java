@@ -10,6 +10,7 @@ import io.conclave.member.peer.Fitness.Quality;
 import io.conclave.raft.core.MemberId;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 
@@ -41,7 +42,14 @@ final class FitnessCodec {
     }
     out.writeVarint(fitness.commitIndex());
     out.writeVarint(fitness.departure().term()).writeByte(fitness.departure().reason().ordinal());
-    out.writeBytes(Bytes.EMPTY); // the fields of later releases
+    // Release 1.4.0 skips these fields, and a later one may append its own.
+    out.writeBytes(
+        !fitness.awaitsQuorum() && fitness.behindMillis().isEmpty()
+            ? Bytes.EMPTY
+            : new BinaryWriter(Long.BYTES)
+                .writeBoolean(fitness.awaitsQuorum())
+                .writeVarint(fitness.behindMillis().orElse(-1) + 1)
+                .finish());
   }
 
   static Fitness read(BinaryReader in) {
@@ -50,17 +58,23 @@ final class FitnessCodec {
     for (int left = in.readCount(Long.BYTES); left > 0; left--) {
       links.put(new MemberId(in.readLong()), readLink(in));
     }
-    var fitness =
-        new Fitness(
-            condition,
-            links,
-            readMembers(in),
-            readMembers(in),
-            in.readNatural(),
-            new Fitness.Departure(
-                in.readNatural(), constant(Fitness.Reason.values(), in.readByte())));
-    in.skipBytes();
-    return fitness;
+    Set<MemberId> stuck = readMembers(in);
+    Set<MemberId> withoutDisk = readMembers(in);
+    long commitIndex = in.readNatural();
+    var departure =
+        new Fitness.Departure(in.readNatural(), constant(Fitness.Reason.values(), in.readByte()));
+    var later = new BinaryReader(in.readBytes());
+    boolean awaitsQuorum = later.remaining() > 0 && later.readBoolean();
+    long behind = later.remaining() > 0 ? later.readNatural() - 1 : -1;
+    return new Fitness(
+        condition,
+        links,
+        stuck,
+        withoutDisk,
+        commitIndex,
+        departure,
+        awaitsQuorum,
+        behind < 0 ? OptionalLong.empty() : OptionalLong.of(behind));
   }
 
   private static Link readLink(BinaryReader in) {

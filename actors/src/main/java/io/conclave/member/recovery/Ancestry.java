@@ -7,6 +7,7 @@ import io.conclave.raft.core.JournalEvent;
 import io.conclave.raft.core.LogEntry;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.RecoveredState;
+import io.conclave.raft.core.RequestId;
 import io.conclave.raft.core.SnapshotMeta;
 import java.util.ArrayList;
 import java.util.List;
@@ -102,7 +103,15 @@ public final class Ancestry {
   }
 
   private void add(LogEntry entry) {
-    add(entry.position(), ForcedStart.hasWritten(entry) ? FORCED : entry.stamp().wallOffset());
+    // An elected leader begins its term with an empty entry.
+    boolean beginsUnelected =
+        !spans.isEmpty()
+            && lastIndex() + 1 == entry.index()
+            && spans.getLast().term < entry.term()
+            && entry.requestId().equals(RequestId.NONE)
+            && !(entry.payload() instanceof LogEntry.Payload.Empty);
+    boolean isForced = beginsUnelected || ForcedStart.hasWritten(entry);
+    add(entry.position(), isForced ? FORCED : entry.stamp().wallOffset());
   }
 
   private void add(LogPosition at, long offset) {

@@ -1,22 +1,44 @@
 package io.conclave.member.recovery;
 
+import io.conclave.base.Bytes;
+import io.conclave.keyspace.CommandCodec;
+import io.conclave.keyspace.VersionPolicy;
+import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.CommandVersion;
+import io.conclave.keyspace.state.ClusterMember;
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.raft.core.HardState;
 import io.conclave.raft.core.JournalEvent;
 import io.conclave.raft.core.LogEntry;
+import io.conclave.raft.core.LogEntry.Payload;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberId;
+import io.conclave.raft.core.MemberIds;
 import io.conclave.raft.core.Membership;
+import io.conclave.raft.core.Membership.Change;
 import io.conclave.raft.core.RecoveredState;
 import io.conclave.raft.core.RequestId;
 import io.conclave.raft.core.Stamp;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 
-/** Decides what {@code --force-new-cluster} does to a member's log. */
+/**
+ * Decides what {@code --force-new-cluster} does to a member's log.
+ *
+ * <p>If one of several standbys is forced with {@code --auto-join}, its site takes over. Each
+ * former member then gets a new entry, as if it had been added and had lost its directory. So
+ * {@link Admissions} takes the standbys back as voters, and the voters of the lost site as
+ * standbys.
+ */
 public final class ForcedStart {
   /** The member may have missed elections, and some clients refuse a term that has fallen. */
   public static final long TERM_JUMP = 1000;
+
+  /** No cluster issues more store indexes in a second. */
+  public static final long INDEXES_PER_SECOND_MAX = 200_000;
 
   private ForcedStart() {}
 
@@ -27,48 +49,152 @@ public final class ForcedStart {
     return isGiven && !wasGivenAtLastStart;
   }
 
-  /** Whether {@link #removals} has made this entry. All other removals were requested. */
-  static boolean hasWritten(LogEntry entry) {
-    return entry.requestId().equals(RequestId.NONE)
-        && entry.payload() instanceof LogEntry.Payload.Reconfigure step
-        && step.change() instanceof Membership.Change.Remove;
+  /**
+   * The choices of the operator.
+   *
+   * @param distance the jump that {@code --bump-revision} sets; empty for the automatic one
+   * @param alwaysJumps whether a sole voter jumps too
+   * @param joinsAutomatically whether the member has {@code --auto-join}
+   */
+  public record Options(OptionalLong distance, boolean alwaysJumps, boolean joinsAutomatically) {
+    public static final Options DEFAULT = new Options(OptionalLong.empty(), false, false);
   }
 
   /**
-   * Returns the entries that leave {@code self} as the only member, unless it is that already. The
-   * others are lost for good and cannot vote on their removal, so it is written as if they had. The
-   * whole local log then counts as committed, because any of it may have been acknowledged (spec
-   * v2-cluster §17).
+   * What a forced start does.
+   *
+   * @param event the entries to append; empty if the member is alone already, and does not jump
+   * @param distance the jump of the store index, or 0
+   * @param mayRepeat whether it does not jump although other voters may have issued later indexes
+   * @param expected the former members that have entries for their return
    */
-  public static Optional<JournalEvent.Appended> removals(RecoveredState state, MemberId self) {
-    Membership membership = state.membership();
-    List<Membership.Change> changes = new ArrayList<>();
-    if (membership.isLearner(self)) {
-      changes.add(new Membership.Change.Promote(self));
-    }
-    membership.members().keySet().stream()
-        .filter(member -> !member.equals(self))
-        .forEach(other -> changes.add(new Membership.Change.Remove(other)));
-    if (changes.isEmpty()) {
-      return Optional.empty();
-    }
-    LogPosition last = state.newest();
+  public record Plan(
+      Optional<JournalEvent.Appended> event,
+      long distance,
+      boolean mayRepeat,
+      List<String> expected) {}
+
+  /** Whether {@link #plan} has added or removed a member with this entry. Others are requested. */
+  static boolean hasWritten(LogEntry entry) {
+    return entry.requestId().equals(RequestId.NONE)
+        && entry.payload() instanceof Payload.Reconfigure step
+        && (step.change() instanceof Change.Remove || step.change() instanceof Change.Add);
+  }
+
+  /** Returns a jump beyond all indexes that others can issue in the given time. */
+  public static long distanceAfter(long millis) {
+    return KeySpace.RESTORED_INDEX_JUMP + Math.max(0, millis) / 1000 * INDEXES_PER_SECOND_MAX;
+  }
+
+  /**
+   * Plans the entries that leave {@code self} as the only voter. The others are lost for good and
+   * cannot vote on their removal, so it is written as if they had. The whole local log then counts
+   * as committed, because any of it may have been acknowledged (spec v2-cluster §17).
+   *
+   * @param tree the tree of the log's snapshot
+   */
+  public static Plan plan(
+      RecoveredState state,
+      KeySpace tree,
+      MemberId self,
+      VersionPolicy versions,
+      Options options,
+      long wallMillis) {
+    Membership before = state.membership();
+    KeySpace cluster = withMembersOf(state, tree);
     Stamp stamp =
         state.entries().isEmpty()
             ? state.snapshot().orElseThrow().stamp()
             : state.entries().getLast().stamp();
-    long term = state.hardState().term() + TERM_JUMP;
-    List<LogEntry> entries = new ArrayList<>();
-    for (Membership.Change change : changes) {
-      membership = membership.after(change);
-      entries.add(
-          new LogEntry(
-              new LogPosition(term, last.index() + entries.size() + 1),
-              RequestId.NONE,
-              stamp,
-              new LogEntry.Payload.Reconfigure(membership, change)));
+    boolean hasOtherVoters = !before.voters().equals(List.of(self));
+    long silentMillis = stamp.wallOffset() == 0 ? 0 : wallMillis - stamp.wallTime();
+    long distance =
+        versions.isHeld() && !cluster.supports(CommandVersion.SKIP_INDEXES)
+            ? 0
+            : options
+                .distance()
+                .orElse(hasOtherVoters || options.alwaysJumps() ? distanceAfter(silentMillis) : 0);
+
+    var steps = new Steps(before);
+    if (distance > 0) { // It comes first, because a removal takes indexes too.
+      steps.add(new Command.SkipIndexes(distance));
     }
-    return Optional.of(
-        new JournalEvent.Appended(new HardState(term, MemberId.NONE, last.index()), last, entries));
+    if (before.isLearner(self)) {
+      steps.add(new Change.Promote(self));
+    }
+    List<ClusterMember> others =
+        cluster.members().stream().filter(member -> !member.id().equals(self)).toList();
+    before.members().keySet().stream()
+        .filter(member -> !member.equals(self))
+        .forEach(other -> steps.add(new Change.Remove(other)));
+    boolean takesOverAsSite =
+        options.joinsAutomatically() && before.isStandby(self) && before.standbys().size() > 1;
+    List<ClusterMember> expected =
+        others.stream().filter(other -> takesOverAsSite && !other.name().isEmpty()).toList();
+    for (ClusterMember other : expected) {
+      MemberId id = MemberIds.ofFounder(other.peerUrls(), "forced/" + other.id());
+      steps.add(
+          new Change.Add(
+              before.isStandby(other.id())
+                  ? Membership.Member.named(id, other.name(), other.peerUrls())
+                  : Membership.Member.standby(id, other.peerUrls())));
+      steps.add(new Command.Publish(id, other.name(), other.clientUrls(), versions.published()));
+    }
+    return new Plan(
+        steps.after(state, stamp),
+        distance,
+        hasOtherVoters && distance == 0,
+        expected.stream().map(ClusterMember::name).toList());
+  }
+
+  /** Returns a tree with the members and the command version at the end of the log. */
+  private static KeySpace withMembersOf(RecoveredState state, KeySpace tree) {
+    KeySpaceBatch batch = tree.batch();
+    for (LogEntry entry : state.entries()) {
+      if (entry.index() > state.covered().index()) {
+        switch (entry.payload()) {
+          case Payload.Bootstrap(Membership first) -> batch.applyBootstrap(first, entry.stamp());
+          case Payload.Reconfigure(Membership next, Change change) ->
+              batch.applyReconfigure(next, change, entry.stamp());
+          case Payload.Command(Bytes command) when CommandCodec.isAboutMembers(command) ->
+              batch.apply(CommandCodec.decode(command), entry.stamp());
+          default -> {}
+        }
+      }
+    }
+    return batch.seal();
+  }
+
+  /** Collects the payloads of the entries. */
+  private static final class Steps {
+    private final List<Payload> payloads = new ArrayList<>();
+    private Membership membership;
+
+    Steps(Membership before) {
+      this.membership = before;
+    }
+
+    void add(Change change) {
+      membership = membership.after(change);
+      payloads.add(new Payload.Reconfigure(membership, change));
+    }
+
+    void add(Command command) {
+      payloads.add(new Payload.Command(CommandCodec.encode(command)));
+    }
+
+    Optional<JournalEvent.Appended> after(RecoveredState state, Stamp stamp) {
+      LogPosition last = state.newest();
+      long term = state.hardState().term() + TERM_JUMP;
+      List<LogEntry> entries = new ArrayList<>();
+      for (Payload payload : payloads) {
+        var position = new LogPosition(term, last.index() + entries.size() + 1);
+        entries.add(new LogEntry(position, RequestId.NONE, stamp, payload));
+      }
+      var hardState = new HardState(term, MemberId.NONE, last.index());
+      return entries.isEmpty()
+          ? Optional.empty()
+          : Optional.of(new JournalEvent.Appended(hardState, last, entries));
+    }
   }
 }

@@ -52,6 +52,8 @@ public sealed interface JoinReport {
    * @param declared the peer URLs without an entry at which it expects a member; none from 1.2.0
    * @param isBlocked whether it has no leader, and refuses a peer or is refused by one
    * @param conflicts its open and settled conflicts; none from 1.3.0
+   * @param isOrphanedStandby whether it is a standby without a leader; false up to 1.4.0
+   * @param commitIndex its commit index; 0 up to 1.4.0
    */
   record Running(
       long clusterId,
@@ -63,8 +65,27 @@ public sealed interface JoinReport {
       List<Verdict> verdicts,
       List<List<String>> declared,
       boolean isBlocked,
-      List<Conflict> conflicts)
+      List<Conflict> conflicts,
+      boolean isOrphanedStandby,
+      long commitIndex)
       implements JoinReport {
+    /** Creates the report of a voter, without its commit index. */
+    public Running(
+        long clusterId,
+        MemberId self,
+        boolean leads,
+        String plan,
+        List<ClusterMember> members,
+        Set<MemberId> removed,
+        List<Verdict> verdicts,
+        List<List<String>> declared,
+        boolean isBlocked,
+        List<Conflict> conflicts) {
+      this(
+          clusterId, self, leads, plan, members, removed, verdicts, declared, isBlocked, conflicts,
+          false, 0);
+    }
+
     boolean declares(List<String> peerUrls) {
       return declared.contains(peerUrls)
           || members.stream().anyMatch(entry -> entry.peerUrls().equals(peerUrls));

@@ -20,6 +20,8 @@ import java.util.Set;
  * decides for the members that already run. ADR 18 explains the rules.
  */
 public final class JoinRules {
+  private static final long LEAD_ENTRIES_MAX = 1000;
+
   private JoinRules() {}
 
   /** The next step of a process on an empty directory. */
@@ -94,10 +96,21 @@ public final class JoinRules {
 
   /**
    * Whether a member may be forced while {@code peer} runs. A supervisor keeps the older copies of
-   * volumes running, so they must not prevent the start from the newest.
+   * volumes running, so they must not prevent the start from the newest. The standbys of a second
+   * site may run too.
    */
   public static boolean mayForceBeside(JoinReport peer, Set<MemberId> ownObjectors) {
-    return ownObjectors.isEmpty() && peer instanceof Running member && member.isBlocked();
+    return ownObjectors.isEmpty()
+        && peer instanceof Running member
+        && (member.isBlocked() || member.isOrphanedStandby());
+  }
+
+  /**
+   * Whether a standby is so far ahead that it should be forced instead. Standbys differ by the
+   * entries that were under way, and a stopped member's note of its commit index is a second old.
+   */
+  public static boolean isBetterToForce(Running peer, long ownCommitIndex) {
+    return peer.isOrphanedStandby() && peer.commitIndex() - ownCommitIndex > LEAD_ENTRIES_MAX;
   }
 
   /**

@@ -6,6 +6,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -21,6 +22,7 @@ public final class RejoinRules {
    * @param objectors the peers whose refusals it has stored
    * @param hasServed whether it has served clients in this process
    * @param writes supplies its writes, if it has any. That takes long, because it reads the journal
+   * @param isStandby supplies its role, which is in the journal too
    */
   public record Stored(
       long clusterId,
@@ -28,7 +30,19 @@ public final class RejoinRules {
       List<String> peerUrls,
       Set<MemberId> objectors,
       boolean hasServed,
-      Supplier<Optional<Conflict>> writes) {}
+      Supplier<Optional<Conflict>> writes,
+      BooleanSupplier isStandby) {
+    /** Describes a voter. */
+    public Stored(
+        long clusterId,
+        MemberId id,
+        List<String> peerUrls,
+        Set<MemberId> objectors,
+        boolean hasServed,
+        Supplier<Optional<Conflict>> writes) {
+      this(clusterId, id, peerUrls, objectors, hasServed, writes, () -> false);
+    }
+  }
 
   /** The next step of a process whose member does not run. */
   public enum Step {
@@ -68,7 +82,11 @@ public final class RejoinRules {
     }
     Optional<Conflict> writes = self.writes().get();
     return writes.isEmpty()
-            || leaders.stream().allMatch(leader -> hasSettled(leader, peers, writes.get()))
+            || leaders.stream()
+                .allMatch(
+                    leader ->
+                        hasSettled(leader, peers, writes.get())
+                            || needsVote(leader, self, writes.get()))
         ? Step.JOIN
         : Step.AWAIT_SETTLEMENT;
   }
@@ -100,6 +118,17 @@ public final class RejoinRules {
         && peers.stream()
             .filter(peer -> leader.has(peer.self()))
             .allMatch(peer -> peer.declares(member.peerUrls()));
+  }
+
+  /**
+   * After the loss of a site, a standby often has a few more entries than the forced one. It joins
+   * as soon as its writes are reported, because that site needs its voters. Its files are kept.
+   */
+  private static boolean needsVote(Running leader, Stored member, Conflict writes) {
+    return hasRemoved(leader, member)
+        && leader.members().stream().anyMatch(entry -> entry.peerUrls().equals(member.peerUrls()))
+        && leader.conflicts().stream().anyMatch(known -> known.covers(writes))
+        && member.isStandby().getAsBoolean();
   }
 
   /** Followers count too, because a leader of release 1.3.0 compares no writes. */

@@ -16,6 +16,7 @@ public final class MembershipCodec {
   private static final int CHANGE_PROMOTE = 2;
   private static final int CHANGE_REMOVE = 3;
   private static final int CHANGE_UPDATE_PEER_URLS = 4;
+  private static final int CHANGE_DEMOTE = 5;
 
   /** Minimum encoded size of a member: its id, name length, learner flag and URL count. */
   private static final int MEMBER_BYTES_MIN = 11;
@@ -58,6 +59,8 @@ public final class MembershipCodec {
       }
       case Membership.Change.Promote(MemberId id) ->
           out.writeByte(CHANGE_PROMOTE).writeLong(id.value());
+      case Membership.Change.Demote(MemberId id) ->
+          out.writeByte(CHANGE_DEMOTE).writeLong(id.value());
       case Membership.Change.Remove(MemberId id) ->
           out.writeByte(CHANGE_REMOVE).writeLong(id.value());
       case Membership.Change.UpdatePeerUrls(MemberId id, List<String> peerUrls) ->
@@ -70,6 +73,7 @@ public final class MembershipCodec {
     return switch (kind) {
       case CHANGE_ADD -> new Membership.Change.Add(readMember(in));
       case CHANGE_PROMOTE -> new Membership.Change.Promote(new MemberId(in.readLong()));
+      case CHANGE_DEMOTE -> new Membership.Change.Demote(new MemberId(in.readLong()));
       case CHANGE_REMOVE -> new Membership.Change.Remove(new MemberId(in.readLong()));
       case CHANGE_UPDATE_PEER_URLS ->
           new Membership.Change.UpdatePeerUrls(new MemberId(in.readLong()), in.readTexts());

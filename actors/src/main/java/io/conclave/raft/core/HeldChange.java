@@ -6,10 +6,10 @@ import java.util.Set;
 
 /**
  * Holds a requested configuration change until the members that the next quorum needs have
- * responded. A strict removal of a voter waits for a quorum of the remaining voters, and a
- * promotion waits for the learner. Only responses after the request count, so that a member that
- * died shortly before is not counted. A member that does not respond within an election timeout
- * counts as down.
+ * responded. A demotion or a strict removal of a voter waits for a quorum of the remaining voters,
+ * and a promotion waits for the learner. Only responses after the request count, so that a member
+ * that died shortly before is not counted. A member that does not respond within an election
+ * timeout counts as down.
  */
 final class HeldChange {
   /**
@@ -78,10 +78,10 @@ final class HeldChange {
       return responded.contains(learner);
     }
     boolean checked =
-        (request.strict() || member.options.strictReconfiguration())
-            && request.change() instanceof Membership.Change.Remove(MemberId id)
-            && member.membership().isVoter(id);
-    if (!checked) {
+        request.change() instanceof Membership.Change.Demote
+            || (request.change() instanceof Membership.Change.Remove
+                && (request.strict() || member.options.strictReconfiguration()));
+    if (!checked || !member.membership().isVoter(request.change().id())) {
       return true;
     }
     Membership next = member.membership().after(request.change());

@@ -209,7 +209,7 @@ final class Leader extends RoleRules {
   }
 
   private Optional<Refusal> append(HeldChange.Request request) {
-    Optional<Refusal> refusal = refusalOf(request.change());
+    Optional<Refusal> refusal = refusalOf(request);
     if (refusal.isEmpty()) {
       held.hold(request);
       held.takeReady().ifPresentOrElse(this::appendChecked, () -> heartbeatDue = true);
@@ -217,15 +217,21 @@ final class Leader extends RoleRules {
     return refusal;
   }
 
-  private Optional<Refusal> refusalOf(Membership.Change change) {
+  private Optional<Refusal> refusalOf(HeldChange.Request request) {
     if (held.isWaiting()) {
       return Optional.of(Refusal.CHANGE_IN_PROGRESS);
     }
-    return generalRefusal().or(() -> reconfiguration.refusal(change));
+    Optional<Refusal> refusal =
+        generalRefusal().or(() -> reconfiguration.refusal(request.change()));
+    return refusal.isEmpty()
+            && !request.strict()
+            && reconfiguration.exceedsStandbys(request.change())
+        ? Optional.of(Refusal.TOO_MANY_LEARNERS)
+        : refusal;
   }
 
   private void appendChecked(HeldChange.Request request) {
-    Optional<Refusal> refusal = refusalOf(request.change());
+    Optional<Refusal> refusal = refusalOf(request);
     if (refusal.isPresent()) {
       refuse(request, refusal.get());
       return;
@@ -377,8 +383,8 @@ final class Leader extends RoleRules {
   }
 
   /**
-   * Steps down once this leader's own removal is committed. It first sends the commit index to all
-   * peers, and hands leadership to the most up-to-date voter (thesis §4.2.2).
+   * Steps down once this leader's own removal or demotion is committed. It first sends the commit
+   * index to all peers, and hands leadership to the most up-to-date voter (thesis §4.2.2).
    */
   private void resignIfRemoved() {
     boolean removed =

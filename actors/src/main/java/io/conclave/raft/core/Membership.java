@@ -41,7 +41,8 @@ public record Membership(NavigableMap<MemberId, Member> members, NavigableSet<Me
       MemberId id, String name, List<String> peerUrls, boolean learner, boolean standby) {
     public Member {
       require(!id.isNone(), "a member has no id");
-      require(!standby || learner && name.isEmpty(), "standby %s is not an added learner", id);
+      require(
+          !standby || learner && name.isEmpty(), "standby %s is not a learner without a name", id);
       peerUrls = peerUrls.stream().sorted().toList();
     }
 
@@ -75,6 +76,9 @@ public record Membership(NavigableMap<MemberId, Member> members, NavigableSet<Me
 
     /** Makes a learner a voter. */
     record Promote(MemberId id) implements Change {}
+
+    /** Makes a member a standby. It changes nothing for one that is a standby already. */
+    record Demote(MemberId id) implements Change {}
 
     /** Removes a voter or a learner for ever. */
     record Remove(MemberId id) implements Change {}
@@ -173,16 +177,15 @@ public record Membership(NavigableMap<MemberId, Member> members, NavigableSet<Me
       case Change.Add(Member added) -> refusalToAdd(added);
       case Change.Promote(MemberId id) ->
           isVoter(id) ? Optional.of(Refusal.NOT_A_LEARNER) : refusalOfUnknown(id);
-      case Change.Remove(MemberId id) ->
-          refusalOfUnknown(id)
-              .or(
-                  () ->
-                      voters().equals(List.of(id))
-                          ? Optional.of(Refusal.LAST_VOTER)
-                          : Optional.empty());
+      case Change.Demote(MemberId id) -> refusalToLoseVote(id);
+      case Change.Remove(MemberId id) -> refusalToLoseVote(id);
       case Change.UpdatePeerUrls(MemberId id, List<String> peerUrls) ->
           refusalOfUnknown(id).or(() -> refusalOfTaken(id, peerUrls));
     };
+  }
+
+  private Optional<Refusal> refusalToLoseVote(MemberId id) {
+    return voters().equals(List.of(id)) ? Optional.of(Refusal.LAST_VOTER) : refusalOfUnknown(id);
   }
 
   private Optional<Refusal> refusalToAdd(Member added) {
@@ -225,6 +228,7 @@ public record Membership(NavigableMap<MemberId, Member> members, NavigableSet<Me
         Member learner = existing(id);
         next.put(id, new Member(id, learner.name(), learner.peerUrls(), false));
       }
+      case Change.Demote(MemberId id) -> next.put(id, Member.standby(id, existing(id).peerUrls()));
       case Change.Remove(MemberId id) -> {
         next.remove(existing(id).id());
         gone.add(id);

@@ -28,7 +28,8 @@ public record Proposal(RequestId id, Content content) {
    * A single-step change of the configuration.
    *
    * @param strict whether the leader must refuse to remove a voter unless a quorum of the remaining
-   *     voters responds, whatever its own options are
+   *     voters responds, whatever its own options are. A strict addition is the second step of a
+   *     replacement, so the limit on standbys does not apply to it
    */
   public record Change(Membership.Change change, boolean strict) implements Content {
     public Change(Membership.Change change) {

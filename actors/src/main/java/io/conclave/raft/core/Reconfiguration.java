@@ -41,16 +41,17 @@ final class Reconfiguration {
     return member.membership().refusal(change).or(() -> learnerRefusal(change));
   }
 
+  /** Whether the change adds a standby above this member's limit. */
+  boolean exceedsStandbys(Change change) {
+    return change instanceof Change.Add(Membership.Member added)
+        && added.standby()
+        && member.membership().standbys().size() >= member.options.standbysMax();
+  }
+
   private Optional<Refusal> learnerRefusal(Change change) {
-    return switch (change) {
-      case Change.Promote(MemberId id) when !hasCaughtUp(id) ->
-          Optional.of(Refusal.LEARNER_NOT_READY);
-      case Change.Add(Membership.Member added)
-          when added.standby()
-              && member.membership().standbys().size() >= member.options.standbysMax() ->
-          Optional.of(Refusal.TOO_MANY_LEARNERS);
-      default -> Optional.empty();
-    };
+    return change instanceof Change.Promote(MemberId id) && !hasCaughtUp(id)
+        ? Optional.of(Refusal.LEARNER_NOT_READY)
+        : Optional.empty();
   }
 
   /**

@@ -6,6 +6,8 @@ import io.conclave.keyspace.history.ChangeIndex;
 import io.conclave.keyspace.history.RevisionChanges;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.state.KeySpace;
+import io.conclave.keyspace.state.RevisionGap;
+import io.conclave.keyspace.state.StorageState;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -41,6 +43,7 @@ public final class RangeWatches {
   private ChangeHistory changes;
 
   private long newest;
+  private StorageState storage = StorageState.NONE;
 
   /** Streams to wake at the next revision, whichever keys it changes. */
   private final Set<WatchStream> awaiting = new LinkedHashSet<>();
@@ -63,6 +66,10 @@ public final class RangeWatches {
     return changes;
   }
 
+  Optional<RevisionGap> gapAt(long revision) {
+    return storage.gapAt(revision);
+  }
+
   ChangeIndex index() {
     return index;
   }
@@ -83,6 +90,7 @@ public final class RangeWatches {
     long from = newest + 1;
     changes = tree.changes();
     newest = tree.revision();
+    storage = tree.storage();
     clusterTime = tree.stamp().clusterTime();
     List.copyOf(fragmenting).forEach(WatchStream::dropStalledFragments);
     if (isEmpty() || from > newest) {

@@ -5,6 +5,7 @@ import io.conclave.keyspace.command.KeyChange;
 import io.conclave.keyspace.history.ChangeHistory;
 import io.conclave.keyspace.history.Selection;
 import io.conclave.keyspace.key.KeyRange;
+import io.conclave.keyspace.state.RevisionGap;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -99,8 +100,11 @@ public final class WatchStream {
     all.add(watch);
     bytes += known.bytes();
     responses.add(new WatchResponse.Created(known.id(), newest));
+    Optional<RevisionGap> gap = all.gapAt(from);
     if (from > 0 && from < all.changes().first()) {
       endAsCompacted(known.id());
+    } else if (gap.isPresent()) {
+      end(known.id(), Math.max(gap.get().after(), all.changes().compacted()), "");
     } else if (from > 0 && from <= newest && watch.fallBehind(from, newest)) {
       behind.add(watch);
     }

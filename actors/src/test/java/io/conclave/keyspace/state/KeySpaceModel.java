@@ -57,6 +57,7 @@ final class KeySpaceModel {
       case Command.OfAgreement c -> throw new AssertionError(c);
       case Command.SetQuota c -> throw new AssertionError(c);
       case Command.DiscardHistory c -> throw new AssertionError(c);
+      case Command.SkipIndexes c -> throw new AssertionError(c);
       case Command.AutoCompact c -> throw new AssertionError(c);
       case Command.Compact c -> throw new AssertionError(c);
     };

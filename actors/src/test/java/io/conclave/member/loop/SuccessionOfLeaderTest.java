@@ -39,7 +39,7 @@ final class SuccessionOfLeaderTest {
   private final FitnessExchange exchange = new FitnessExchange((to, report) -> {}, 1);
   private final DelayWindows delays = new DelayWindows(RaftOptions.DEFAULT.timing(), 1, 0);
   private final FitnessMonitor monitor =
-      new FitnessMonitor(ELECTION_TICKS, core, new NoOpPort(), delays, exchange);
+      new FitnessMonitor(ELECTION_TICKS, core, new NoOpPort(), delays, exchange, 0);
   private final Succession succession = new Succession(core, monitor, delays, ELECTION_TICKS);
   private boolean journalHangs;
 

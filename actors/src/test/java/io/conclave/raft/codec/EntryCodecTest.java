@@ -44,6 +44,7 @@ final class EntryCodecTest {
     samples.put("entry-command", entry(2, 128, new Payload.Command(Bytes.utf8("k=v"))));
     samples.put("entry-bootstrap", bootstrap());
     samples.put("entry-add", change(new Membership.Change.Add(learner())));
+    samples.put("entry-demote", change(new Membership.Change.Demote(TWO)));
     samples.put("entry-promote", change(new Membership.Change.Promote(TWO)));
     samples.put("entry-remove", change(new Membership.Change.Remove(TWO)));
     samples.put(

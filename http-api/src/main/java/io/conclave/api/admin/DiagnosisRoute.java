@@ -161,6 +161,9 @@ public final class DiagnosisRoute {
     for (int i = 0; i < members.size(); i++) {
       json.writeStartObject();
       writeMember(json, reports.get(i), reports, view.leader());
+      if (tree.membership().isStandby(members.get(i).id())) {
+        json.writeBooleanField("isStandby", true);
+      }
       JsonDocument.writeStrings(json, "clientURLs", members.get(i).clientUrls());
       json.writeEndObject();
     }
@@ -217,6 +220,7 @@ public final class DiagnosisRoute {
       json.writeStringField("diskFault", disk.text());
     }
     writeIfKnown(json, "behind", Diagnosis.lag(member, all));
+    writeIfKnown(json, "behindSeconds", member.behindSeconds());
     writeIfKnown(json, "diskFree", member.lastKnown(Figure.DISK_FREE));
     writeIfKnown(json, "memory", member.lastKnown(Figure.MEMORY));
     if (member.status().isPresent()) {

@@ -4,6 +4,7 @@ import io.conclave.api.MemberChanges;
 import io.conclave.api.MemberChanges.Result;
 import io.conclave.api.MemberGateways;
 import io.conclave.api.v3.response.ReplyHeader;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.MemberReply;
@@ -15,6 +16,8 @@ import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.Member;
 import io.conclave.net.grpc.MemberAddRequest;
 import io.conclave.net.grpc.MemberAddResponse;
+import io.conclave.net.grpc.MemberDemoteRequest;
+import io.conclave.net.grpc.MemberDemoteResponse;
 import io.conclave.net.grpc.MemberListRequest;
 import io.conclave.net.grpc.MemberListResponse;
 import io.conclave.net.grpc.MemberPromoteRequest;
@@ -80,6 +83,22 @@ public final class ClusterCalls implements Calls {
       case MemberPromoteRequest promote ->
           change(new Change.Promote(new MemberId(promote.id())), from);
     };
+  }
+
+  CompletionStage<Reply> demote(MemberDemoteRequest request, Credentials from) {
+    var change = new Change.Demote(new MemberId(request.id()));
+    return asRoot(
+        from,
+        tree -> {
+          if (!tree.supports(CommandVersion.DEMOTION)) {
+            return Reply.now(
+                EtcdError.REFUSED_PLAIN.reply(
+                    tree.unsupportedVersionMessage(CommandVersion.DEMOTION.number)));
+          }
+          return request.checkOnly()
+              ? Reply.now(Reply.of(changed(change)))
+              : make(change).thenApply(result -> reply(change, result));
+        });
   }
 
   private CompletionStage<Reply> list(Credentials from, KeySpace tree) {
@@ -181,7 +200,9 @@ public final class ClusterCalls implements Calls {
         .log(
             change instanceof Change.Add
                 ? "refused to add a member"
-                : "refused to remove a member");
+                : change instanceof Change.Demote
+                    ? "refused to demote a member"
+                    : "refused to remove a member");
     return refusal;
   }
 
@@ -198,6 +219,7 @@ public final class ClusterCalls implements Calls {
       }
       case Change.UpdatePeerUrls update -> new MemberUpdateResponse().header(head).members(all);
       case Change.Remove remove -> new MemberRemoveResponse().header(head).members(all);
+      case Change.Demote demote -> new MemberDemoteResponse().header(head);
       case Change.Promote promote -> new MemberPromoteResponse().header(head).members(all);
     };
   }

@@ -6,6 +6,7 @@ import io.conclave.net.grpc.Calls;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.LeasePruneRequest;
+import io.conclave.net.grpc.MemberDemoteRequest;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Reply;
 import io.conclave.net.grpc.Rpc;
@@ -63,6 +64,7 @@ public record EtcdCalls(
       case ELECTION -> values.loaded(elections.handle(call, request, from));
       case BROWSE -> browse.handle(call, request, from);
       case CLUSTER -> cluster.handle(call, request, from);
+      case VOTERS -> cluster.demote((MemberDemoteRequest) request, from);
       case MAINTENANCE -> values.loaded(maintenance.handle(call, request, from));
       case HISTORY -> values.loaded(history.handle(call, request, from));
       case HEALTH -> Reply.now(HealthCalls.check(request));

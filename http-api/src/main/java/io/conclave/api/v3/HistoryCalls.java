@@ -145,6 +145,10 @@ public final class HistoryCalls {
       return EtcdError.REFUSED_PLAIN.reply(
           tree.unsupportedVersionMessage(CommandVersion.VALUE_FILES.number));
     }
+    // The caller continues after a revision that only lost members had.
+    if (tree.storage().gapAt(query.first() - 1).isPresent()) {
+      return EtcdError.COMPACTED.reply();
+    }
     boolean isCompacted = query.first() > 0 && query.first() < history.first();
     if (isCompacted
         && !(request.allowCompacted() && history.retains(query.first(), keys.clusterTime()))) {

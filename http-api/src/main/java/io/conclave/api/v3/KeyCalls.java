@@ -155,7 +155,7 @@ public final class KeyCalls implements Calls {
     if (past.lastKey() > tree.revision()) {
       return Reply.now(EtcdError.FUTURE_REVISION.reply());
     }
-    if (!tree.canReadAt(past.firstKey())) {
+    if (!past.keySet().stream().allMatch(tree::canReadAt)) {
       return Reply.now(EtcdError.COMPACTED.reply());
     }
     return scheduler.past(

@@ -53,9 +53,13 @@ public final class EtcdExport implements Closeable {
    */
   public static EtcdExport of(
       KeySpace tree, LogPosition position, ClusterOrigin origin, Path scratch) throws IOException {
-    Map<String, Bucket> own =
-        Map.of(ConclaveBucket.NAME, entries -> writeOwn(tree, position.term(), origin, entries));
+    Map<String, Bucket> own = Map.of(ConclaveBucket.NAME, ownBucket(tree, position.term(), origin));
     return plan(tree, tree.revision(), position, Map.of(), own, scratch);
+  }
+
+  /** Returns the {@link ConclaveBucket} of a tree. */
+  public static Bucket ownBucket(KeySpace tree, long term, ClusterOrigin origin) {
+    return entries -> writeOwn(tree, term, origin, entries);
   }
 
   /**

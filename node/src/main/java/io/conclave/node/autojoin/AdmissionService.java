@@ -59,7 +59,7 @@ public final class AdmissionService implements Admissions.Port {
   private AdmissionService(NodeSettings settings, MemberGateways gateways, Metrics metrics) {
     this.settings = settings;
     this.published = gateways.published();
-    this.changes = MemberChanges.automatic(gateways);
+    this.changes = new MemberChanges(gateways);
     this.member = gateways.member();
     this.declared = List.copyOf(settings.initialCluster().texts().values());
     this.metrics = metrics;
@@ -96,7 +96,9 @@ public final class AdmissionService implements Admissions.Port {
             verdicts,
             declared,
             !view.hasLeader() && published.waits().stream().anyMatch(Wait::isOfRefusal),
-            published.conflicts().get()));
+            published.conflicts().get(),
+            !view.hasLeader() && tree.membership().isStandby(view.self()),
+            view.commitIndex()));
   }
 
   private boolean hasRecovered() {
@@ -201,9 +203,12 @@ public final class AdmissionService implements Admissions.Port {
   @Override
   public void propose(Change change) {
     MemberChanges.Result result =
-        (change instanceof Change.Remove removal
-                ? changes.removeStrictly(removal)
-                : changes.make(change))
+        (switch (change) {
+              case Change.Remove removal -> changes.removeStrictly(removal);
+              case Change.Add addition when addition.member().standby() ->
+                  changes.replaceStandby(addition);
+              default -> changes.make(change);
+            })
             .toCompletableFuture()
             .join();
     if (!(result instanceof MemberChanges.Result.Done)) {

@@ -3,18 +3,28 @@ package io.conclave.node.autojoin;
 import io.conclave.member.recovery.JoinReport;
 import io.conclave.member.recovery.JoinRules;
 import io.conclave.node.directory.DataDirectory;
+import io.conclave.node.directory.DataLayout;
 import io.conclave.node.directory.NearbyEtcdData;
+import io.conclave.node.directory.OneTimeFlags;
+import io.conclave.node.directory.PeerUrls;
 import io.conclave.node.directory.PinFile;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.persistence.disk.DataFile;
 import io.conclave.persistence.disk.DurableFiles;
+import io.conclave.persistence.journal.WitnessNote;
 import io.conclave.raft.core.MemberId;
+import io.conclave.raft.core.Membership;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -22,13 +32,60 @@ import java.util.stream.Stream;
 public final class JoinDirectory {
   private JoinDirectory() {}
 
-  /** Returns a test of peer URLs for whether their member may run during a forced start. */
+  /**
+   * Returns a test of peer URLs for whether their member may run during a forced start.
+   *
+   * @throws StartRefused if a standby runs that has clearly more data
+   */
   public static Predicate<List<String>> mayRunBesideForced(
-      NodeSettings settings, DataDirectory directory) throws StartRefused {
+      NodeSettings settings, DataDirectory directory) throws IOException, StartRefused {
+    if (settings.autoJoin().isEmpty() || !OneTimeFlags.forces(settings)) {
+      return urls -> false;
+    }
     Set<MemberId> objectors = objectors(directory);
+    long commit =
+        WitnessNote.read(DataFile.WITNESS.in(directory.member()))
+            .map(WitnessNote::commit)
+            .orElse(0L);
+    Map<String, List<String>> peers = new TreeMap<>();
+    for (List<String> urls :
+        PeerUrls.read(directory.member()).orElse(PeerUrls.NONE).byMember().values()) {
+      peers.put(String.join(",", urls), urls);
+    }
+    Map<String, JoinReport> reports = new JoinProtocol(settings).askAll(peers);
+    for (Map.Entry<String, JoinReport> report : reports.entrySet()) {
+      if (report.getValue() instanceof JoinReport.Running peer
+          && JoinRules.isBetterToForce(peer, commit)) {
+        throw StartRefused.because(
+            "the learner at %s has %d more entries than this member: give --force-new-cluster to"
+                + " that one, and start this member without it. To lose those writes, stop that"
+                + " learner first",
+            report.getKey(), peer.commitIndex() - commit);
+      }
+    }
     return urls ->
-        settings.autoJoin().isPresent()
-            && JoinRules.mayForceBeside(new JoinProtocol(settings).ask(urls), objectors);
+        reports.containsKey(String.join(",", urls))
+            && JoinRules.mayForceBeside(reports.get(String.join(",", urls)), objectors);
+  }
+
+  /** Returns the peer URLs that the member's files know, also those that were set aside. */
+  static List<List<String>> formerPeers(NodeSettings settings) {
+    DataLayout layout = DataDirectory.layoutOf(settings);
+    Set<List<String>> found = new LinkedHashSet<>();
+    try {
+      List<Path> members = new ArrayList<>(List.of(layout.member()));
+      for (Path kept : DurableFiles.list(layout.root())) {
+        if (kept.getFileName().toString().startsWith("removed-")) {
+          members.add(kept.resolve(layout.member().getFileName()));
+        }
+      }
+      for (Path member : members) {
+        PeerUrls.read(member).ifPresent(known -> found.addAll(known.byMember().values()));
+      }
+    } catch (IOException unreadable) {
+      // The members of --initial-cluster remain.
+    }
+    return found.stream().limit(Membership.MEMBERS_MAX).toList();
   }
 
   /** Refuses to force an empty directory, unless the flag has only stayed and the cluster runs. */

@@ -115,10 +115,20 @@ final class JoinProtocol {
       }
     }
     reports.putAll(askAll(further));
+    if (reports.values().stream().noneMatch(one -> one instanceof Running peer && peer.leads())) {
+      // The members that were added after this one may be the only ones left.
+      Map<String, List<String>> former = new TreeMap<>();
+      JoinDirectory.formerPeers(settings).stream()
+          .filter(urls -> !initial.containsValue(urls) && !further.containsValue(urls))
+          .forEach(urls -> former.put(String.join(",", urls), urls));
+      Map<String, JoinReport> found = askAll(former);
+      found.values().removeIf(report -> !(report instanceof Running));
+      reports.putAll(found);
+    }
     return reports;
   }
 
-  private Map<String, JoinReport> askAll(Map<String, List<String>> urlsByName) {
+  Map<String, JoinReport> askAll(Map<String, List<String>> urlsByName) {
     Map<String, JoinReport> reports = new TreeMap<>();
     inParallel(
             urlsByName.entrySet(),
@@ -224,6 +234,8 @@ final class JoinProtocol {
         running.putIfAbsent("conflicts", running.arrayNode());
         running.putIfAbsent("declared", running.arrayNode());
         running.putIfAbsent("isBlocked", running.booleanNode(false));
+        running.putIfAbsent("isOrphanedStandby", running.booleanNode(false));
+        running.putIfAbsent("commitIndex", running.numberNode(0));
         return new Signed(JSON.treeToValue(running, Running.class), "");
       }
       if (json.hasNonNull("refused")) {

@@ -47,6 +47,7 @@ public final class RefusedStart {
   private final RejoinRules.Stored stored;
   private Optional<Conflict> writes = Optional.empty();
   private boolean hasReadWrites;
+  private boolean isStandby;
   private volatile Step step;
 
   /** The moments at which a process looks at its directory. */
@@ -71,7 +72,8 @@ public final class RefusedStart {
             JoinDirectory.ownUrls(settings),
             JoinDirectory.objectors(directory),
             moment == Moment.REFUSED_WHILE_SERVING,
-            this::writes);
+            this::writes,
+            () -> writes().isPresent() && isStandby);
     this.step = Step.RUN;
   }
 
@@ -171,6 +173,7 @@ public final class RefusedStart {
   private Optional<Ancestry.Mark> newestWrite() {
     try {
       StoredLog files = StoredLog.read(directory.member(), directory.journal(), true);
+      isStandby = files.state().membership().isStandby(stored.id());
       return new PinFile(directory)
           .load()
           .newestWrite(

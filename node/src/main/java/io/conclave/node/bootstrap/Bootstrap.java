@@ -1,6 +1,7 @@
 package io.conclave.node.bootstrap;
 
 import io.conclave.member.Founding;
+import io.conclave.member.recovery.ForcedStart;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.node.directory.DataDirectory;
 import io.conclave.node.directory.Identity;
@@ -147,7 +148,16 @@ public record Bootstrap(
    */
   public static Founding founding(
       DataDirectory directory, Optional<Bootstrap> bootstrap, boolean forceNewCluster) {
-    return new DirectoryFounding(directory, bootstrap, new AtomicBoolean(forceNewCluster));
+    return founding(directory, bootstrap, forceNewCluster, ForcedStart.Options.DEFAULT);
+  }
+
+  /** Returns the {@link Founding} of a member whose forced start has these options. */
+  public static Founding founding(
+      DataDirectory directory,
+      Optional<Bootstrap> bootstrap,
+      boolean forceNewCluster,
+      ForcedStart.Options forcing) {
+    return new DirectoryFounding(directory, bootstrap, new AtomicBoolean(forceNewCluster), forcing);
   }
 
   /**
@@ -203,7 +213,10 @@ public record Bootstrap(
   }
 
   private record DirectoryFounding(
-      DataDirectory directory, Optional<Bootstrap> bootstrap, AtomicBoolean forced)
+      DataDirectory directory,
+      Optional<Bootstrap> bootstrap,
+      AtomicBoolean forced,
+      ForcedStart.Options forcing)
       implements Founding {
     @Override
     public boolean forcesNewCluster() {

@@ -119,7 +119,10 @@ final class InPlaceTakeover {
         Optional.of(settings.importFlags().bumpRevision() ? backup.asCopy() : backup),
         own,
         Optional.of(note),
-        imported.origin());
+        imported.origin(),
+        settings.forceNewCluster()
+            && !settings.importFlags().bumpRevision()
+            && known.stream().anyMatch(one -> !one.isSelf() && !one.learner()));
   }
 
   /**

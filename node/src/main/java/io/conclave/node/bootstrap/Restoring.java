@@ -9,6 +9,7 @@ import io.conclave.node.directory.DataDirectory;
 import io.conclave.node.directory.DataDirectory.Content;
 import io.conclave.node.directory.DataLayout;
 import io.conclave.node.directory.Identity;
+import io.conclave.node.directory.OneTimeFlags;
 import io.conclave.node.directory.TakeoverNote;
 import io.conclave.node.flags.ImportFlags;
 import io.conclave.node.flags.NodeSettings;
@@ -38,13 +39,26 @@ import java.util.random.RandomGenerator;
  *     another one, see {@link Succession}
  * @param note present if etcd's directory is taken over in place
  * @param origin the origin as far as the data that was read shows it
+ * @param leavesVoters whether a forced move leaves out voters, which may have issued later
+ *     revisions
  */
 public record Restoring(
     Path file,
     Optional<Backup> backup,
     Bootstrap bootstrap,
     Optional<TakeoverNote> note,
-    ClusterOrigin origin) {
+    ClusterOrigin origin,
+    boolean leavesVoters) {
+
+  /** Describes a start that leaves no voter of etcd out. */
+  public Restoring(
+      Path file,
+      Optional<Backup> backup,
+      Bootstrap bootstrap,
+      Optional<TakeoverNote> note,
+      ClusterOrigin origin) {
+    this(file, backup, bootstrap, note, origin, false);
+  }
 
   /**
    * Reads the backup that the flags name, or etcd's files in the data directory, before anything is
@@ -66,6 +80,13 @@ public record Restoring(
       throws StartRefused {
     Optional<Path> given = settings.restoreFrom();
     ImportFlags flags = settings.importFlags();
+    if (content != Content.MEMBER
+        && flags.distance().orElse(0) > 0
+        && (content != Content.NOTHING || given.isPresent())) {
+      throw StartRefused.because(
+          "--bump-revision takes a number only for a forced start on a member's data: leave the"
+              + " number out, or use 'etcdutl snapshot restore --bump-revision N'");
+    }
     if (content == Content.ETCD) {
       return Optional.of(inPlace(settings, loopbackObstacle, log));
     }
@@ -81,8 +102,15 @@ public record Restoring(
     if (content == Content.MEMBER) {
       given.ifPresent(
           source -> log.info("--restore-from is ignored: the data directory has a member already"));
-      if (!flags.text().isEmpty()) {
-        log.warn(flags.text() + " has no effect: the data directory has a member already");
+      String unused =
+          new ImportFlags(
+                  flags.dropV2Data(),
+                  flags.dropV3Data(),
+                  flags.onConflict(),
+                  flags.bumpRevision() && !OneTimeFlags.forces(settings))
+              .text();
+      if (!unused.isEmpty()) {
+        log.warn(unused + " has no effect: the data directory has a member already");
       }
       return Optional.empty();
     }

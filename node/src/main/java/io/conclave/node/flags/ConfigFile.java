@@ -244,7 +244,7 @@ final class ConfigFile {
   /** Converts the spellings of YAML to those of the command line. */
   private static String asFlagText(Flag flag, String text) {
     return switch (flag.kind()) {
-      case BOOLEAN ->
+      case BOOLEAN, BOOLEAN_OR_NUMBER ->
           switch (text.toLowerCase(Locale.ROOT)) {
             case "yes", "y", "on" -> "true";
             case "no", "n", "off" -> "false";

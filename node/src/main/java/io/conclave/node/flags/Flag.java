@@ -314,10 +314,11 @@ public enum Flag {
   BUMP_REVISION(
       Section.CLUSTERING,
       OBEYED,
-      BOOLEAN,
+      FlagKind.BOOLEAN_OR_NUMBER,
       "false",
       "Continues at a much higher revision after an import. Use it if clients have seen"
-          + " newer data than the imported data."),
+          + " newer data than the imported data. With --force-new-cluster, a number sets the"
+          + " distance of the jump, and 0 turns it off."),
   AUTO_JOIN(
       Section.CLUSTERING,
       OBEYED,
@@ -622,9 +623,9 @@ public enum Flag {
       OBEYED,
       BOOLEAN,
       "false",
-      "Removes all other members, and forms a cluster of one from this member's data."
-          + " Writes that only the others have are lost. It acts once: to force the member"
-          + " again, first start it without the flag."),
+      "Removes all other members, and forms a cluster of one from this member's data. Writes that"
+          + " only the others have are lost, and the revision jumps beyond them. It acts once: to"
+          + " force the member again, first start it without the flag."),
   UNSAFE_NO_FSYNC(Section.UNSAFE, UNSUPPORTED, BOOLEAN, "false", "every write is synced to disk"),
 
   FEATURE_GATES(

@@ -123,6 +123,7 @@ final class FlagHelp {
   private static String paramLabel(Flag flag) {
     return switch (flag.kind()) {
       case BOOLEAN -> "true|false";
+      case BOOLEAN_OR_NUMBER -> "true|false|N";
       case NUMBER, SIGNED_NUMBER -> "N";
       case DURATION -> "TIME";
       case GATES -> "NAME=true|false,...";

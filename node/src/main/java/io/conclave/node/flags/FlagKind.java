@@ -19,6 +19,11 @@ enum FlagKind {
   DURATION,
   /** Given alone or with {@code =}; never takes the next argument. */
   BOOLEAN,
+
+  /**
+   * A {@link #BOOLEAN} or a decimal number. It takes the next argument only if that is a number.
+   */
+  BOOLEAN_OR_NUMBER,
   /** {@linkplain FeatureGate Feature gates} with their values, separated by commas. */
   GATES,
   /** A version of etcd 3, such as {@code 3.7.1}. */
@@ -41,9 +46,9 @@ enum FlagKind {
   private static final Optional<String> PARSE_ERROR = Optional.of("parse error");
   private static final Optional<String> INVALID = Optional.of("invalid value");
 
-  /** Whether the flag may appear without a value. If so, the next argument is never its value. */
+  /** Whether the flag may appear without a value. */
   boolean isBoolean() {
-    return this == BOOLEAN || this == IGNORED;
+    return this == BOOLEAN || this == BOOLEAN_OR_NUMBER || this == IGNORED;
   }
 
   /** Returns why {@code text} is invalid for {@code flag}, or empty if it is valid. */
@@ -54,6 +59,10 @@ enum FlagKind {
       case SIGNED_NUMBER -> problemOfNumber(text.replaceFirst("^[+-]", ""));
       case DURATION -> problemOfDuration(text);
       case BOOLEAN -> GoText.bool(text).isPresent() ? Optional.empty() : PARSE_ERROR;
+      case BOOLEAN_OR_NUMBER ->
+          GoText.bool(text).isPresent() || text.matches("[0-9]{1,15}")
+              ? Optional.empty()
+              : Optional.of("parse error: write true, false, or a number of up to 15 digits");
       case CHOICE -> flag.choices().contains(text) ? Optional.empty() : INVALID;
       case RELEASE -> V3Settings.problemOfVersion(text);
       case GATES -> FeatureGate.problemOf(text);

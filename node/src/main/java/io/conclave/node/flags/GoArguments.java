@@ -55,7 +55,7 @@ record GoArguments(
       }
       if (equals >= 0) {
         flags.add("--" + text);
-      } else if (alone.get()) {
+      } else if (alone.get() && !takesNumber(name, arguments.subList(i + 1, arguments.size()))) {
         flags.add("--" + name + "=true");
       } else if (i + 1 < arguments.size()) {
         i++;
@@ -65,6 +65,12 @@ record GoArguments(
       }
     }
     return ended(flags, Optional.empty());
+  }
+
+  private static boolean takesNumber(String name, List<String> rest) {
+    return !rest.isEmpty()
+        && rest.getFirst().matches("[0-9]+")
+        && Flag.named(name).filter(flag -> flag.kind() == FlagKind.BOOLEAN_OR_NUMBER).isPresent();
   }
 
   private static GoArguments ended(List<String> flags, Optional<String> positional) {

@@ -3,6 +3,7 @@ package io.conclave.node.flags;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * The flags that decide how etcd's data is imported.
@@ -11,17 +12,32 @@ import java.util.Optional;
  * @param dropV3Data whether the v3 keys, leases and users are left out
  * @param onConflict {@code v2} or {@code v3}: the store that wins where the two differ
  * @param bumpRevision whether revisions and indexes jump instead of continuing
+ * @param distance the number that {@code --bump-revision} has; "1" means true, as in Go
  */
 public record ImportFlags(
-    boolean dropV2Data, boolean dropV3Data, Optional<String> onConflict, boolean bumpRevision) {
+    boolean dropV2Data,
+    boolean dropV3Data,
+    Optional<String> onConflict,
+    boolean bumpRevision,
+    OptionalLong distance) {
+  public ImportFlags(
+      boolean dropV2Data, boolean dropV3Data, Optional<String> onConflict, boolean bumpRevision) {
+    this(dropV2Data, dropV3Data, onConflict, bumpRevision, OptionalLong.empty());
+  }
 
   static ImportFlags of(FlagValues values) throws StartRefused {
+    String bump = values.text(Flag.BUMP_REVISION);
+    OptionalLong distance =
+        bump.matches("[0-9]+") && !bump.equals("1")
+            ? OptionalLong.of(Long.parseLong(bump))
+            : OptionalLong.empty();
     var flags =
         new ImportFlags(
             values.isOn(Flag.DROP_V2_DATA),
             values.isOn(Flag.DROP_V3_DATA),
             Optional.of(values.text(Flag.ON_CONFLICT)).filter(store -> !store.equals("refuse")),
-            values.isOn(Flag.BUMP_REVISION));
+            distance.isPresent() ? distance.getAsLong() > 0 : values.isOn(Flag.BUMP_REVISION),
+            distance);
     if (flags.dropV3Data && flags.onConflict.isPresent()) {
       throw StartRefused.flags("--drop-v3-data leaves no conflicts for --on-conflict: choose one");
     }

@@ -73,6 +73,8 @@ public enum CountedEvent {
   LEARNER_PROMOTED("learner promoted"),
   STANDBY_ADDED("standby added"),
   STANDBY_PROMOTED("standby promoted on request"),
+  VOTER_DEMOTED("voter demoted"),
+  LEADER_DEMOTED_ITSELF("leader demoted itself"),
   MEMBER_REMOVED("member removed"),
   URLS_CHANGED("peer URLs changed"),
   REMOVED_STOPPED("removed member stopped"),

@@ -34,12 +34,15 @@ final class Operator {
   private final SimCluster cluster;
   private final RandomGenerator random;
   private final boolean usesStandbys;
+  private final boolean switches;
   private long nextMember = 100;
 
   /**
    * @param usesStandbys whether it also adds standbys and promotes them
+   * @param switches whether it also turns voters into standbys and back
    */
-  Operator(SimCluster cluster, RandomGenerator random, boolean usesStandbys) {
+  Operator(SimCluster cluster, RandomGenerator random, boolean usesStandbys, boolean switches) {
+    this.switches = switches;
     this.usesStandbys = usesStandbys;
     this.cluster = cluster;
     this.random = random;
@@ -50,6 +53,12 @@ final class Operator {
    */
   void act() {
     if (repair()) {
+      return;
+    }
+    if (switches && random.nextInt(4) > 0) {
+      for (int steps = random.nextInt(1, 3); steps > 0; steps--) {
+        proposeAtAnyMember(stepOfSwitch());
+      }
       return;
     }
     if (usesStandbys && random.nextInt(3) > 0) {
@@ -83,6 +92,18 @@ final class Operator {
       return new Change.Add(Membership.Member.standby(id, SimCluster.member(id, true).peerUrls()));
     }
     return random.nextBoolean() ? promotion(standbys.getFirst()) : secondUrl(standbys.getFirst());
+  }
+
+  /** Demotes a voter, which may be the leader, or promotes a standby. */
+  private Optional<Change> stepOfSwitch() {
+    List<MemberId> voters = cluster.applied().voters();
+    List<MemberId> standbys = cluster.applied().standbys();
+    if (voters.size() > cluster.plan.votersMin() && (standbys.isEmpty() || random.nextBoolean())) {
+      return Optional.of(new Change.Demote(voters.get(random.nextInt(voters.size()))));
+    }
+    return standbys.isEmpty()
+        ? growOrShrink()
+        : Optional.of(promotion(standbys.get(random.nextInt(standbys.size()))));
   }
 
   private Change promotion(MemberId standby) {

@@ -221,6 +221,12 @@ final class SimCluster {
               standbys.wasAdded(id)
                   ? CountedEvent.STANDBY_PROMOTED
                   : CountedEvent.LEARNER_PROMOTED);
+      case Change.Demote(MemberId id) -> {
+        tally.count(CountedEvent.VOTER_DEMOTED);
+        if (checker.isLeader(id, entry.term())) {
+          tally.count(CountedEvent.LEADER_DEMOTED_ITSELF);
+        }
+      }
       case Change.Remove(MemberId gone) -> {
         tally.count(CountedEvent.MEMBER_REMOVED);
         if (checker.isLeader(gone, entry.term())) {

@@ -63,7 +63,12 @@ public final class Simulation {
             random.split(),
             new SplittableRandom(~seed));
     this.faults = new FaultPlan(cluster, cluster.faults, random.split());
-    this.operator = new Operator(cluster, random.split(), usesStandbys(seed));
+    this.operator = new Operator(cluster, random.split(), usesStandbys(seed), switches(seed));
+  }
+
+  /** Another tenth of the runs demote voters. */
+  private static boolean switches(long seed) {
+    return Math.floorMod(seed, 20) / 2 == 8;
   }
 
   /** Every tenth run has standbys. This takes no random draw, which would alter the other runs. */

@@ -42,6 +42,9 @@ final class StandbyChecker {
             entry.position());
         promoted.add(id);
       }
+      if (change instanceof Membership.Change.Demote(MemberId id)) {
+        check(membership.isStandby(id), "%s is no standby after %s", id, entry.position());
+      }
       for (MemberId voter : membership.voters()) {
         check(!isStandby(voter), "standby %s is a voter at %s", voter, entry.position());
       }

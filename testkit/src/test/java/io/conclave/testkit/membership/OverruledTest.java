@@ -11,6 +11,8 @@ import io.conclave.testkit.process.Keys;
 import io.conclave.testkit.process.LaunchCommand;
 import io.conclave.testkit.process.MemberProcess;
 import io.conclave.testkit.process.ProcessCluster;
+import io.conclave.testkit.wire.WireConnection;
+import io.conclave.testkit.wire.WireRequest;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -64,10 +66,26 @@ class OverruledTest {
       assertEquals(Optional.of("late"), Keys.of(survivor).quorumGet("app/created"));
       assertEquals(Optional.of("late"), Keys.of(survivor).quorumGet("app/changed"));
       assertEquals("late\n", ctl(0, survivor, "get without-slash --print-value-only"));
+      assertEquals(Optional.empty(), Keys.of(survivor).quorumGet("lock"), "it would never expire");
       assertEquals(Optional.of("majority"), Keys.of(survivor).quorumGet("app/new"));
       for (MemberProcess member : cluster.members()) {
         assertTrue(ctl(0, member, "overruled list").contains("No member"));
       }
+    }
+  }
+
+  @Test
+  void theReportOutlastsTheRemovalOfItsMember() throws Exception {
+    try (var cluster = ProcessCluster.prepare(LaunchCommand.member(), 3, home.resolve("cluster"))) {
+      MemberProcess survivor = cluster.member(1);
+      MemberProcess other = cluster.member(2);
+      rollBack(cluster, survivor);
+      restart(cluster, cluster.others(survivor));
+      ctl(0, other, "put /app/new majority");
+      cluster.start(survivor, AUTO_JOIN);
+      cluster.awaitFact("the report", () -> other.log().contains("overruled give-up"));
+      ctl(0, other, "member remove " + ctl(0, other, "overruled list").split(" ", 3)[1]);
+      assertTrue(ctl(5, other, "doctor").contains("overruled give-up"));
     }
   }
 
@@ -84,6 +102,10 @@ class OverruledTest {
     Keys.of(survivor).set("app/changed", "late");
     Keys.of(survivor).set("app/created", "late");
     ctl(0, survivor, "put without-slash late");
+    WireConnection.exchange(
+        survivor.clientUrl(),
+        WireRequest.form("PUT", "/v2/keys/lock", "value=1&ttl=600"),
+        ProcessCluster.PATIENCE);
     survivor.terminate();
     for (MemberProcess member : majority) {
       member.kill();

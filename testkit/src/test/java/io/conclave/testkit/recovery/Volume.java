@@ -2,6 +2,7 @@ package io.conclave.testkit.recovery;
 
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.AppliedTree;
+import io.conclave.keyspace.VersionPolicy;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.HistoryLimits;
 import io.conclave.keyspace.command.Lookup;
@@ -172,7 +173,10 @@ final class Volume {
   void prepareStart(boolean hasForceFlag) {
     if (ForcedStart.acts(hasForceFlag, hadForceFlag)) {
       pins = pins.withoutRefusals();
-      ForcedStart.removals(log(), member).ifPresent(this::append);
+      ForcedStart.plan(
+              log(), snapshotTree, member, VersionPolicy.DEFAULT, ForcedStart.Options.DEFAULT, 0)
+          .event()
+          .ifPresent(this::append);
     }
     hadForceFlag = hasForceFlag;
   }

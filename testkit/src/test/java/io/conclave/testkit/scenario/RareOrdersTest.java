@@ -98,6 +98,51 @@ final class RareOrdersTest {
   }
 
   @Test
+  void aMemberCampaignsUntilItsDemotionIsCommitted() {
+    CoreCluster pair = new CoreCluster(2, RaftOptions.DEFAULT);
+    pair.elect(1);
+    pair.member(1).holdDisk(true);
+    pair.member(1).change(new Membership.Change.Demote(TWO));
+    pair.stabilize();
+    assertFalse(pair.member(2).core().membership().isVoter(TWO));
+    pair.member(1).crash();
+    pair.member(1).start();
+    pair.member(1).holdDisk(false);
+    pair.member(1).tick(2 * ELECTION_TICKS);
+    pair.stabilize();
+    pair.member(2).tick(2 * ELECTION_TICKS);
+    pair.stabilize();
+    assertEquals(List.of(ONE), pair.member(1).core().membership().voters());
+  }
+
+  @Test
+  void aDemotionNeedsAQuorumOfTheRemainingVoters() {
+    cluster.isolate(3);
+    leader.change(new Membership.Change.Demote(TWO));
+    cluster.stabilize();
+    assertEquals(3, leader.core().membership().voters().size());
+  }
+
+  @Test
+  void aDemotionWaitsForTheCommitOfTheChangeBefore() {
+    leader.holdDisk(true);
+    leader.change(new Membership.Change.Demote(TWO));
+    cluster.stabilize();
+    leader.change(new Membership.Change.Demote(follower.id()));
+    cluster.stabilize();
+    assertEquals(List.of(ONE, follower.id()), leader.core().membership().voters());
+  }
+
+  @Test
+  void aLeaderThatDemotesItselfHandsOverAndStaysAStandby() {
+    leader.change(new Membership.Change.Demote(ONE));
+    cluster.stabilize();
+    assertEquals(Role.FOLLOWER, leader.core().role());
+    assertFalse(leader.core().leader().isNone());
+    assertEquals(List.of(ONE), leader.core().membership().standbys());
+  }
+
+  @Test
   void aLateConfirmationDoesNotCountForTheEntryThatReplacedItsOwn() {
     LogPosition last = follower.core().lastPosition();
     append(ONE, 2, last, last.index());

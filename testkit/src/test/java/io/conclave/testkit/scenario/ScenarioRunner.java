@@ -76,6 +76,7 @@ public final class ScenarioRunner {
         member.change(new Change.Add(Membership.Member.standby(added.id(), added.peerUrls())));
       }
       case "promote" -> member.change(new Change.Promote(id(arguments, 1)));
+      case "demote" -> member.change(new Change.Demote(id(arguments, 1)));
       case "remove" -> member.change(new Change.Remove(id(arguments, 1)));
       case "transfer" -> member.step(new Input.TransferLeadership(id(arguments, 1)));
       case "suspect" -> member.step(new Input.LeaderSuspected());

@@ -73,6 +73,7 @@ function row(member, isSelf) {
   return [
     url && !isSelf ? h('a', {href: url.replace(/\/*$/, '/ui#cluster')}, name) : [h('b', {}, name), isSelf && dim(' (this page)')],
     h('span', {class: tone(member) === 'healthy' ? '' : 'bad'}, member.role, diskFault(member)),
-    ifKnown(member.behind, count), member.version, ifKnown(member.diskFree, size), ifKnown(member.memory, size),
+    [ifKnown(member.behind, count), ifKnown(member.behindSeconds, seconds => ` (${count(seconds)} s)`)],
+    member.version, ifKnown(member.diskFree, size), ifKnown(member.memory, size),
     member.status ? `${Math.floor(member.status.ageMillis / 1000)} s` : 'no status', member.clientURLs.join(' '), member.id];
 }

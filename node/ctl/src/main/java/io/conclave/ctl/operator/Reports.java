@@ -278,9 +278,14 @@ final class Reports {
       boolean isCurrent = status.filter(KnownStatus::isCurrent).isPresent();
       gap = isCurrent ? Optional.empty() : Optional.of(StatusGap.NOT_RECEIVED);
     }
-    // A voter never becomes a learner again, so a response that shows the promotion is the newest.
+    // A member that is cut off does not learn of a promotion or a demotion.
     boolean isLearner =
-        !entries.isEmpty() && entries.stream().allMatch(one -> one.at("isLearner").isTrue());
+        replies.stream()
+            .filter(reply -> reply.about(own.id()).findAny().isPresent())
+            .max(Comparator.comparingLong(Reports::appliedIndex))
+            .flatMap(newest -> newest.about(own.id()).findFirst())
+            .filter(one -> one.at("isLearner").isTrue())
+            .isPresent();
     Optional<String> anonymousAccess =
         Optional.of(own.cluster().at(AccessWarning.FIELD).text()).filter(text -> !text.isEmpty());
     return new MemberReport(
@@ -293,7 +298,20 @@ final class Reports {
         own.contact(),
         anonymousAccess,
         entries.stream().anyMatch(one -> one.at("isStuck").isTrue()),
-        links(responded ? own.about(own.id()).toList() : entries));
+        links(responded ? own.about(own.id()).toList() : entries),
+        // Reports that have not reached a member only make it assume the worst.
+        entries.stream()
+            .filter(one -> isLearner && one.fields().containsKey("behindSeconds"))
+            .mapToLong(one -> one.at("behindSeconds").number())
+            .min());
+  }
+
+  private static long appliedIndex(Reply reply) {
+    return reply
+        .about(reply.cluster().at("self").text())
+        .mapToLong(self -> self.at("status").at(Figure.APPLIED_INDEX.key()).number())
+        .max()
+        .orElse(0);
   }
 
   private static Map<String, Fitness.Link> links(List<Json> entries) {

@@ -33,13 +33,14 @@ import picocli.CommandLine.Parameters;
 /** {@code member} and its commands. */
 @Command(
     name = "member",
-    description = "add, remove, update, promote, set or list members",
+    description = "add, remove, update, promote, set, switch or list members",
     subcommands = {
       MemberGroup.Add.class,
       MemberGroup.Remove.class,
       MemberGroup.Update.class,
       MemberGroup.Promote.class,
       MemberSet.class,
+      MemberSwitch.class,
       MemberGroup.ListAll.class
     })
 public final class MemberGroup {

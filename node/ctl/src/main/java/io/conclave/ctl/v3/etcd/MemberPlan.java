@@ -61,6 +61,10 @@ final class MemberPlan {
 
   record Remove(Entry member) implements Step {}
 
+  record Promote(Entry member) implements Step {}
+
+  record Demote(Entry member) implements Step {}
+
   record Add(String name, Set<String> peerUrls) implements Step {}
 
   /**

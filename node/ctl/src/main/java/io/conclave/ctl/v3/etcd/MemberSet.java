@@ -1,28 +1,15 @@
 package io.conclave.ctl.v3.etcd;
 
 import io.conclave.ctl.connection.ReadinessProbe;
-import io.conclave.ctl.grpc.CallFailure;
-import io.conclave.ctl.grpc.Client;
-import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.v3.command.AdminCommand;
 import io.conclave.ctl.v3.command.Exit;
 import io.conclave.ctl.v3.command.Printer;
-import io.conclave.ctl.v3.etcd.MemberPlan.Entry;
-import io.conclave.ctl.v3.etcd.MemberPlan.Step;
 import io.conclave.ctl.v3.etcd.MemberSurvey.View;
-import io.conclave.net.grpc.ClusterService;
-import io.conclave.net.grpc.EtcdError;
-import io.conclave.net.grpc.MaintenanceService;
-import io.conclave.net.grpc.MemberAddRequest;
-import io.conclave.net.grpc.MemberRemoveRequest;
-import io.conclave.net.grpc.MoveLeaderRequest;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.node.flags.InitialCluster;
 import io.conclave.raft.core.Membership;
-import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -36,11 +23,6 @@ import picocli.CommandLine.Parameters;
 /** {@code member set}. It plans anew after each change, so it can resume any interrupted run. */
 @Command(name = "set", description = "add and remove members until they match a list")
 final class MemberSet extends AdminCommand {
-  private static final Duration RETRY_PAUSE = Duration.ofMillis(300);
-
-  /** A complete exchange of the members takes fewer steps, unless someone else undoes them. */
-  private static final int STEPS_MAX = 4 * Membership.MEMBERS_MAX;
-
   @Parameters(
       paramLabel = "NAME=URL,...",
       hideParamSyntax = true,
@@ -107,7 +89,8 @@ final class MemberSet extends AdminCommand {
     }
     View first = survey.newest(view -> true);
     if (!MemberPlan.steps(first.members(), wanted).isEmpty()) {
-      converge(first, wanted);
+      new MemberSteps(client(), first, this::printLines)
+          .converge(view -> MemberPlan.steps(view.members(), wanted));
     }
     printLines("The members are " + String.join(", ", wanted.keySet()));
   }
@@ -132,75 +115,5 @@ final class MemberSet extends AdminCommand {
               .formatted(Membership.MEMBERS_MAX));
     }
     return wanted;
-  }
-
-  /** Uses the advertised URLs too, because the endpoints may lack the leader or be removed. */
-  private void converge(View first, Map<String, Set<String>> wanted) throws Failure {
-    Set<String> endpoints = new LinkedHashSet<>(first.clientUrls());
-    endpoints.addAll(client().endpoints());
-    for (int steps = 0; takeNextStep(endpoints, first.clusterId(), wanted); steps++) {
-      if (steps == STEPS_MAX) {
-        throw Exit.ERROR.because("the members keep changing: stop whatever else changes them");
-      }
-    }
-  }
-
-  /** Returns false if no step is left. Retries for {@code --command-timeout} after a failure. */
-  private boolean takeNextStep(
-      Set<String> endpoints, String clusterId, Map<String, Set<String>> wanted) throws Failure {
-    long deadlineNanos = 0;
-    for (boolean isFirst = true; ; isFirst = false) {
-      try {
-        View view =
-            MemberSurvey.of(client(), endpoints).newest(one -> one.clusterId().equals(clusterId));
-        List<Step> steps = MemberPlan.steps(view.members(), wanted);
-        if (!steps.isEmpty()) {
-          take(steps.getFirst(), view);
-        }
-        return !steps.isEmpty();
-      } catch (Failure failure) {
-        if (isFirst) {
-          deadlineNanos = System.nanoTime() + client().settings().commandTimeout().toNanos();
-        }
-        if (System.nanoTime() - deadlineNanos >= 0
-            || (failure instanceof CallFailure call && !mayPass(call))) {
-          throw failure;
-        }
-        Console.pause(RETRY_PAUSE);
-      }
-    }
-  }
-
-  /** Whether the failure may be due to an election or to an outdated view. */
-  private static boolean mayPass(CallFailure failure) {
-    return failure.isTemporary()
-        || failure.is(EtcdError.NOT_LEADER)
-        || failure.is(EtcdError.TRANSFER_TIMED_OUT)
-        || failure.is(EtcdError.NOT_FOR_LEARNER)
-        || failure.is(EtcdError.MEMBER_NOT_FOUND)
-        || failure.is(EtcdError.MEMBER_EXISTS)
-        || failure.is(EtcdError.PEER_URL_EXISTS);
-  }
-
-  private void take(Step step, View view) throws Failure {
-    if (!view.hasLeader()) {
-      throw Exit.ERROR.because("the cluster has no leader: run 'conclavectl doctor'");
-    }
-    try (Client at = client().at(view.endpoint())) {
-      switch (step) {
-        case MemberPlan.MoveLeader(Entry to) -> {
-          at.call(MaintenanceService.MOVE_LEADER, new MoveLeaderRequest().targetId(to.id()));
-          printLines("Leadership transferred to " + to.title());
-        }
-        case MemberPlan.Remove(Entry member) -> {
-          at.call(ClusterService.MEMBER_REMOVE, new MemberRemoveRequest().id(member.id()));
-          printLines("Member " + member.title() + " removed");
-        }
-        case MemberPlan.Add(String name, Set<String> urls) -> {
-          at.call(ClusterService.MEMBER_ADD, new MemberAddRequest().peerUrls(List.copyOf(urls)));
-          printLines("Member " + name + " added");
-        }
-      }
-    }
   }
 }

@@ -33,14 +33,15 @@ record MemberSurvey(List<View> views, List<Problem> problems) {
 
   sealed interface Result {}
 
-  /** The response of one endpoint. */
+  /** The response of one endpoint. The status is its whole diagnosis. */
   record View(
       String endpoint,
       String clusterId,
       long term,
       boolean isOfLeader,
       List<Entry> members,
-      List<String> clientUrls)
+      List<String> clientUrls,
+      Json status)
       implements Result {
     boolean hasLeader() {
       return members.stream().anyMatch(Entry::leads);
@@ -141,7 +142,8 @@ record MemberSurvey(List<View> views, List<Problem> problems) {
         status.at("term").number(),
         stateOf(status.at("self").text(), status).at("role").text().equals("leader"),
         members,
-        clientUrls);
+        clientUrls,
+        status);
   }
 
   /** A member is silent during a long interruption, so its peers' reports count too. */
@@ -159,7 +161,7 @@ record MemberSurvey(List<View> views, List<Problem> problems) {
   }
 
   /** The status is cached briefly, so it may lack a learner that has just been added. */
-  private static Json stateOf(String id, Json status) {
+  static Json stateOf(String id, Json status) {
     return status.at("members").items().stream()
         .filter(one -> one.at("id").text().equals(id))
         .findFirst()

@@ -1,0 +1,202 @@
+package io.conclave.member.recovery;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.conclave.base.Bytes;
+import io.conclave.keyspace.AppliedTree;
+import io.conclave.keyspace.CommandCodec;
+import io.conclave.keyspace.TreeCodec;
+import io.conclave.keyspace.VersionPolicy;
+import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.KeyOperation;
+import io.conclave.keyspace.history.ChangeIndex;
+import io.conclave.keyspace.key.KeyRange;
+import io.conclave.keyspace.state.ClusterMember;
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.raft.core.BootstrapEntry;
+import io.conclave.raft.core.HardState;
+import io.conclave.raft.core.JournalEvent;
+import io.conclave.raft.core.LogEntry;
+import io.conclave.raft.core.LogPosition;
+import io.conclave.raft.core.MemberId;
+import io.conclave.raft.core.Membership;
+import io.conclave.raft.core.RecoveredState;
+import io.conclave.raft.core.RequestId;
+import io.conclave.raft.core.Stamp;
+import io.conclave.watch.range.RangeWatches;
+import io.conclave.watch.range.WatchResponse;
+import io.conclave.watch.range.WatchSpec;
+import io.conclave.watch.range.WatchStream;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+final class ForcedStartTest {
+  private static final Stamp STAMP = new Stamp(5, 1_000_000);
+  private static final MemberId FIRST = new MemberId(1);
+  private static final MemberId FOURTH = new MemberId(4);
+  private static final ForcedStart.Options AUTO_JOIN =
+      new ForcedStart.Options(OptionalLong.empty(), false, true);
+
+  private final List<LogEntry> log = new ArrayList<>();
+  private Membership membership = Membership.EMPTY;
+
+  private void found(int voters, int standbys, int version) {
+    List<Membership.Member> members =
+        IntStream.rangeClosed(1, voters + standbys)
+            .mapToObj(
+                n ->
+                    n <= voters
+                        ? new Membership.Member(new MemberId(n), "m" + n, urls(n), false)
+                        : Membership.Member.standby(new MemberId(n), urls(n)))
+            .toList();
+    membership = Membership.of(members.subList(0, voters));
+    log.addAll(BootstrapEntry.event(membership.members().values()).entries());
+    append(new LogEntry.Payload.Empty());
+    for (Membership.Member standby : members.subList(voters, members.size())) {
+      var change = new Membership.Change.Add(standby);
+      membership = membership.after(change);
+      append(new LogEntry.Payload.Reconfigure(membership, change));
+    }
+    for (int n = 1; n <= members.size(); n++) {
+      append(new Command.Publish(new MemberId(n), "m" + n, List.of("http://m:2379"), version));
+    }
+    put();
+  }
+
+  private static List<String> urls(int number) {
+    return List.of("http://m" + number + ":2380");
+  }
+
+  private void put() {
+    append(
+        new Command.Operate(
+            new KeyOperation.Put(Bytes.utf8("/a"), Bytes.utf8("1"), false, false, false)));
+  }
+
+  private void append(Command command) {
+    append(new LogEntry.Payload.Command(CommandCodec.encode(command)));
+  }
+
+  private void append(LogEntry.Payload payload) {
+    var position = new LogPosition(Math.max(2, log.getLast().term()), log.size() + 1L);
+    log.add(new LogEntry(position, new RequestId(FIRST, 1, log.size()), STAMP, payload));
+  }
+
+  private RecoveredState state() {
+    var hard = new HardState(log.getLast().term(), MemberId.NONE, log.size());
+    return new RecoveredState(hard, Optional.empty(), LogPosition.ORIGIN, List.copyOf(log));
+  }
+
+  private ForcedStart.Plan force(MemberId self, boolean isHeld, ForcedStart.Options options) {
+    ForcedStart.Plan plan =
+        ForcedStart.plan(
+            state(),
+            KeySpace.initial(10),
+            self,
+            VersionPolicy.of(isHeld),
+            options,
+            STAMP.wallTime() + 10_000);
+    plan.event().map(JournalEvent.Appended::entries).ifPresent(log::addAll);
+    return plan;
+  }
+
+  private KeySpace tree() {
+    var applied = new AppliedTree(KeySpace.initial(10), LogPosition.ORIGIN);
+    applied.apply(log);
+    return applied.tree();
+  }
+
+  private static WatchResponse watchFrom(long revision, KeySpace tree) {
+    var watches = new RangeWatches(new ChangeIndex(0));
+    watches.advance(tree);
+    var stream = new WatchStream(watches, () -> {});
+    stream.create(new WatchSpec(1, KeyRange.ALL, true, true, false, false, false), revision);
+    assertInstanceOf(WatchResponse.Created.class, stream.next().orElseThrow());
+    Optional<WatchResponse> response = stream.next();
+    stream.takePageRequest().ifPresent(request -> stream.pageLoaded(request.load()));
+    return response.or(stream::next).orElseThrow();
+  }
+
+  @Test
+  void clientsThatNameASkippedRevisionAreToldSoAlsoAfterASnapshot() {
+    found(3, 0, CommandCodec.PREVIOUS_RELEASE_VERSION);
+    long last = tree().revision();
+    long distance = force(FIRST, false, ForcedStart.Options.DEFAULT).distance();
+    assertEquals(102_000_000, distance);
+    put();
+    var reader = new TreeCodec.Reader();
+    TreeCodec.write(tree(), reader::accept);
+    KeySpace tree = reader.finish();
+    assertEquals(tree(), tree);
+    assertTrue(tree.revision() > last + distance);
+    for (long skipped : List.of(last + 1, last + 5, last + distance - 1)) {
+      assertFalse(tree.canReadAt(skipped));
+      var canceled = assertInstanceOf(WatchResponse.Canceled.class, watchFrom(skipped, tree));
+      assertEquals(last + distance, canceled.compacted());
+      assertEquals(Optional.empty(), tree.history().from(skipped));
+    }
+    assertEquals(1, tree.at(last).orElseThrow().keyCount());
+    assertEquals(
+        2, assertInstanceOf(WatchResponse.Changes.class, watchFrom(last, tree)).changes().size());
+  }
+
+  @Test
+  void aSoleVoterJumpsOnlyOnRequest() {
+    found(1, 1, CommandCodec.VERSION);
+    ForcedStart.Plan plan = force(FIRST, false, ForcedStart.Options.DEFAULT);
+    assertEquals(0, plan.distance());
+    assertFalse(plan.mayRepeat());
+    long index = tree().index();
+    force(FIRST, false, new ForcedStart.Options(OptionalLong.of(500), true, false));
+    assertEquals(index + 500, tree().index());
+  }
+
+  @Test
+  void aHoldOfAnOlderFormatPreventsTheJump() {
+    found(3, 0, CommandCodec.PREVIOUS_RELEASE_VERSION);
+    assertTrue(force(FIRST, true, ForcedStart.Options.DEFAULT).mayRepeat());
+    assertEquals(CommandCodec.PREVIOUS_RELEASE_VERSION, tree().commandVersion());
+  }
+
+  @Test
+  void aHoldThatCameTooLateDoesNot() {
+    found(3, 0, CommandCodec.VERSION);
+    assertTrue(force(FIRST, true, ForcedStart.Options.DEFAULT).distance() > 0);
+  }
+
+  @Test
+  void theSitesExchangeTheirRoles() {
+    found(3, 3, CommandCodec.VERSION);
+    force(FOURTH, false, AUTO_JOIN);
+    KeySpace tree = tree();
+    assertEquals(List.of(FOURTH), tree.membership().voters());
+    assertEquals(5, tree.membership().removed().size());
+    assertEquals(6, tree.members().size());
+    for (ClusterMember member : tree.members()) {
+      assertEquals(member.name().matches("m[123]"), tree.membership().isStandby(member.id()));
+    }
+  }
+
+  @Test
+  void aSingleStandbyContinuesAlone() {
+    found(3, 1, CommandCodec.VERSION);
+    force(FOURTH, false, AUTO_JOIN);
+    assertEquals(1, tree().members().size());
+  }
+
+  /** The lost leader may have acknowledged the entry before it recorded the commit. */
+  @Test
+  void theEntriesThatAForcedLearnerLacksWereNotReplacedByAnElection() {
+    found(3, 1, CommandCodec.PREVIOUS_RELEASE_VERSION);
+    var later = new Ancestry.Mark(2, STAMP.wallOffset(), log.size() + 1L, log.size());
+    force(FOURTH, true, ForcedStart.Options.DEFAULT);
+    assertFalse(new Ancestry(List.of(), state()).includes(later));
+  }
+}

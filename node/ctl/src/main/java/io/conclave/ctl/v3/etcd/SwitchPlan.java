@@ -1,0 +1,119 @@
+package io.conclave.ctl.v3.etcd;
+
+import io.conclave.ctl.connection.Json;
+import io.conclave.ctl.process.Failure;
+import io.conclave.ctl.v3.command.Exit;
+import io.conclave.ctl.v3.etcd.MemberPlan.Entry;
+import io.conclave.ctl.v3.etcd.MemberPlan.Step;
+import io.conclave.ctl.v3.etcd.MemberSurvey.View;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/** Decides how the named members become the only voters, and whether they are fit for that. */
+final class SwitchPlan {
+  private SwitchPlan() {}
+
+  /**
+   * Returns the steps that are left. The promotions come first, and then the demotions of silent
+   * members, so that a responding quorum never shrinks.
+   *
+   * @throws Failure if a name is not that of exactly one member
+   */
+  static List<Step> steps(View view, Set<String> names) throws Failure {
+    List<Entry> wanted = named(view, names);
+    List<Step> steps = new ArrayList<>();
+    wanted.stream().filter(one -> !one.votes()).map(MemberPlan.Promote::new).forEach(steps::add);
+    List<Entry> surplus =
+        view.members().stream()
+            .filter(one -> !wanted.contains(one) && !stateOf(one, view).at("isStandby").isTrue())
+            .sorted(
+                Comparator.comparing(Entry::responds)
+                    .thenComparing(one -> one.leads() && !view.isOfLeader())
+                    .thenComparing(Entry::title))
+            .toList();
+    surplus.stream().filter(one -> !one.responds()).map(MemberPlan.Demote::new).forEach(steps::add);
+    // Only the leader takes that request. One that is out of reach is demoted last, and then hands
+    // over.
+    if (view.isOfLeader() && surplus.stream().anyMatch(Entry::leads)) {
+      steps.add(new MemberPlan.MoveLeader(wanted.getFirst()));
+    }
+    surplus.stream().filter(Entry::responds).map(MemberPlan.Demote::new).forEach(steps::add);
+    return steps;
+  }
+
+  private static List<Entry> named(View view, Set<String> names) throws Failure {
+    List<Entry> found = new ArrayList<>();
+    for (String name : names) {
+      List<Entry> matching =
+          view.members().stream().filter(one -> one.name().equals(name)).toList();
+      if (matching.isEmpty()) {
+        matching =
+            view.members().stream().filter(one -> Long.toHexString(one.id()).equals(name)).toList();
+      }
+      if (matching.size() != 1) {
+        throw Exit.BAD_ARGUMENTS.because(
+            matching.isEmpty()
+                ? "no started member is named \"%s\": choose from %s"
+                    .formatted(
+                        name,
+                        String.join(
+                            ", ", view.members().stream().map(Entry::title).sorted().toList()))
+                : "several members are named \"%s\": give their IDs".formatted(name));
+      }
+      found.add(matching.getFirst());
+    }
+    return found;
+  }
+
+  /** Returns why the named members should not take over now. */
+  static List<String> obstacles(View view, Set<String> names) throws Failure {
+    List<Entry> wanted = named(view, names);
+    List<String> obstacles = new ArrayList<>();
+    for (Entry member : wanted) {
+      Optional<String> own = obstacle(member, stateOf(member, view));
+      own.ifPresent(text -> obstacles.add(member.title() + " " + text));
+      for (Entry peer : view.members()) {
+        if (own.isEmpty() && peer.responds() && (peer.leads() || wanted.contains(peer))) {
+          linkObstacle(member, peer, view).ifPresent(obstacles::add);
+          linkObstacle(peer, member, view).ifPresent(obstacles::add);
+        }
+      }
+    }
+    return obstacles.stream().distinct().toList();
+  }
+
+  private static Optional<String> obstacle(Entry member, Json state) {
+    Json status = state.at("status");
+    long seconds = state.at("behindSeconds").number();
+    if (!member.responds()) {
+      return Optional.of("is down, or gets no entries from the leader");
+    }
+    if (seconds > 0 || status.at("lags").number() > 0) {
+      return Optional.of(
+          seconds > 0 ? "is " + seconds + " s behind, or has just stopped" : "is behind");
+    }
+    if (List.of("hung", "full").contains(state.at("diskFault").text())) {
+      return Optional.of("has a " + state.at("diskFault").text() + " disk");
+    }
+    return status.at("differs").number() > 0
+        ? Optional.of("has other data than the majority")
+        : Optional.empty();
+  }
+
+  private static Optional<String> linkObstacle(Entry from, Entry to, View view) {
+    Json link = stateOf(from, view).at("links").at(Long.toHexString(to.id()));
+    String quality = link.at("isInterrupted").isTrue() ? "interrupted" : link.at("quality").text();
+    return quality.isEmpty() || quality.equals("sound")
+        ? Optional.empty()
+        : Optional.of(
+            "the link from %s to %s is faulty (%s)"
+                .formatted(from.title(), to.title(), quality.replace('_', ' ')));
+  }
+
+  private static Json stateOf(Entry member, View view) {
+    return MemberSurvey.stateOf(Long.toHexString(member.id()), view.status());
+  }
+}
