@@ -51,7 +51,11 @@ public record FaultTable(List<String> rows, int members, int clusters, boolean c
           json.writeValue(
               directory.resolve(RowRun.Plan.FILE).toFile(),
               new RowRun.Plan(servers.get(server), members, checks, share));
-          runs.put(directory, start(directory));
+          runs.put(
+              directory,
+              Network.isolated(RowRun.class, directory)
+                  .redirectOutput(directory.resolve("log").toFile())
+                  .start());
         }
       }
       for (var run : runs.entrySet()) {
@@ -81,25 +85,5 @@ public record FaultTable(List<String> rows, int members, int clusters, boolean c
 
   private Path directory(Path home, int server, int row) {
     return home.toAbsolutePath().resolve("server" + server + "-cluster" + row % clusters);
-  }
-
-  private static Process start(Path directory) throws IOException {
-    List<String> command = new ArrayList<>(Network.ISOLATION);
-    command.addAll(
-        List.of(
-            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-            "-XX:TieredStopAtLevel=1",
-            "-XX:+UseSerialGC",
-            "-Xmx256m",
-            "-Dconclave.ignore-etcd-variables=true",
-            "-classpath",
-            System.getProperty("surefire.test.class.path", System.getProperty("java.class.path")),
-            RowRun.class.getName(),
-            directory.toString()));
-    var builder = new ProcessBuilder(command).redirectErrorStream(true);
-    builder
-        .environment()
-        .remove("JAVA_OPTS"); // A launcher must not inherit the heap of this client.
-    return builder.redirectOutput(directory.resolve("log").toFile()).start();
   }
 }

@@ -43,8 +43,14 @@ final class HostedCluster implements AutoCloseable {
   /** Creates the members, each with a file system in memory, without starting them. */
   HostedCluster(LaunchCommand command, int size, Path home)
       throws IOException, InterruptedException {
+    this(command, size, home, Network.FAR_MILLIS);
+  }
+
+  /** Creates the members in a network whose delayed links have this round trip. */
+  HostedCluster(LaunchCommand command, int size, Path home, int farMillis)
+      throws IOException, InterruptedException {
     shell = new Shell(home);
-    network = new Network(shell, size);
+    network = new Network(shell, size, farMillis);
     delays = SyncDelay.prepare(size, home);
     for (Host host : hosts()) {
       shell.run("mkdir -p $1/data; mount -t tmpfs -o size=2g,mode=700 tmpfs $1/data", host.name());
@@ -74,15 +80,21 @@ final class HostedCluster implements AutoCloseable {
   void start() throws IOException {
     for (Host host : hosts()) {
       if (!member(host).isAlive()) {
-        member(host)
-            .start(
-                List.of(
-                    "--initial-cluster=" + ProcessCluster.initialCluster(members),
-                    "--listen-peer-urls=http://0.0.0.0:" + Host.PEER_PORT,
-                    "--listen-metrics-urls=" + host.url(Host.METRICS_PORT),
-                    "--pre-vote"));
+        start(host, hosts());
       }
     }
+  }
+
+  /** Starts a member that has the {@code listed} ones in its {@code --initial-cluster}. */
+  void start(Host host, List<Host> listed, String... flags) throws IOException {
+    List<String> all = new ArrayList<>(List.of(flags));
+    all.add(
+        "--initial-cluster="
+            + ProcessCluster.initialCluster(listed.stream().map(this::member).toList()));
+    all.add("--listen-peer-urls=http://0.0.0.0:" + Host.PEER_PORT);
+    all.add("--listen-metrics-urls=" + host.url(Host.METRICS_PORT));
+    all.add("--pre-vote");
+    member(host).start(all);
   }
 
   /** Returns the response of a member, or empty if none comes in time. */

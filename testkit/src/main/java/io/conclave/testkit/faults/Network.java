@@ -22,7 +22,7 @@ final class Network {
   private final List<Host> hosts = new ArrayList<>();
 
   /** Creates the hosts. The shell must have its own namespaces, as under {@link #ISOLATION}. */
-  Network(Shell shell, int size) throws IOException, InterruptedException {
+  Network(Shell shell, int size, int farMillis) throws IOException, InterruptedException {
     this.shell = shell;
     requireIsolation();
     shell.run(
@@ -51,7 +51,28 @@ final class Network {
         ./delay_line far "$1" || :
         kill $!
         """,
-        Integer.toString(FAR_MILLIS * 1000 / 2));
+        Integer.toString(farMillis * 1000 / 2));
+  }
+
+  /** Prepares a JVM in its own namespaces, whose main class gets the directory as its argument. */
+  static ProcessBuilder isolated(Class<?> main, Path directory) {
+    List<String> command = new ArrayList<>(ISOLATION);
+    command.addAll(
+        List.of(
+            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+            "-XX:TieredStopAtLevel=1",
+            "-XX:+UseSerialGC",
+            "-Xmx256m",
+            "-Dconclave.ignore-etcd-variables=true",
+            "-classpath",
+            System.getProperty("surefire.test.class.path", System.getProperty("java.class.path")),
+            main.getName(),
+            directory.toString()));
+    var builder = new ProcessBuilder(command).redirectErrorStream(true);
+    builder
+        .environment()
+        .remove("JAVA_OPTS"); // A launcher must not inherit the heap of this client.
+    return builder;
   }
 
   private void requireIsolation() throws IOException, InterruptedException {
@@ -116,7 +137,7 @@ final class Network {
         hosts.stream().map(Host::name).toArray(String[]::new));
   }
 
-  /** Gives the links a round trip of {@link #FAR_MILLIS}. */
+  /** Gives the links the round trip that the constructor was given. */
   void delay(List<Host> some, List<Host> others) throws IOException, InterruptedException {
     bothWays(some, others, "meta mark set 1");
   }

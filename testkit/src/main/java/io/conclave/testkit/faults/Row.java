@@ -124,6 +124,15 @@ record Row(String name, Place place, Kind kind, Injection injection) {
         at("deaf", Kind.LASTING, (on, hit) -> on.network.cutOneWay(on.hosts(), hit), Place.LEADER));
     rows.addAll(at("flapping", Kind.FLAPPING, Row::flap, Place.LEADER));
     rows.addAll(at("backlog", Kind.BACKLOG, Row::overloadLink, Place.FOLLOWER));
+    rows.add(
+        new Row(
+            "needed-backlog",
+            Place.FOLLOWERS,
+            Kind.LASTING,
+            (on, hit) -> {
+              overloadLink(on, hit);
+              isolate(on, hit.subList(1, 2));
+            }));
     return rows;
   }
 
@@ -179,6 +188,15 @@ record Row(String name, Place place, Kind kind, Injection injection) {
     rows.addAll(
         everywhere(
             "hung-disk", Kind.HUNG_DISK, (on, hit) -> on.delaySyncs(hit, SyncDelay.FOREVER)));
+    rows.add(
+        new Row(
+            "needed-hung-leader",
+            Place.LEADER_AND_FOLLOWER,
+            Kind.HUNG_DISK,
+            (on, hit) -> {
+              isolate(on, hit.subList(1, 2));
+              on.delaySyncs(hit.subList(0, 1), SyncDelay.FOREVER);
+            }));
     rows.addAll(everywhere("full-disk", Kind.FULL_DISK, HostedCluster::fillDisks));
     rows.addAll(everywhere("starved", Kind.INTERMITTENT, HostedCluster::starve));
     return rows;

@@ -1,6 +1,8 @@
 package io.conclave.testkit.torture;
 
 import io.conclave.persistence.disk.DurableFiles;
+import io.conclave.testkit.faults.SiteTorture;
+import io.conclave.testkit.process.LaunchCommand;
 import io.conclave.testkit.process.SyncDelay;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -80,7 +82,9 @@ public final class Torture implements Callable<Integer> {
       paramLabel = "ACTION",
       description =
           "instead of faults, carry out an operator's actions in random order: all, or some of"
-              + " backup, restore, cold-backup, cold-restore, replace, copy, change-address")
+              + " backup, restore, cold-backup, cold-restore, replace, copy, change-address."
+              + " 'all' leaves out switch and site-loss, which run alone on two sites of three"
+              + " hosts, and need root, iproute2, nftables, dnsmasq and cc")
   private List<String> operator = List.of();
 
   @Option(
@@ -188,7 +192,7 @@ public final class Torture implements Callable<Integer> {
     List<OperatorAction> actions;
     try {
       plan = plan();
-      actions = OperatorAction.parse(operator);
+      actions = OperatorAction.parse(usesSites() ? List.of() : operator);
     } catch (IllegalArgumentException e) {
       System.err.println(e.getMessage());
       return CommandLine.ExitCode.USAGE;
@@ -200,7 +204,7 @@ public final class Torture implements Callable<Integer> {
     try {
       return measure.isPresent()
           ? measure(measure.get(), plan, home)
-          : torture(plan, actions, home);
+          : usesSites() ? tortureSites(plan, home) : torture(plan, actions, home);
     } catch (SyncDelay.Unavailable e) {
       System.err.println(e.getMessage());
       if (dataDirectory.isEmpty()) {
@@ -208,6 +212,36 @@ public final class Torture implements Callable<Integer> {
       }
       return CommandLine.ExitCode.USAGE;
     }
+  }
+
+  private boolean usesSites() {
+    if (operator.stream().noneMatch(SiteTorture.ACTIONS::contains)) {
+      return false;
+    }
+    List<String> foreign =
+        List.of("--members", "--rate", "--faults-min", "--acknowledged-min", "--tls");
+    if (!SiteTorture.ACTIONS.containsAll(operator)
+        || foreign.stream().anyMatch(spec.commandLine().getParseResult()::hasMatchedOption)) {
+      throw new IllegalArgumentException(
+          "switch and site-loss cannot be combined with other actions, or with "
+              + String.join(", ", foreign));
+    }
+    return true;
+  }
+
+  private int tortureSites(TorturePlan plan, Path home) throws IOException, InterruptedException {
+    System.out.println("seed " + plan.seed());
+    var torture = new SiteTorture(LaunchCommand.member(flags()), operator, seconds, plan.seed());
+    if (!torture.run(home, System.out::println)) {
+      System.out.println("violations: 1");
+      System.out.println("kept in " + home);
+      return CommandLine.ExitCode.SOFTWARE;
+    }
+    System.out.println("violations: 0");
+    if (dataDirectory.isEmpty()) {
+      DurableFiles.deleteTree(home);
+    }
+    return CommandLine.ExitCode.OK;
   }
 
   private int torture(TorturePlan plan, List<OperatorAction> actions, Path home)

@@ -10,14 +10,14 @@ import java.util.List;
 import java.util.Optional;
 
 /** Builds requests for the JSON gateway of the v3 API. The templates use ' for ". */
-final class V3Requests {
+public final class V3Requests {
   private V3Requests() {}
 
   /**
    * @param path below {@code /v3/}, such as {@code kv/txn}
    * @param template of the JSON body, for {@link String#formatted}
    */
-  static WireRequest post(String path, String template, Object... arguments) {
+  public static WireRequest post(String path, String template, Object... arguments) {
     return new WireRequest(
         "POST",
         "/v3/" + path,
@@ -26,17 +26,17 @@ final class V3Requests {
   }
 
   /** The JSON fields that select all keys below a directory, without braces. */
-  static String below(String directory) {
+  public static String below(String directory) {
     return "'key':'%s','range_end':'%s'"
         .formatted(encode(directory + "/"), encode(directory + "0"));
   }
 
-  static String encode(String text) {
+  public static String encode(String text) {
     return Base64.getEncoder().encodeToString(text.getBytes(StandardCharsets.UTF_8));
   }
 
   /** The text of a field in base64; empty if the field is missing. */
-  static String decode(JsonNode field) {
+  public static String decode(JsonNode field) {
     return new String(Base64.getDecoder().decode(field.asText()), StandardCharsets.UTF_8);
   }
 }

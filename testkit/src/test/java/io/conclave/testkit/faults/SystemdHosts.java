@@ -38,7 +38,7 @@ public final class SystemdHosts implements AutoCloseable {
     boolean isBooted = false;
     try {
       Shell shell = made.routerShell();
-      var network = new Network(shell, count);
+      var network = new Network(shell, count, Network.FAR_MILLIS);
       for (Host host : network.hosts()) {
         network.addManualAddress(host);
         made.hosts.add(new SystemdHost(shell, host));
