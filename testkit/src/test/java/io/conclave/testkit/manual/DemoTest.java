@@ -46,13 +46,15 @@ final class DemoTest {
           List.of(Program.KUBE_APISERVER, Program.ETCD, Program.ETCDCTL),
           "undo-kubernetes",
           List.of(Program.KUBE_APISERVER),
+          "two-sites",
+          List.of(Program.KUBE_APISERVER),
           "flood-kubernetes",
           List.of(Program.KUBE_APISERVER),
           "from-v2-to-v3",
           List.of(Program.PATRONI));
 
-  /** The ports that deploy/members.sh uses for five members, which are 100 apart. */
-  private static final int PORTS = 402;
+  /** The ports that deploy/members.sh uses for six members, which are 100 apart. */
+  private static final int PORTS = 502;
 
   @TempDir private Path home;
 
@@ -73,6 +75,7 @@ final class DemoTest {
         "kill-all-and-restart",
         "bad-member-add",
         "discovery",
+        "two-sites",
         "undo",
         "dump-and-load",
         "restore-from-bucket",
