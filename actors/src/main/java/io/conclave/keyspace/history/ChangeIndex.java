@@ -31,6 +31,9 @@ public final class ChangeIndex {
   private final List<Map<Page, PageKeys>> levels =
       List.of(new WeakHashMap<>(), new WeakHashMap<>(), new WeakHashMap<>());
 
+  /** The places of the changes in the pages that a second watch has had to read. */
+  private final Map<Page, PageRows> rows = new WeakHashMap<>();
+
   private long bytes;
   private int idleSweeps;
 
@@ -65,6 +68,22 @@ public final class ChangeIndex {
     return add(level, history.page(first), PageKeys.unionOf(parts.reversed()));
   }
 
+  /** Returns the rows of a page, unless it has a bulk removal, or the index has no room. */
+  @Nullable PageRows rowsOf(Page page, Bytes blob) {
+    synchronized (this) {
+      PageRows known = rows.get(page);
+      // The keys of further pages save more time, so they keep half of the room.
+      if (known != null || !page.removals().isEmpty() || bytes >= bytesMax / 2) {
+        return known;
+      }
+    }
+    var made = new PageRows(page, blob);
+    synchronized (this) {
+      bytes += rows.putIfAbsent(page, made) == null ? made.heapBytes() : 0;
+    }
+    return made;
+  }
+
   synchronized boolean hasRoom() {
     return bytes < bytesMax;
   }
@@ -85,12 +104,11 @@ public final class ChangeIndex {
     if (++idleSweeps >= IDLE_SWEEPS) {
       idleSweeps = 0;
       levels.forEach(Map::clear);
+      rows.clear();
     }
     bytes =
-        levels.stream()
-            .flatMap(runs -> runs.values().stream())
-            .mapToLong(PageKeys::heapBytes)
-            .sum();
+        levels.stream().flatMap(runs -> runs.values().stream()).mapToLong(PageKeys::heapBytes).sum()
+            + rows.values().stream().mapToLong(PageRows::heapBytes).sum();
   }
 
   /** Returns the heap that the index takes. */

@@ -13,8 +13,10 @@ import io.conclave.keyspace.key.ValueKeeper;
 import io.conclave.keyspace.tree.FileNode;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
+import java.util.ListIterator;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -172,6 +174,56 @@ final class PageCodec {
       }
     }
     return revisions;
+  }
+
+  /** Decodes only these changes, which must be in the order of the blob. */
+  static List<RevisionChanges> decode(Page page, Bytes blob, List<PageRows.Row> rows) {
+    List<RevisionChanges> revisions = new ArrayList<>();
+    List<Part> parts = new ArrayList<>();
+    for (int i = 0; i < rows.size(); i++) {
+      PageRows.Row row = rows.get(i);
+      var in = new BinaryReader(blob.borrow(row.offset(), blob.length()));
+      readPart(
+          in,
+          page.large().listIterator(row.large()),
+          Collections.emptyIterator(),
+          key -> true,
+          parts);
+      if (i + 1 == rows.size() || rows.get(i + 1).revision() != row.revision()) {
+        long revision = page.first() + row.revision();
+        revisions.add(
+            new RevisionChanges(revision, revision + row.lastIndex(), parts, Origin.UNKNOWN));
+        parts.clear();
+      }
+    }
+    return revisions;
+  }
+
+  /** Returns the places of all changes of a page that has no bulk removal. */
+  static List<PageRows.Row> rowsOf(Page page, Bytes blob) {
+    List<PageRows.Row> rows = new ArrayList<>();
+    BinaryReader in = new BinaryReader(blob);
+    int version = readVersion(in);
+    ListIterator<Value> large = page.large().listIterator();
+    OriginCodec origins = new OriginCodec();
+    for (long revision = 0; in.remaining() > 0; ) {
+      revision += in.readNatural();
+      int lastIndex = Math.toIntExact(in.readNatural());
+      if (version != WITHOUT_ORIGINS) {
+        origins.read(in);
+      }
+      for (int parts = in.readCount(1); parts > 0; parts--) {
+        int offset = blob.length() - in.remaining();
+        rows.add(
+            new PageRows.Row(
+                offset, large.nextIndex(), (int) (revision - page.first()), lastIndex));
+        int flags = in.readByte();
+        in.skipBytes();
+        skipFile(in, flags, large);
+        skipFile(in, flags >> BEFORE_SHIFT, large);
+      }
+    }
+    return rows;
   }
 
   private static int readVersion(BinaryReader in) {

@@ -2,7 +2,6 @@ package io.conclave.keyspace.history;
 
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.key.KeyRange;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
@@ -25,14 +24,48 @@ final class PageKeys {
     keys = Bytes.join(sorted).unsafeArray();
   }
 
+  private PageKeys(byte[] keys, int[] starts) {
+    this.keys = keys;
+    this.starts = starts;
+  }
+
+  /** Merges at least one part, without an object for each key. */
   static PageKeys unionOf(List<PageKeys> parts) {
-    List<Bytes> all = new ArrayList<>();
-    for (PageKeys part : parts) {
-      for (int i = 1; i < part.starts.length; i++) {
-        all.add(Bytes.adopt(Arrays.copyOfRange(part.keys, part.starts[i - 1], part.starts[i])));
-      }
+    int half = parts.size() / 2;
+    return half == 0
+        ? parts.getFirst()
+        : unionOf(parts.subList(0, half)).mergedWith(unionOf(parts.subList(half, parts.size())));
+  }
+
+  private PageKeys mergedWith(PageKeys other) {
+    byte[] merged = new byte[keys.length + other.keys.length];
+    int[] offsets = new int[count() + other.count() + 1];
+    int rows = 0;
+    for (int own = 0, theirs = 0; own < count() || theirs < other.count(); rows++) {
+      int order = own == count() ? 1 : theirs == other.count() ? -1 : compare(own, other, theirs);
+      PageKeys from = order <= 0 ? this : other;
+      int row = order <= 0 ? own : theirs;
+      int length = from.starts[row + 1] - from.starts[row];
+      System.arraycopy(from.keys, from.starts[row], merged, offsets[rows], length);
+      offsets[rows + 1] = offsets[rows] + length;
+      own += order <= 0 ? 1 : 0;
+      theirs += order >= 0 ? 1 : 0;
     }
-    return new PageKeys(all);
+    return new PageKeys(Arrays.copyOf(merged, offsets[rows]), Arrays.copyOf(offsets, rows + 1));
+  }
+
+  private int count() {
+    return starts.length - 1;
+  }
+
+  private int compare(int row, PageKeys other, int theirs) {
+    return Arrays.compareUnsigned(
+        keys,
+        starts[row],
+        starts[row + 1],
+        other.keys,
+        other.starts[theirs],
+        other.starts[theirs + 1]);
   }
 
   long heapBytes() {
@@ -41,7 +74,7 @@ final class PageKeys {
 
   boolean hasAnyOf(KeyRange range) {
     byte[] first = range.key().unsafeArray();
-    int count = starts.length - 1;
+    int count = count();
     int low = 0;
     for (int high = count; low < high; ) {
       int middle = (low + high) >>> 1;

@@ -41,7 +41,7 @@ public final class Selection {
     this.keys = keys;
   }
 
-  /** Returns the revisions, oldest first. They may lack the changes of other keys. */
+  /** Returns the revisions, oldest first. They may lack origins, and the changes of other keys. */
   public List<RevisionChanges> revisions() {
     return revisions;
   }
@@ -128,9 +128,13 @@ public final class Selection {
       end = End.PAGE;
       return false;
     }
+    Bytes blob = page.blob().readAndCache();
+    PageRows rows = known == null ? null : index.rowsOf(page, blob);
     List<Bytes> changed = new ArrayList<>();
     List<RevisionChanges> decoded =
-        PageCodec.decode(page, page.blob().readAndCache(), keys, changed::add);
+        rows != null
+            ? rows.decode(page, blob, keys)
+            : PageCodec.decode(page, blob, keys, changed::add);
     if (indexes) {
       index.add(page, changed);
     }

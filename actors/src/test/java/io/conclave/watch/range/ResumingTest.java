@@ -165,6 +165,33 @@ final class ResumingTest {
   }
 
   @Test
+  void busyKeysWithLargeValuesAreDecodedAlikeWithAndWithoutTheIndex() {
+    long first = tree.revision() + 1;
+    for (int i = 0; i < 3_000; i++) {
+      Bytes value = Bytes.utf8(String.valueOf(i).repeat(i % 40 == 0 ? 3_000 : 1));
+      Bytes key = Bytes.utf8("/busy/" + random.nextInt(30));
+      apply(new Command.Operate(new KeyOperation.Put(key, value, false, false, false)));
+    }
+    var index = new ChangeIndex(1 << 20);
+    for (int n = 0; n < 30; n++) {
+      KeyRange keys = below("/busy/" + n);
+      List<KeyChange> expected = changes(first, keys, new ChangeIndex(0));
+      assertTrue(expected.size() > 50);
+      assertEquals(expected, changes(first, keys, index));
+    }
+  }
+
+  private List<KeyChange> changes(long first, KeyRange keys, ChangeIndex index) {
+    List<KeyChange> found = new ArrayList<>();
+    for (long next = first; next <= tree.revision(); ) {
+      Selection some = tree.changes().select(next, keys, index, true);
+      some.revisions().forEach(changes -> changes.forEach(keys, found::add));
+      next = some.next();
+    }
+    return found;
+  }
+
+  @Test
   void anIndexedHistoryIsSkippedInRunsThatLackTheKeys() {
     long first = tree.revision() + 1;
     for (int i = 0; i < 40_000; i++) {

@@ -29,6 +29,7 @@ enum CrowdCase {
   RESUME("%,d watchers of a quiet prefix resume", 1_000, CrowdCase::resume),
   RESUME_KEYS(
       "%,d keys resume on one stream, each from its own revision", 1_000, CrowdCase::resumeKeys),
+  RESUME_BUSY("%,d keys with 50 changes each resume on 12 streams", 1_000, CrowdCase::resumeBusy),
   OLD_READS("%,d reads at an old revision", 2_000, CrowdCase::oldReads),
   OLD_PAGES("%,d keys are listed at an old revision", 100_000, CrowdCase::oldPages),
   DELETE("%,d keys are deleted under ten watches", 100_000, CrowdCase::delete),
@@ -93,6 +94,26 @@ enum CrowdCase {
                         .startRevision(from + (last - from) * n / size))
             .toList();
     return () -> await(crowd.watch(0, watches), size);
+  }
+
+  private static Task resumeBusy(Crowd crowd, int size, String prefix)
+      throws IOException, InterruptedException {
+    long from = crowd.put(0, prefix, 0);
+    for (int round = 0; round < CHANGES_EACH; round++) {
+      crowd.fill(prefix, size, 0);
+    }
+    return () ->
+        each(
+            Crowd.CONNECTIONS,
+            Crowd.CONNECTIONS,
+            client -> {
+              List<WatchCreateRequest> watches =
+                  IntStream.iterate(client, n -> n < size, n -> n + Crowd.CONNECTIONS)
+                      .mapToObj(
+                          n -> new WatchCreateRequest().key(key(prefix, n)).startRevision(from))
+                      .toList();
+              await(crowd.watch(client, watches), (long) CHANGES_EACH * watches.size());
+            });
   }
 
   private static Task oldReads(Crowd crowd, int size, String prefix)
