@@ -37,11 +37,14 @@ import java.util.zip.ZipOutputStream;
  * </ul>
  */
 final class CommandJars {
-  /** The libraries of the brief commands, which the launcher {@code conclavectl} lists. */
+  /**
+   * The libraries of the brief commands, which the launcher {@code conclavectl} lists. The last two
+   * check the name constraints of a CA.
+   */
   private static final Pattern BRIEF_LIBRARIES =
       Pattern.compile(
           "lib/(node|actors|persistence|http-api|jackson-(core|databind|annotations)|dnsjava"
-              + "|slf4j-api|logback-(core|classic))-\\d.*");
+              + "|slf4j-api|logback-(core|classic)|bcprov-jdk18on|netty-common)-\\d.*");
 
   private static final LocalDateTime ENTRY_TIME = LocalDateTime.of(2000, 1, 1, 0, 0);
 
