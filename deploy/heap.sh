@@ -194,10 +194,29 @@ least() {
 # longer. A small heap has no such room, and other collectors would take it from the old objects for good.
 young_options() {
   conclave_also="@${CONCLAVE_DEPLOY-}/jvm.options"
-  user_sets -UseG1GC NewSize= -Xmn MaxGCPauseMillis= '-Xmx[1-9][0-9][mM]' '-Xmx[1-4][0-9][0-9][mM]' \
-    'MaxHeapSize=[1-9][0-9][mM]' 'MaxHeapSize=[1-4][0-9][0-9][mM]' ||
-    printf '%s\n' "-XX:MaxNewSize=$(least 448 $(($1 / 2)))m" -XX:MaxGCPauseMillis=30
+  if ! user_sets -UseG1GC NewSize= -Xmn MaxGCPauseMillis=; then
+    conclave_room=$(least "$1" "$(users_maximum_heap "$1")")
+    [ "$conclave_room" -lt 512 ] || printf '%s\n' "-XX:MaxNewSize=$(least 448 $((conclave_room / 2)))m" -XX:MaxGCPauseMillis=30
+  fi
   conclave_also=
+}
+
+# users_maximum_heap DEFAULT: the MiB of the last maximum among the options that user_sets has just read.
+users_maximum_heap() {
+  conclave_size=${1}m
+  for conclave_word in $conclave_given; do
+    case $conclave_word in
+      -Xmx[1-9]*) conclave_size=${conclave_word#-Xmx} ;;
+      *MaxHeapSize=[1-9]*) conclave_size=${conclave_word#*=} ;;
+    esac
+  done
+  conclave_number=${conclave_size%%[!0-9]*}
+  case $conclave_size in
+    *[gGtT]) echo $((conclave_number * 1024)) ;;
+    *[mM]) echo "$conclave_number" ;;
+    *[kK]) echo $((conclave_number / 1024)) ;;
+    *) echo $((conclave_number / 1048576)) ;;
+  esac
 }
 
 # heap_options QUOTA [MEMORY]: the options that follow those of jvm.options and precede $JAVA_OPTS. They only limit the

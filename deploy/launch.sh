@@ -29,8 +29,7 @@ launch() {
   # path, and two keys could become one. On macOS, Java always uses UTF-8, and the locale C.UTF-8 may be missing.
   # The usual locales are known without a further process.
   case ${LC_ALL:-${LC_CTYPE:-${LANG:-C}}} in
-    C | POSIX) conclave_charmap= ;;
-    C.UTF-8) conclave_charmap=UTF-8 ;;
+    C | POSIX | C.UTF-8) conclave_charmap= ;; # Another category, such as LC_TIME, may name a missing locale.
     *) conclave_charmap=$(locale charmap 2>&-) || : ;;
   esac
   case $conclave_charmap in

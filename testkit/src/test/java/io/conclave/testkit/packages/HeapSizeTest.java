@@ -235,6 +235,9 @@ final class HeapSizeTest {
     "1024, '', 282",
     "512, '', 0",
     "16000, -Xmx256m, 0",
+    "16000, -Xmx262144k, 0",
+    "16000, -XX:MaxHeapSize=268435456, 0",
+    "16000, -Xmx600m, 300",
     "16000, -Xmx4g, 448",
     "16000, -XX:MaxGCPauseMillis=5, 0",
     "16000, -XX:-UseG1GC, 0"
