@@ -151,7 +151,7 @@ final class RaftMember implements MemberPort {
                 .apply(durable -> self.tell(new MemberCommand.PinsSaved(durable))),
             setup.random());
     this.begun = loop.core().lastPosition().index() > 0;
-    this.view = new ViewPublisher(setup, environment.directory(), loop);
+    this.view = new ViewPublisher(setup, environment.directory(), loop, start.recovered());
     this.session = setup.access().connect(() -> self.tell(new MemberCommand.RequestsQueued()));
     setup
         .streams()

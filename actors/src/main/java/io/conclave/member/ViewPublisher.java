@@ -7,6 +7,7 @@ import io.conclave.member.peer.PeerDirectory;
 import io.conclave.member.peer.PeerLink;
 import io.conclave.member.recovery.Conflict;
 import io.conclave.member.recovery.Conflicts;
+import io.conclave.member.recovery.ForcedStart;
 import io.conclave.member.recovery.Wait;
 import io.conclave.raft.core.Effect;
 import io.conclave.raft.core.Input;
@@ -14,6 +15,7 @@ import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
 import io.conclave.raft.core.PeerProgress;
 import io.conclave.raft.core.RaftCore;
+import io.conclave.raft.core.RecoveredState;
 import io.conclave.raft.core.Role;
 import io.conclave.raft.core.Stall;
 import java.util.List;
@@ -46,7 +48,7 @@ final class ViewPublisher {
   /**
    * @param loop the member loop, just after its start
    */
-  ViewPublisher(MemberSetup setup, PeerDirectory directory, MemberLoop loop) {
+  ViewPublisher(MemberSetup setup, PeerDirectory directory, MemberLoop loop, RecoveredState log) {
     this.setup = setup;
     this.directory = directory;
     this.waits = loop::waits;
@@ -57,7 +59,7 @@ final class ViewPublisher {
     this.published = setup.published().view();
     this.stats = setup.published().replication();
     RaftCore core = loop.core();
-    this.recoveredCommit = core.commitIndex();
+    this.recoveredCommit = Math.max(core.commitIndex(), ForcedStart.pendingJump(log));
     // Until the log reaches the entry that added this member, its commit index is no measure of
     // having caught up.
     this.joins =

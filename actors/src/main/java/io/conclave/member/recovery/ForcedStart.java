@@ -81,6 +81,23 @@ public final class ForcedStart {
         && (step.change() instanceof Change.Remove || step.change() instanceof Change.Add);
   }
 
+  /**
+   * Returns the index of a jump that is not committed yet, or 0. The member must apply it before it
+   * serves, or else a watch could begin at a revision that is about to be skipped.
+   */
+  public static long pendingJump(RecoveredState state) {
+    return state.entries().stream()
+        .filter(entry -> entry.index() > state.hardState().commit())
+        .filter(entry -> entry.requestId().equals(RequestId.NONE))
+        .filter(
+            entry ->
+                entry.payload() instanceof Payload.Command(Bytes command)
+                    && CommandCodec.decode(command) instanceof Command.SkipIndexes)
+        .mapToLong(LogEntry::index)
+        .max()
+        .orElse(0);
+  }
+
   /** Returns a jump beyond all indexes that others can issue in the given time. */
   public static long distanceAfter(long millis) {
     return KeySpace.RESTORED_INDEX_JUMP + Math.max(0, millis) / 1000 * INDEXES_PER_SECOND_MAX;

@@ -148,6 +148,17 @@ final class ForcedStartTest {
   }
 
   @Test
+  void theMemberServesOnlyAfterItsJump() {
+    found(3, 0, CommandCodec.VERSION);
+    HardState before = state().hardState();
+    force(FIRST, false, ForcedStart.Options.DEFAULT);
+    var hard = new HardState(log.getLast().term(), MemberId.NONE, before.commit());
+    var restarted = new RecoveredState(hard, Optional.empty(), LogPosition.ORIGIN, log);
+    assertEquals(before.commit() + 1, ForcedStart.pendingJump(restarted));
+    assertEquals(0, ForcedStart.pendingJump(state()));
+  }
+
+  @Test
   void aSoleVoterJumpsOnlyOnRequest() {
     found(1, 1, CommandCodec.VERSION);
     ForcedStart.Plan plan = force(FIRST, false, ForcedStart.Options.DEFAULT);
