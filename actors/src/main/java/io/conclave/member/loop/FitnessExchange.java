@@ -20,6 +20,7 @@ final class FitnessExchange {
   /** The last report of each learner, however old it is. */
   private final Map<MemberId, Arrival> ofLearners = new HashMap<>();
 
+  private final Map<MemberId, Long> unheardSince = new HashMap<>();
   private Optional<Fitness> reported = Optional.empty();
   private long reportedNanos;
 
@@ -64,9 +65,23 @@ final class FitnessExchange {
     return intervalNanos * 3 / 2;
   }
 
-  /** Returns how far each learner is behind. A silent one may lack every write since its report. */
-  Map<MemberId, Long> behindMillis(long now) {
+  /**
+   * Returns how far each learner is behind. A silent one may lack every write since its report. If
+   * it has sent none, the time counts from the first call that names it.
+   */
+  Map<MemberId, Long> behindMillis(Collection<MemberId> learners, long now) {
     Map<MemberId, Long> behind = new HashMap<>();
+    unheardSince.keySet().retainAll(learners);
+    for (MemberId learner : learners) {
+      if (ofLearners.containsKey(learner) || arrivals.containsKey(learner)) {
+        unheardSince.remove(learner);
+      } else {
+        long silent = now - unheardSince.computeIfAbsent(learner, id -> now);
+        if (silent > silenceNanos()) {
+          behind.put(learner, silent / 1_000_000);
+        }
+      }
+    }
     ofLearners.forEach(
         (learner, last) ->
             behind.put(

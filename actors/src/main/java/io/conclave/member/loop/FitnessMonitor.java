@@ -87,7 +87,7 @@ final class FitnessMonitor {
     exchange.tick(own, members, core.leader(), now);
     Fitness leader = reports.getOrDefault(core.leader(), own);
     countTicksBehind(leader);
-    Map<MemberId, Long> learners = exchange.behindMillis(now);
+    Map<MemberId, Long> learners = exchange.behindMillis(core.membership().standbys(), now);
     own.behindMillis().ifPresent(millis -> learners.put(core.self(), millis));
     learners.keySet().removeIf(core.membership()::isVoter);
     table = new FitnessTable(reports, leader.stuck(), ticksBehind > periodTicks, learners);

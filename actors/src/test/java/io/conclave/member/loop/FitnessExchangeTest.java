@@ -52,6 +52,14 @@ final class FitnessExchangeTest {
     assertEquals(Optional.of(details(true)), exchange.of(PEER));
   }
 
+  @Test
+  void aLearnerThatWasNeverHeardFallsBehind() {
+    assertEquals(Map.of(), exchange.behindMillis(List.of(PEER), 0));
+    assertEquals(Map.of(PEER, 40_000L), exchange.behindMillis(List.of(PEER), 40_000_000_000L));
+    exchange.received(PEER, new FitnessReport(true), 41_000_000_000L);
+    assertEquals(Map.of(), exchange.behindMillis(List.of(PEER), 41_000_000_000L));
+  }
+
   private void tick(boolean isFit, long now) {
     exchange.tick(details(isFit), List.of(), PEER, now);
   }
