@@ -17,6 +17,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorCompletionService;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 
 /** Determines the {@link ClusterOrigin} of a starting member, without writing anything. */
 public final class OriginSearch {
@@ -66,13 +72,17 @@ public final class OriginSearch {
     if (bootstrap.founders().isPresent()) {
       return ClusterOrigin.NEW;
     }
-    var client = new RemoteCluster.Client(Joining.JOIN_TIMEOUT, settings.peerTls(), log::warn);
-    return askOthers(client, bootstrap.peerUrls(), settings)
-        .orElseThrow(
-            () ->
-                StartRefused.because(
-                    "no member has reported which TLS rules the cluster follows: start again when"
-                        + " one of them responds"));
+    Queue<String> failures = new ConcurrentLinkedQueue<>();
+    var client = new RemoteCluster.Client(Joining.JOIN_TIMEOUT, settings.peerTls(), failures::add);
+    Optional<ClusterOrigin> found = askOthers(client, bootstrap.peerUrls(), settings);
+    if (found.isEmpty()) {
+      failures.forEach(log::warn);
+    }
+    return found.orElseThrow(
+        () ->
+            StartRefused.because(
+                "no member has reported which TLS rules the cluster follows: start again when"
+                    + " one of them responds"));
   }
 
   private static ClusterOrigin atRestart(NodeSettings settings) throws IOException, StartRefused {
@@ -94,19 +104,37 @@ public final class OriginSearch {
         .isPresent();
   }
 
-  /** Asks the other members until one knows the origin. Returns empty if none responds. */
+  /**
+   * Asks all other members at once, because a whole site of them may be silent, and waits until one
+   * knows the origin. Returns empty if none responds.
+   */
   private static Optional<ClusterOrigin> askOthers(
       RemoteCluster.Client client, PeerUrls members, NodeSettings settings) {
+    List<List<MemberUrl>> others =
+        members.byMember().values().stream()
+            .map(MemberUrl::parse)
+            .filter(urls -> !urls.equals(settings.advertisePeerUrls()))
+            .toList();
+    ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+    var answers = new ExecutorCompletionService<Optional<ClusterOrigin>>(threads);
+    for (List<MemberUrl> urls : others) {
+      var unused = answers.submit(() -> ask(client, urls));
+    }
     Optional<ClusterOrigin> found = Optional.empty();
-    for (List<String> texts : members.byMember().values()) {
-      List<MemberUrl> urls = MemberUrl.parse(texts);
-      if (found.orElse(UNRECORDED).equals(UNRECORDED)
-          && !urls.equals(settings.advertisePeerUrls())) {
-        Optional<ClusterOrigin> answer = ask(client, urls);
+    try {
+      for (int i = 0; i < others.size() && found.orElse(UNRECORDED).equals(UNRECORDED); i++) {
+        Optional<ClusterOrigin> answer = answers.take().get();
         found = answer.isPresent() ? answer : found;
       }
+      return found;
+    } catch (InterruptedException stopping) {
+      Thread.currentThread().interrupt();
+      return Optional.empty();
+    } catch (ExecutionException bug) {
+      throw new IllegalStateException(bug.getCause());
+    } finally {
+      threads.shutdownNow();
     }
-    return found;
   }
 
   /** A member of 1.0.0 serves no origin, but it shows whether it took etcd's directory over. */
