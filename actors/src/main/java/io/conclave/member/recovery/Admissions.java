@@ -13,6 +13,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -272,7 +273,12 @@ public final class Admissions {
       }
       Optional<Verdict> theirs = peer.verdictOn(own.ticket());
       if (theirs.isEmpty() && followsRemoval) {
-        continue; // a voter that has started since then may not know the URL
+        // A voter that has started since then may not know the URL. It may be needed for the
+        // quorum, so the consent to the removal counts for it if the process is still the same.
+        if (Objects.requireNonNull(first).verdict().ticket().equals(own.ticket())) {
+          agreeing.add(own);
+        }
+        continue;
       }
       if (theirs.isEmpty()
           || !theirs.get().consents()

@@ -50,6 +50,18 @@ final class AdmissionsTest {
   }
 
   @Test
+  void aVoterThatHasMissedTheRemovalDoesNotPreventTheAddition() {
+    followersVerdicts = follower.round(facts(2));
+    leader.round(facts(1));
+    assertEquals(List.of(new Change.Remove(OLD)), proposed);
+    followersVerdicts = new Admissions(Map.of(), new Peers(), 0).round(facts(2));
+    leader.round(facts(1));
+    assertEquals(
+        new Change.Add(Membership.Member.named(process.ticket(), "m3", urls(3))),
+        proposed.getLast());
+  }
+
+  @Test
   void aMemberThatRespondsStays() {
     reachable.add(OLD);
     assertEquals(List.of(), refused());
