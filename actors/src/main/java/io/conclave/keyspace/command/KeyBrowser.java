@@ -52,7 +52,7 @@ public interface KeyBrowser {
   Page list(Bytes prefix, Bytes from, int limit, Predicate<Entry> visible);
 
   /**
-   * Lists the keys whose names contain {@code part}, in any case of ASCII letters. A page examines
+   * Lists the keys whose names contain {@code part}, in any case of their letters. A page examines
    * a limited number of keys, so it may be empty and still name a next one.
    *
    * @param readable the keys to examine
@@ -61,6 +61,9 @@ public interface KeyBrowser {
   Page search(Bytes part, KeyRanges readable, Bytes from, int limit);
 
   int count(KeyRange keys);
+
+  /** Whether a key has a v2 TTL, or lies in a directory with one. */
+  boolean hasTtl(Bytes key);
 
   /** Finds the locks and elections among the keys that have a lease or a TTL. */
   Locks locks();

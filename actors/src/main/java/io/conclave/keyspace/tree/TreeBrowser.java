@@ -1,5 +1,7 @@
 package io.conclave.keyspace.tree;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.command.KeyBrowser;
 import io.conclave.keyspace.key.Deadline;
@@ -7,6 +9,7 @@ import io.conclave.keyspace.key.FlatKey;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.key.KeyRanges;
 import io.conclave.keyspace.lease.Lease;
+import java.text.Normalizer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -66,7 +69,8 @@ public final class TreeBrowser implements KeyBrowser {
 
   @Override
   public Page search(Bytes part, KeyRanges readable, Bytes from, int limit) {
-    String wanted = folded(part);
+    boolean isText = Bytes.utf8(part.utf8()).equals(part);
+    String wanted = folded(part, isText);
     List<Entry> entries = new ArrayList<>();
     long searched = 0;
     long bytes = 0;
@@ -77,7 +81,7 @@ public final class TreeBrowser implements KeyBrowser {
           return new Page(entries, Optional.of(key));
         }
         searched += key.length();
-        if (folded(key).contains(wanted)) {
+        if (folded(key, isText).contains(wanted)) {
           if (entries.size() >= limit || bytes >= KEY_BYTES_MAX) {
             return new Page(entries, Optional.of(key));
           }
@@ -89,14 +93,24 @@ public final class TreeBrowser implements KeyBrowser {
     return new Page(entries, Optional.empty());
   }
 
-  /** Returns one character for each byte, with ASCII letters in lower case. */
-  private static String folded(Bytes name) {
-    char[] text = new char[name.length()];
-    for (int i = 0; i < text.length; i++) {
-      int each = name.at(i) & 0xff;
-      text[i] = (char) (each >= 'A' && each <= 'Z' ? each - 'A' + 'a' : each);
+  /** Returns a name in lower case. Unless it is text, each byte stands for itself. */
+  private static String folded(Bytes name, boolean isText) {
+    String text = isText ? name.utf8() : new String(name.unsafeArray(), ISO_8859_1);
+    if (isText && text.length() < name.length()) {
+      text = Normalizer.normalize(text, Normalizer.Form.NFC);
     }
-    return new String(text);
+    var folded = new StringBuilder(text.length());
+    for (int i = 0; i < text.length(); ) {
+      int each = text.codePointAt(i);
+      i += Character.charCount(each);
+      int lower = isText || each < 0x80 ? Character.toLowerCase(Character.toUpperCase(each)) : each;
+      if (isText && lower == 'ß') {
+        folded.append("ss");
+      } else {
+        folded.appendCodePoint(lower);
+      }
+    }
+    return folded.toString();
   }
 
   /** Returns the entry of one key, if the key exists. */
@@ -107,6 +121,21 @@ public final class TreeBrowser implements KeyBrowser {
   @Override
   public int count(KeyRange keys) {
     return KeyCount.of(root, keys);
+  }
+
+  @Override
+  public boolean hasTtl(Bytes key) {
+    Node node = root;
+    for (Iterator<byte[]> names = FlatKey.names(key); names.hasNext(); ) {
+      if (!(node instanceof Directory directory)) {
+        return false;
+      } else if (directory.deadline() != Deadline.NEVER) {
+        return true;
+      }
+      node = directory.childOrNull(names.next());
+    }
+    FileNode file = node == null ? null : node.fileOrNull();
+    return file != null && file.deadline() != Deadline.NEVER;
   }
 
   @Override

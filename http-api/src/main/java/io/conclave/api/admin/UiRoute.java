@@ -21,6 +21,7 @@ import io.conclave.net.http.HttpSettings;
 import io.conclave.net.http.MessageErrors;
 import io.conclave.net.http.RequestTarget;
 import io.conclave.net.http.Responses;
+import io.conclave.net.http.UiMode;
 import java.net.URLDecoder;
 import java.util.List;
 import java.util.Map;
@@ -39,7 +40,7 @@ import org.apache.pekko.util.ByteString;
 /**
  * Serves the data of the page at {@code /ui}. A member refuses every POST of a web page (ADR 10),
  * so the page makes its v3 calls with GET, at {@code /ui/read/}. Only calls that read are served
- * there.
+ * there. With {@code --ui edit}, its transactions go to {@code /ui/save}.
  */
 public final class UiRoute {
   /** The gateway paths of the calls that the page may make. */
@@ -105,7 +106,7 @@ public final class UiRoute {
    */
   public CompletionStage<HttpResponse> read(
       String path, HttpRequest request, RequestTarget target) {
-    if (!settings.access().v2() && !settings.v3Api().gateway()) {
+    if (isClosed()) {
       return refusal(403, CLOSED);
     }
     if (!settings.access().v2() && mayBeRebound(request)) {
@@ -120,6 +121,15 @@ public final class UiRoute {
     return gateway
         .read(EtcdApi.ofGateway(path).orElseThrow(), Bytes.utf8(json), request)
         .thenApply(response -> response.addHeader(NO_STORE));
+  }
+
+  /** Runs a transaction of the page. {@link Cors} has checked its origin. */
+  public CompletionStage<HttpResponse> save(HttpRequest request) {
+    return isClosed() ? refusal(403, CLOSED) : gateway.handle(KvService.TXN, request);
+  }
+
+  private boolean isClosed() {
+    return !settings.access().v2() && !settings.v3Api().gateway();
   }
 
   /**
@@ -180,6 +190,9 @@ public final class UiRoute {
               json.writeStringField("token", token.orElse(""));
               json.writeBooleanField("v2", settings.access().v2());
               json.writeBooleanField("v3", settings.v3());
+              if (settings.ui() == UiMode.EDIT) {
+                json.writeBooleanField("edit", true);
+              }
             }));
   }
 

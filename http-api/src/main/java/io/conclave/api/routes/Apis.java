@@ -63,6 +63,7 @@ import io.conclave.net.http.HttpSettings;
 import io.conclave.net.http.OtherProtocol;
 import io.conclave.net.http.RequestBodies;
 import io.conclave.net.http.ResponseBudget;
+import io.conclave.net.http.UiMode;
 import io.conclave.net.transport.MemberThreads;
 import io.conclave.reading.ReadThreads;
 import io.conclave.settings.InvalidSettings;
@@ -108,6 +109,7 @@ public final class Apis {
   final boolean servesV2;
   final boolean servesGateway;
   final boolean servesUi;
+  final boolean savesFromUi;
 
   private final ClientTracking tracking;
   private final OpenWatches watches;
@@ -172,7 +174,8 @@ public final class Apis {
     this.logLevel = new LogLevelRoute(gateways.logLevels(), bodies);
     this.backup = new BackupRoute(system, gateways, access);
     this.servesV2 = settings.access().v2();
-    this.servesUi = settings.ui();
+    this.servesUi = settings.ui() != UiMode.OFF;
+    this.savesFromUi = settings.ui() == UiMode.EDIT;
     statuses.readClientsFrom(() -> ClientFindings.summarize(clients.report()));
     this.diagnosis = new DiagnosisRoute(gateways, statuses, settings.v3Api(), metrics);
     ReplyHeader header = new ReplyHeader(gateways);

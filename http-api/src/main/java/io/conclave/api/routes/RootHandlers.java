@@ -107,7 +107,12 @@ public final class RootHandlers {
     RequestHandler guarded =
         apis.authGate.map(gate -> gate.guardHttp(route, system.executionContext())).orElse(route);
     RequestHandler handler =
-        forListedHosts(new Cors(settings.corsOrigins(), new CleanPaths(unlessDiffering(guarded))));
+        forListedHosts(
+            new Cors(
+                settings.corsOrigins(),
+                settings.ui(),
+                settings.access().hosts(),
+                new CleanPaths(unlessDiffering(guarded))));
     return (request, target) -> apis.responseBudget.counted(handler.handle(request, target));
   }
 

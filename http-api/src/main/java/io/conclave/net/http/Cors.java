@@ -26,6 +26,10 @@ public final class Cors implements RequestHandler {
       "web pages of this origin may not open a WebSocket here: name the origin in --cors, or send"
           + " no Origin";
 
+  private static final String UNLISTED_HOST =
+      "a page that was opened by a host name may only read: open it by the member's IP address or"
+          + " with https, or name the host in --host-whitelist";
+
   /** A host and port that DNS rebinding cannot point at this member. */
   private static final Pattern ADDRESS =
       Pattern.compile("(localhost|[0-9.]+|\\[[0-9a-fA-F:.]+\\])(:[0-9]+)?");
@@ -44,13 +48,17 @@ public final class Cors implements RequestHandler {
       RawHeader.create("Access-Control-Allow-Headers", "accept, content-type, authorization");
 
   private final Set<String> origins;
+  private final boolean ownPageWrites;
+  private final HostWhitelist hosts;
   private final RequestHandler handler;
 
   /**
    * @param origins the allowed origins, compared exactly; {@code *} allows all; if there are none,
    *     no header is added
    */
-  public Cors(List<String> origins, RequestHandler handler) {
+  public Cors(List<String> origins, UiMode ui, HostWhitelist hosts, RequestHandler handler) {
+    this.ownPageWrites = ui == UiMode.EDIT;
+    this.hosts = hosts;
     this.origins =
         origins.stream().map(String::strip).filter(o -> !o.isEmpty()).collect(Collectors.toSet());
     this.handler = handler;
@@ -59,8 +67,15 @@ public final class Cors implements RequestHandler {
   @Override
   public CompletionStage<HttpResponse> handle(HttpRequest request, RequestTarget target) {
     String method = request.method().value();
+    boolean isSave =
+        ownPageWrites
+            && isSave(method, target)
+            && hasHostAsOrigin(request, !ClientAddress.from(request).isTls());
+    if (isSave && !mayBeRebound(request)) {
+      return handler.handle(request, target);
+    }
     if (!READING.contains(method) && isOfForeignPage(request)) {
-      return Responses.now(MessageErrors.of(403, FOREIGN, List.of()));
+      return Responses.now(MessageErrors.of(403, isSave ? UNLISTED_HOST : FOREIGN, List.of()));
     }
     if (isOfForeignPage(request) && request.getHeader("Upgrade").isPresent() && !isOwn(request)) {
       return Responses.now(MessageErrors.of(403, FOREIGN_SOCKET, List.of()));
@@ -103,10 +118,25 @@ public final class Cors implements RequestHandler {
    * connect to as their origin.
    */
   private static boolean isOwn(HttpRequest request) {
+    return hasAddressAsHost(request) && hasHostAsOrigin(request, true);
+  }
+
+  private static boolean hasHostAsOrigin(HttpRequest request, boolean mayBePlain) {
     String host = request.getHeader("Host").map(HttpHeader::value).orElse("");
     String origin = request.getHeader("Origin").map(HttpHeader::value).orElse("");
-    return hasAddressAsHost(request)
-        && (origin.equals("http://" + host) || origin.equals("https://" + host));
+    return origin.equals("https://" + host) || (mayBePlain && origin.equals("http://" + host));
+  }
+
+  /** Whether this is a request with which the member's own page saves a key. */
+  private static boolean isSave(String method, RequestTarget target) {
+    return method.equals("POST")
+        ? target.pathText().equals("/ui/save")
+        : method.equals("PUT") && target.pathText().startsWith("/v2/keys/");
+  }
+
+  /** With a list of hosts, a request for another host does not get here. */
+  private boolean mayBeRebound(HttpRequest request) {
+    return hosts.allowsAll() && !ClientAddress.from(request).isTls() && !hasAddressAsHost(request);
   }
 
   /** Whether the request names this member in a way that DNS rebinding cannot produce. */

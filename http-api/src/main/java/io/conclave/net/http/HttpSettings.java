@@ -37,7 +37,7 @@ import java.util.List;
  * @param rightsValid how long users' permissions stay valid on a member that knows no leader
  * @param clientCertUsers whether the common name of a client certificate identifies a user
  * @param access which requests are accepted, and how clients log in
- * @param ui whether the web page for browsing keys and members is served
+ * @param ui whether the web page for browsing keys and members is served, and may write
  * @param v3 whether the API of etcd 3 is also served
  * @param v3Api the settings of the v3 API
  */
@@ -63,7 +63,7 @@ public record HttpSettings(
     Duration rightsValid,
     boolean clientCertUsers,
     AccessSettings access,
-    boolean ui,
+    UiMode ui,
     boolean v3,
     V3Settings v3Api) {
   private static final Duration LONGEST = Duration.ofDays(1);
@@ -112,7 +112,9 @@ public record HttpSettings(
             reader.duration("rights-valid", Duration.ofSeconds(4), Duration.ofDays(365)),
             reader.flag("client-cert-users"),
             AccessSettings.from(reader),
-            reader.flag("ui"),
+            reader.text("ui").equals("edit")
+                ? UiMode.EDIT
+                : reader.flag("ui") ? UiMode.ON : UiMode.OFF,
             reader.flag("v3"),
             V3Settings.from(reader));
     reader.finish();

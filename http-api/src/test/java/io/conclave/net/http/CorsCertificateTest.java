@@ -30,7 +30,7 @@ final class CorsCertificateTest {
     HttpRequest request =
         new ClientAddress(InetAddress.getLoopbackAddress(), "root")
             .attachTo(HttpRequest.POST("/v2/keys"));
-    new Cors(List.of(allowed.split(" ")), api)
+    new Cors(List.of(allowed.split(" ")), UiMode.ON, HostWhitelist.of(List.of()), api)
         .handle(
             origin.isEmpty() ? request : request.addHeader(RawHeader.create("Origin", origin)),
             null)

@@ -132,8 +132,8 @@ public enum Flag {
       Section.MEMBER,
       OBEYED,
       CHOICE,
-      "on,off",
-      "Whether to serve a page about keys and members at /ui."),
+      "on,off,edit",
+      "Whether to serve a page about keys and members at /ui. With edit, it also writes keys."),
   V3(
       Section.MEMBER,
       OBEYED,

@@ -32,7 +32,7 @@ import java.util.stream.Stream;
  * @param watchHistory number of past events that watches can go back to, 1 to {@value
  *     #WATCH_HISTORY_MAX}
  * @param corsOrigins the origins allowed for browsers, {@code *} for all
- * @param ui whether {@code /ui} is served
+ * @param ui the value of {@code --ui}
  * @param v3 whether the v3 API is served
  * @param v3Settings the values of the flags that concern the v3 API, by their keys in the
  *     configuration
@@ -62,7 +62,7 @@ public record NodeSettings(
     int maxSnapshots,
     int watchHistory,
     List<String> corsOrigins,
-    boolean ui,
+    String ui,
     boolean v3,
     Map<String, Object> v3Settings,
     Map<String, Object> http2Settings,
@@ -137,7 +137,7 @@ public record NodeSettings(
         (int) Math.min(SNAPSHOTS_MAX, values.number(Flag.MAX_SNAPSHOTS)),
         watchHistory(values),
         values.list(Flag.CORS),
-        values.text(Flag.UI).equals("on"),
+        values.text(Flag.UI),
         values.text(Flag.V3).equals("on"),
         V3Flags.settings(values, log),
         ListenFlags.settings(values, log),

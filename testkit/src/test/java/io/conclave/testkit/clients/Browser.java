@@ -141,6 +141,22 @@ final class Browser implements AutoCloseable {
     }
   }
 
+  void pressWithControl(String key) throws Exception {
+    for (String type : List.of("rawKeyDown", "keyUp")) {
+      command("Input.dispatchKeyEvent", Map.of("type", type, "key", key, "modifiers", 2));
+    }
+  }
+
+  /** Types into the element that has the focus. */
+  void type(String text) throws Exception {
+    command("Input.insertText", Map.of("text", text));
+  }
+
+  /** Returns the addresses that the frames have loaded. One that was blocked has an error page. */
+  String frameAddresses() throws Exception {
+    return command("Page.getFrameTree", Map.of()).findValuesAsText("url").toString();
+  }
+
   /**
    * Presses and releases in the middle of what the selector finds. The pointer goes there first, as
    * people's does: what is below it stays where it is.

@@ -22,11 +22,13 @@ export class Failure extends Error {
   }
 }
 
-export async function get(path, authorization) {
-  const headers = authorization ? {Authorization: authorization} : {};
+export const get = (path, authorization) => send(path, authorization, {});
+
+async function send(path, authorization, {method, type, body}) {
+  const headers = {...authorization && {Authorization: authorization}, ...type && {'Content-Type': type}};
   let response, text;
   try {
-    response = await fetch(ROOT + path, {headers, cache: 'no-store', signal: AbortSignal.timeout(TIMEOUT_MS)});
+    response = await fetch(ROOT + path, {method, headers, body, cache: 'no-store', signal: AbortSignal.timeout(TIMEOUT_MS)});
     text = await response.text();
   } catch {
     throw new Failure('the member does not respond');
@@ -53,23 +55,33 @@ export function logOut() {
   session = {...session, user: '', token: ''};
 }
 
-/** Makes a v3 call that reads. An expired token is replaced once. */
-export async function read(call, request, mayRetry = true) {
+/** Makes a v3 call that reads. */
+export const read = (call, request) =>
+  withToken('read', token => get(`/ui/read/${call}?${encodeURIComponent(JSON.stringify(request))}`, token));
+
+/** Runs a transaction, which needs --ui edit. */
+export const transact = request =>
+  withToken('write', token => send('/ui/save', token, {method: 'POST', type: 'application/json', body: JSON.stringify(request)}));
+
+export const putV2 = (path, form) => send(`/v2/keys${path}`, password, {method: 'PUT', type: 'application/x-www-form-urlencoded', body: form});
+
+/** An expired token is replaced once. */
+async function withToken(verb, call, mayRetry = true) {
   try {
-    return await get(`/ui/read/${call}?${encodeURIComponent(JSON.stringify(request))}`, session.token);
+    return await call(session.token);
   } catch (failure) {
     if (failure.code === UNAUTHENTICATED && mayRetry) {
       await refreshSession().catch(refused => {
         if (/^Wrong user/.test(refused.message)) logOut();
         throw refused;
       });
-      return read(call, request, false);
+      return withToken(verb, call, false);
     }
     if (failure.message === 'User name is empty.') {
       if (!session.enabled) await refreshSession();
-      throw new Failure('log in to read this', PERMISSION_DENIED);
+      throw new Failure(`log in to ${verb} this`, PERMISSION_DENIED);
     }
-    throw failure.code === PERMISSION_DENIED ? new Failure('this user may not read this', PERMISSION_DENIED) : failure;
+    throw failure.code === PERMISSION_DENIED ? new Failure(`this user may not ${verb} this`, PERMISSION_DENIED) : failure;
   }
 }
 

@@ -3,6 +3,7 @@
 import {read, remembering} from './api.js';
 import {visible} from './bytes.js';
 import {button, card, dim, h, note, pager, tag} from './dom.js';
+import {restoreButton} from './editor.js';
 import {size, time} from './format.js';
 import {isHidden, revealButton} from './secrets.js';
 import {namespaceCommands, undoCommand, undoLink, undoPanel, withoutUndo} from './undo.js';
@@ -47,11 +48,20 @@ async function changeItem(place, change, newest) {
     : h('p', {}, dim('The values are large.'), button('Show the difference', {...place, diff: revision})));
   return h('div', {class: 'change'},
     h('p', {}, action(change), h('b', {}, `Revision ${revision}`), change.user && h('span', {}, `by ${visible(change.user)}`),
-      dim([change.api, sizes.join(' → ')].filter(Boolean).join(' · ')), h('span', {}, dim(when(change)), undoLink(place, revision, newest))),
+      dim([change.api, sizes.join(' → ')].filter(Boolean).join(' · ')), h('span', {}, dim(when(change)), restore(place, change, newest), undoLink(place, revision, newest))),
     place.undo === revision
       && undoPanel(namespaceCommands([change]),
         undoCommand(`Put this key back as it was before revision ${revision}:`, [`--to=${BigInt(revision) - 1n}`], place.key)),
     body);
+}
+
+/** Offers the value that a change wrote, or the one that it removed. */
+function restore(place, change, newest) {
+  const isCurrent = change.revision === newest && !place.before && !place.last;
+  if (isHidden(place.key) || (change.kv ? isCurrent : !change.prev_kv)) return null;
+  return change.kv
+    ? restoreButton(place.key, change.revision, change.has_ttl)
+    : restoreButton(place.key, String(BigInt(change.revision) - 1n), change.prev_has_ttl, '-removed');
 }
 
 const difference = remembering(request => read('browse/diff', request), 100);

@@ -5,6 +5,7 @@ import {read, session} from './api.js';
 import {directoryOf, fromBase64} from './bytes.js';
 import {latestChanges} from './changes.js';
 import {card, crumbs, h, isPointedAt, keyLink, keyText, note, pager, table, tag} from './dom.js';
+import {createButton} from './editor.js';
 import {counted, duration, preview, size} from './format.js';
 import {keyHistory} from './history.js';
 import {valueCard} from './value.js';
@@ -21,14 +22,16 @@ export async function keysView(place) {
       ? [orNote('value-card', 'Value', valueCard(place)), orNote('history', 'History', keyHistory(place))]
       : [orNote('changes', 'Latest changes', latestChanges(place))]]);
   const isSought = place.prefix && !place.key && !place.from && (!page.entries || !place.prefix.includes('/'));
-  if (isSought) side.unshift(await orNote('matches', 'Keys that contain this', matchesCard(place)));
+  const matches = isSought && await orNote('matches', 'Keys that contain this', matchesCard(place));
   const entries = steady(address({view: 'keys', prefix: place.prefix, from: place.from, user: session.user}), page.entries ?? []);
   const total = Number(page.keys ?? 0) < 0 ? 'Only the keys that this user may read' : counted(page.keys, 'key') + (place.prefix && ' with this prefix');
+  const create = createButton(place.prefix);
+  const directory = card('directory', crumbs('keys', place.prefix), create,
+    h('div', {id: 'keys'}, entries.length ? entries.map(entry => row(place, entry)) : note(isSought ? 'No key begins with this.' : 'No keys.')),
+    pager(place, 'from', fromBase64(page.next), total));
   return h('div', {class: 'split'},
-    card('directory', crumbs('keys', place.prefix), null,
-      h('div', {id: 'keys'}, entries.length ? entries.map(entry => row(place, entry)) : note(isSought ? 'No key begins with this.' : 'No keys.')),
-      pager(place, 'from', fromBase64(page.next), total)),
-    h('div', {class: place.key || isSought ? 'stack selected' : 'stack'}, side));
+    h('div', {class: 'stack'}, matches, directory),
+    h('div', {class: place.key ? 'stack selected' : 'stack'}, side));
 }
 
 /** Lists the keys that have the typed text anywhere in their names. */

@@ -112,6 +112,7 @@ function search() {
 function userChanged() {
   $('password').value = '';
   hideSecret();
+  update($('notice'));
   update($('view'));
   show();
   showVerdict();
@@ -148,6 +149,7 @@ $('search').addEventListener('input', () => {
 });
 addEventListener('hashchange', () => {
   loginProblem = '';
+  update($('notice'));
   navigated();
 });
 document.addEventListener('visibilitychange', () => document.hidden || show());

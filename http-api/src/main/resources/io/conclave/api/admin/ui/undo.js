@@ -1,4 +1,4 @@
-// Offers commands of conclavectl that undo changes. The page itself never writes.
+// Offers commands of conclavectl that undo changes.
 
 import {address} from './address.js';
 import {session} from './api.js';

@@ -3,6 +3,7 @@
 import {read, remembering} from './api.js';
 import {directoryOf, fromBase64, toArray, visible} from './bytes.js';
 import {$, button, card, facts, h, keyText, note, update} from './dom.js';
+import {changeButton, deleteButton} from './editor.js';
 import {duration, size} from './format.js';
 import {leaseLink} from './leases.js';
 import {isHidden, revealButton} from './secrets.js';
@@ -21,7 +22,7 @@ export async function valueCard(place) {
     return card('value-card', title, directory && button('Open', {view: 'keys', prefix: key + '/'}),
       note(directory ? 'This is a directory.' : 'This key does not exist.'));
   }
-  if (isHidden(key)) return card('value-card', title, revealButton(key), note('The value of this Secret is hidden.'));
+  if (isHidden(key)) return card('value-card', title, [revealButton(key), deleteButton(key)], note('The value of this Secret is hidden.'));
   const wantsHex = place.as === 'hex';
   // A value that the member cannot render can still be downloaded.
   const {format, text, hex = false, incomplete, problem} = await viewOf(`${entry.mod_revision} ${wantsHex} ${key}`, key, wantsHex)
@@ -29,7 +30,9 @@ export async function valueCard(place) {
   const tools = [
     revealButton(key),
     hex === wantsHex && [button('Text', {...place, as: ''}, !hex), button('Hex', {...place, as: 'hex'}, hex)],
-    h('button', {id: 'download', onclick: () => download(key).catch(failure => update($('problem'), failure.message))}, 'Download')];
+    h('button', {id: 'download', onclick: () => download(key).catch(failure => update($('problem'), failure.message))}, 'Download'),
+    /^(text|JSON)$/.test(format) && changeButton(key),
+    deleteButton(key)];
   return card('value-card', title, tools,
     facts([
       format && ['Format', visible(format)],
