@@ -6,12 +6,15 @@ import io.conclave.api.v3.Reads.Permission;
 import io.conclave.api.v3.response.KeyMessages;
 import io.conclave.api.v3.response.ReplyHeader;
 import io.conclave.api.v3.response.ResultMemory;
+import io.conclave.collection.LazyList;
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.KeyBrowser;
 import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.command.KeyResult;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.history.OldKeys;
 import io.conclave.keyspace.key.KeyRange;
+import io.conclave.keyspace.state.ClientView;
 import io.conclave.keyspace.state.PastReads;
 import io.conclave.keyspace.state.ReadView;
 import io.conclave.keyspace.state.ResultSize;
@@ -22,14 +25,17 @@ import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.RangeRequest;
+import io.conclave.net.grpc.RangeResponse;
 import io.conclave.net.grpc.Reply;
 import io.conclave.net.grpc.RequestOp;
 import io.conclave.net.grpc.Rpc;
+import io.conclave.net.grpc.TtlListing;
 import io.conclave.net.grpc.TxnRequest;
 import io.conclave.net.http.ResponseBudget;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
@@ -67,11 +73,22 @@ public final class KeyCalls implements Calls {
     if (request instanceof CompactionRequest compaction) {
       return compact(from, compaction.revision());
     }
+    Optional<RangeRequest> listing =
+        request instanceof RangeRequest range && range.revision() == TtlListing.REVISION
+            ? Optional.of(range.withoutRevision())
+            : Optional.empty();
     KeyOperation operation;
     try {
-      operation = new KeyRequests(limits).read(request);
+      operation = new KeyRequests(limits).read(listing.isPresent() ? listing.get() : request);
     } catch (KeyRequests.Refused refused) {
       return Reply.now(new Reply.Failed(refused.status()));
+    }
+    if (listing.isPresent()) {
+      return reads.linearizable(
+          from,
+          Permission.toRun(operation),
+          tree ->
+              run(from, tree, request, operation, true).thenApply(reply -> withTtls(reply, tree)));
     }
     if (!operation.isRead() && PastReads.ranges(operation).isEmpty()) {
       return write(from, operation, writes.resultBytesMax(operation), result -> result);
@@ -108,6 +125,18 @@ public final class KeyCalls implements Calls {
                     now.index() < index
                         ? Reply.now(EtcdError.TOO_MANY_REQUESTS.reply())
                         : run(from, now, operation, false)));
+  }
+
+  private static Reply withTtls(Reply reply, ClientView tree) {
+    if (reply instanceof Reply.Done(RangeResponse listed, var reservation)) {
+      KeyBrowser browser = tree.browser();
+      var marked =
+          LazyList.map(
+              listed.kvs(),
+              kv -> browser.hasTtl(kv.key()) ? kv.withoutLease().lease(TtlListing.LEASE) : kv);
+      return new Reply.Done(listed.withoutKvs().kvs(marked), reservation);
+    }
+    return reply;
   }
 
   /** As in etcd, a transaction is serializable if all its operations are serializable reads. */

@@ -2,6 +2,7 @@ package io.conclave.testkit.commands;
 
 import static java.util.stream.Collectors.joining;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import io.conclave.net.grpc.AuthService;
@@ -9,6 +10,8 @@ import io.conclave.net.grpc.AuthenticateRequest;
 import io.conclave.net.grpc.KvService;
 import io.conclave.net.grpc.QuotaService;
 import io.conclave.net.grpc.QuotaSetRequest;
+import io.conclave.net.grpc.RangeRequest;
+import io.conclave.net.grpc.TtlListing;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -148,6 +151,79 @@ final class DumpAndLoadTest extends HistoryFixture {
     assertPrinted("This is not atomic");
     assertEquals(0, ctl("load " + file));
     assertPrinted("Already as in the file: 10 keys.");
+  }
+
+  @Test
+  void keysThatThePlanDoesNotWriteAreGuardedToo() throws Exception {
+    for (int unchanged : List.of(1, 9)) {
+      String same =
+          IntStream.range(0, unchanged).mapToObj(i -> ";P/s" + i + ": 1").collect(joining());
+      assertEquals(0, ctl("load --yes --prune " + prefix + " " + file("P/a: old" + same)));
+      String load = "load --prune " + prefix + " " + file("P/a: new" + same);
+      assertEquals(1, confirmAfter(load, () -> put("s0", "theirs")));
+      assertPrinted("another client has changed " + prefix + "s0");
+      put("s0", "1");
+      assertEquals(1, confirmAfter(load, () -> put("extra", "theirs")));
+      assertEquals("old", keys().get("a"));
+      Action harmless =
+          () -> {
+            put("s0", "1");
+            client.call(KvService.PUT, putRequest("leased", "x").lease(grant()));
+          };
+      assertEquals(0, confirmAfter(load, harmless), this::printed);
+      prefix += "next/";
+    }
+  }
+
+  @Test
+  void aReaderSeesTheDriftAsTextOrJson() throws Exception {
+    prefix = "/ann/";
+    put("ro9", "old secret");
+    String load = "load --user=ann:a --dry-run " + file("P/ro9: new secret");
+    assertEquals(0, ctl(load), this::printed);
+    assertPrinted("    -old secret\n    +new secret\n");
+    assertEquals(7, ctl(load + " --exit-code -w json"));
+    assertPrinted(
+        "{\"action\":\"change\",\"key\":\"/ann/ro9\",\"old\":\"old secret\",\"new\":\"new"
+            + " secret\"");
+    for (String format : List.of("simple", "json")) {
+      assertEquals(7, ctl(load + " --exit-code --hide-values -w " + format));
+      assertFalse(printed().contains("secret"), this::printed);
+    }
+    assertEquals(1, ctl("load --hide-values " + file("P/ro9: &my secret")));
+    assertFalse(printed().contains("secret"), this::printed);
+    put("ro9", "new secret");
+    assertEquals(0, ctl(load + " --exit-code"), this::printed);
+  }
+
+  @Test
+  void doubtfulUsesAreNamed() throws Exception {
+    assertEquals(1, run(asRoot("load - --yes"), InputStream.nullInputStream()));
+    assertPrinted("the standard input is empty");
+    assertEquals(0, ctl("load --dry-run --rename /old/=/new " + file("/old/a: 1")));
+    assertPrinted("so /old/KEY becomes /newKEY");
+  }
+
+  @Test
+  void theUndoNamesItsUserHoweverThatWasSpelled() throws Exception {
+    assertEquals(
+        0, run("load -yuroot:r " + file("P/a: 1"), InputStream.nullInputStream()), this::printed);
+    assertPrinted(" --user=root undo ");
+    assertEquals("a: '1'", dumped("-w yaml"));
+  }
+
+  @Test
+  void aRangeShowsTheKeysWithATtlAsTheProxyOfEtcdNeeds() throws Exception {
+    put("kept", "1");
+    addExpiringKeys();
+    var listing =
+        new RangeRequest().key(prefix).rangeEnd(prefix + "~").revision(TtlListing.REVISION);
+    assertEquals(
+        List.of(prefix + "deep/ttl", prefix + "session/key"),
+        client.call(KvService.RANGE, listing).kvs().stream()
+            .filter(kv -> kv.lease() == TtlListing.LEASE)
+            .map(kv -> kv.key().utf8())
+            .toList());
   }
 
   @Test

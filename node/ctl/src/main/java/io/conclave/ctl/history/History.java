@@ -10,7 +10,7 @@ import java.time.Instant;
 import java.util.Optional;
 
 /** A source of the changes of keys: the cluster itself, an archive or a snapshot file. */
-interface History extends Closeable {
+public interface History extends Closeable {
   /** Receives changes, and returns whether it wants more. */
   @FunctionalInterface
   interface Visitor {

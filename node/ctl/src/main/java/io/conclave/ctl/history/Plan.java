@@ -3,6 +3,7 @@ package io.conclave.ctl.history;
 import io.conclave.base.Bytes;
 import io.conclave.ctl.history.Step.State;
 import io.conclave.keyspace.key.KeyRange;
+import io.conclave.net.grpc.Compare;
 import io.conclave.net.grpc.KeyValue;
 import java.io.IOException;
 import java.util.Comparator;
@@ -15,40 +16,50 @@ import java.util.function.Predicate;
 /**
  * Writes of keys that {@link UndoRun} carries out, each only if its key is still as it was read.
  */
-abstract class Plan {
+public abstract class Plan {
   /** The heap of a step and its entry in the map, without the key. */
   private static final int STEP_BYTES = 246;
 
   /** Keys that the user may not write are found by bisection, with at most this many requests. */
   private static final int PERMISSION_PROBES_MAX = 2000;
 
-  final Store store;
-  final ValueSpool values;
+  public final Store store;
+  public final ValueSpool values;
   final Expiring expiring;
 
   /** The keys that differ from their wanted state. */
-  final SortedMap<Bytes, Step> steps = new TreeMap<>();
+  public final SortedMap<Bytes, Step> steps = new TreeMap<>();
 
   /** The revision that the plan is based on. */
-  long revision;
+  public long revision;
 
   TxnLimits limits = TxnLimits.BATCH;
-  boolean isAtomic = true;
+  public boolean isAtomic = true;
 
   private long heapBytesLeft = Runtime.getRuntime().maxMemory() / 2;
   private int probesLeft = PERMISSION_PROBES_MAX;
 
-  Plan(Store store, ValueSpool values, Expiring expiring) {
+  protected Plan(Store store, ValueSpool values, Expiring expiring) {
     this.store = store;
     this.values = values;
     this.expiring = expiring;
   }
 
   /** Returns keys that include those of all steps. */
-  abstract Scope scope();
+  public abstract Scope scope();
 
   /** Whether the run reads the cluster's history to find the writes of other clients. */
-  boolean readsHistory(boolean hasWritten) throws StoreFailure {
+  protected boolean readsHistory(boolean hasWritten) throws StoreFailure {
+    return true;
+  }
+
+  /** Returns further comparisons for the one transaction of an atomic plan. */
+  protected List<Compare> guard() {
+    return List.of();
+  }
+
+  /** Checks before the first write what the plan assumes, apart from the keys of its steps. */
+  protected boolean stillHolds() throws StoreFailure, IOException {
     return true;
   }
 
@@ -57,7 +68,7 @@ abstract class Plan {
    *
    * @param remedy how the user can make the plan smaller
    */
-  final Step add(Bytes key, String remedy) throws StoreFailure {
+  protected final Step add(Bytes key, String remedy) throws StoreFailure {
     heapBytesLeft -= STEP_BYTES + key.length();
     if (heapBytesLeft < 0) {
       throw new StoreFailure(
@@ -84,33 +95,42 @@ abstract class Plan {
         .toList();
   }
 
-  final List<Step> matching(Predicate<Step> wanted) {
+  public final List<Step> matching(Predicate<Step> wanted) {
     return steps.values().stream().filter(wanted).toList();
   }
 
-  final boolean hasPlannedValue(Step step, KeyValue kv) throws IOException {
+  public final boolean hasPlannedValue(Step step, KeyValue kv) throws IOException {
     Bytes value = kv.value();
     return !step.isDelete()
         && step.valueBytes() == value.length()
         && values.read(step.valueOrNull).equals(value);
   }
 
-  final void leaveOutDenied(List<Step> sorted) throws StoreFailure {
+  protected final void leaveOutDenied(List<Step> sorted) throws StoreFailure {
+    if (!findDenied(sorted)) {
+      throw deniedInManyParts();
+    }
+  }
+
+  protected static StoreFailure deniedInManyParts() {
+    return new StoreFailure(
+        "permission denied: your write permissions cover the changed keys only in many small"
+            + " parts, or not at all; name a prefix that you may write, or use another user");
+  }
+
+  /** Marks the denied steps in their order, and returns false if the probes did not suffice. */
+  protected final boolean findDenied(List<Step> sorted) throws StoreFailure {
     if (sorted.isEmpty() || store.mayWrite(span(sorted))) {
-      return;
+      return true;
     }
     if (sorted.size() == 1) {
       sorted.getFirst().state = State.DENIED;
-      return;
+      return true;
     }
     probesLeft -= 2;
-    if (probesLeft < 0) {
-      throw new StoreFailure(
-          "permission denied: your write permissions cover the changed keys only in many small"
-              + " parts, or not at all; name a prefix that you may write, or use another user");
-    }
-    leaveOutDenied(sorted.subList(0, sorted.size() / 2));
-    leaveOutDenied(sorted.subList(sorted.size() / 2, sorted.size()));
+    return probesLeft >= 0
+        && findDenied(sorted.subList(0, sorted.size() / 2))
+        && findDenied(sorted.subList(sorted.size() / 2, sorted.size()));
   }
 
   private KeyRange span(List<Step> sorted) {
@@ -126,18 +146,26 @@ abstract class Plan {
 
   /**
    * @param reported the limits of the member, if it reports them
+   * @param guard the largest size of {@link #guard}
    */
-  final void fitIntoTransactions(Optional<TxnLimits> reported) throws StoreFailure {
+  protected final void fitIntoTransactions(Optional<TxnLimits> reported, TxnLimits guard)
+      throws StoreFailure {
     TxnLimits pending = sizeOf(matching(Step::isPending));
     limits = reported.orElse(TxnLimits.BATCH);
     if (reported.isEmpty() && pending.operations() > 0) {
-      limits = EtcdLimits.probe(store, pending);
+      limits = EtcdLimits.probe(store, pending.plus(guard));
     }
     matching(step -> step.isPending() && step.requestBytes() > limits.bytes())
         .forEach(step -> step.state = State.TOO_LARGE);
     TxnLimits rest = sizeOf(matching(Step::isPending));
     isAtomic = rest.min(limits).equals(rest);
     limits = isAtomic ? limits : limits.min(TxnLimits.BATCH);
+  }
+
+  /** Whether one transaction holds the pending steps and a guard. */
+  public final boolean hasRoomFor(TxnLimits guard) {
+    TxnLimits all = sizeOf(matching(Step::isPending)).plus(guard);
+    return all.min(limits).equals(all);
   }
 
   private static TxnLimits sizeOf(List<Step> steps) {

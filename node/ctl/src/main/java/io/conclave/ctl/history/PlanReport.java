@@ -17,18 +17,18 @@ import java.util.Set;
 import java.util.function.Function;
 
 /** Prints the lists of a plan, and the result of its run. */
-abstract class PlanReport {
+public abstract class PlanReport {
   private static final int LISTED_KEYS_MAX = 20;
 
-  final PrintStream out;
+  protected final PrintStream out;
 
   /** The beginning of the commands that are suggested, with the connection flags. */
-  final String program;
+  protected final String program;
 
   private final Plan plan;
   private final Set<Switch> switches;
 
-  PlanReport(Plan plan, Set<Switch> switches, String program, PrintStream out) {
+  protected PlanReport(Plan plan, Set<Switch> switches, String program, PrintStream out) {
     this.plan = plan;
     this.switches = switches;
     this.program = program;
@@ -36,22 +36,22 @@ abstract class PlanReport {
   }
 
   /** Returns the name of the command. */
-  abstract String name();
+  protected abstract String name();
 
   /** Returns the sentence which says that a number of keys were written. */
-  abstract String summary(String keys);
+  protected abstract String summary(String keys);
 
   /** Says how to write the rest of a plan whose run has stopped. */
-  abstract String continuation();
+  protected abstract String continuation();
 
   /** Returns a command of {@code undo} for the keys of the plan. */
-  abstract String command(String flags);
+  protected abstract String command(String flags);
 
   final List<Step> pending(Write write) {
     return plan.matching(step -> step.isPending() && step.write() == write);
   }
 
-  final String atomicity() {
+  protected final String atomicity() {
     return plan.isAtomic
         ? "This is one atomic transaction."
         : "This is not atomic: it takes several transactions of up to %s."
@@ -142,7 +142,7 @@ abstract class PlanReport {
     out.println("To undo this " + name() + ": " + command(flags));
   }
 
-  final void listWithReasons(List<Step> steps) {
+  protected final void listWithReasons(List<Step> steps) {
     for (State state : State.values()) {
       list(
           steps.stream().filter(step -> step.state == state).toList(),
@@ -151,7 +151,7 @@ abstract class PlanReport {
   }
 
   /** With {@link Switch#DIFF}, adds the difference from each current value to the planned one. */
-  final void listWithValues(List<Step> steps, Function<Step, String> line)
+  protected final void listWithValues(List<Step> steps, Function<Step, String> line)
       throws StoreFailure, IOException {
     for (Step step : shown(steps)) {
       out.println("  " + line.apply(step));
@@ -184,7 +184,7 @@ abstract class PlanReport {
     }
   }
 
-  static String key(Step step) {
+  protected static String key(Step step) {
     return TerminalText.of(step.key);
   }
 }

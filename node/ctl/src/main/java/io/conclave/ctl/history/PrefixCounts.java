@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /** Counts the writes of a plan by prefix, one level below the directory that all its keys share. */
-final class PrefixCounts {
+public final class PrefixCounts {
   private static final String ROW = "%8s %8s %8s  %s";
 
   static final String HEADING = ROW.formatted("DELETE", "REVERT", "RESTORE", "PREFIX");
@@ -35,7 +35,7 @@ final class PrefixCounts {
   }
 
   /** Returns the longest prefix of both keys that ends with a slash, or else no bytes. */
-  static Bytes sharedDirectory(Bytes first, Bytes last) {
+  public static Bytes sharedDirectory(Bytes first, Bytes last) {
     int differsAt = first.asBuffer().mismatch(last.asBuffer());
     int shared = differsAt < 0 ? first.length() : differsAt;
     while (shared > 0 && first.at(shared - 1) != '/') {

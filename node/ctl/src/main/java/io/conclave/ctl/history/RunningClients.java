@@ -12,7 +12,7 @@ import java.util.List;
  * write these keys: it would lose its lock or registration without notice, or hold a lock that it
  * has released.
  */
-final class RunningClients {
+public final class RunningClients {
   private final Store store;
 
   /** The directories above the previous key, the deepest first. Each is requested only once. */
@@ -44,7 +44,7 @@ final class RunningClients {
     return step.lease != 0 && !step.expiring ? State.RELEASED : State.PENDING;
   }
 
-  static boolean isLock(Step step) {
+  public static boolean isLock(Step step) {
     if (step.lease != 0 || step.expiring) {
       return KubernetesKeys.isLease(step.key) || LockNames.lockOf(step.key, step.lease).isPresent();
     }

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * The selected keys at one past revision, to be compared with the cluster's current keys. The heap
  * holds their names, and the values stay in files.
  */
-final class SavedKeys implements Closeable {
+public final class SavedKeys implements Closeable {
   /** The heap of an entry of the map, without the key. */
   private static final int ENTRY_BYTES = 150;
 
@@ -47,7 +47,8 @@ final class SavedKeys implements Closeable {
     this.remarks = remarks;
   }
 
-  static SavedKeys read(Path file, Scope scope, Consumer<String> remarks) throws StoreFailure {
+  public static SavedKeys read(Path file, Scope scope, Consumer<String> remarks)
+      throws StoreFailure {
     try {
       SavedKeys saved = new SavedKeys(new SnapshotKeys(file), scope, remarks);
       try {
@@ -63,7 +64,7 @@ final class SavedKeys implements Closeable {
   }
 
   /** Returns the revision of the snapshot. */
-  long revision() {
+  public long revision() {
     return revision;
   }
 
@@ -76,7 +77,7 @@ final class SavedKeys implements Closeable {
   }
 
   /** Applies a change after the snapshot. The newest changes must come first. */
-  boolean apply(Change change) throws IOException {
+  public boolean apply(Change change) throws IOException {
     if (!(keys.get(change.key()) instanceof Archived)) {
       put(change.key(), new Archived(spool.add(Protobuf.encode(change.withoutPrevKv()))));
     }
@@ -140,7 +141,7 @@ final class SavedKeys implements Closeable {
   }
 
   /** Visits the saved keys in their order, each with whether it had a v2 TTL or was below one. */
-  void forEach(BiConsumer<KeyValue, Boolean> visitor) throws StoreFailure, IOException {
+  public void forEach(BiConsumer<KeyValue, Boolean> visitor) throws StoreFailure, IOException {
     for (Bytes key : keys.keySet().stream().sorted().toList()) {
       Change change = changeFrom(key, keys.get(key));
       change

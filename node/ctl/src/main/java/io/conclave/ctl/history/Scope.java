@@ -140,7 +140,7 @@ public final class Scope {
   }
 
   /** Returns the first key after the range. */
-  static Bytes end(KeyRange range) {
+  public static Bytes end(KeyRange range) {
     return range.isOneKey() ? range.key().concat(Bytes.adopt(new byte[1])) : range.end();
   }
 
@@ -168,7 +168,7 @@ public final class Scope {
   }
 
   /** Returns the arguments that select these keys, together with other flags. */
-  String arguments(String flags) {
+  public String arguments(String flags) {
     List<String> words = new ArrayList<>();
     names(Kind.NAMESPACE).forEach(name -> words.add("--namespace " + name.utf8()));
     names(Kind.PATTERN).forEach(name -> words.add("--match=" + TerminalText.shellWord(name)));
@@ -185,7 +185,7 @@ public final class Scope {
   }
 
   /** Returns advice for a scope in which nothing was found, or an empty string. */
-  String advice() {
+  public String advice() {
     return parts.stream().map(Part::advice).distinct().collect(joining());
   }
 

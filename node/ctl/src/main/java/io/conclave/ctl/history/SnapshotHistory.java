@@ -16,7 +16,7 @@ import java.util.function.Predicate;
  * A snapshot file as a history of one step: from its keys to the cluster's current ones. The keys
  * are compared by content, so the file may be from another cluster, or from before a restore.
  */
-final class SnapshotHistory implements History {
+public final class SnapshotHistory implements History {
   private final Store store;
   private final Path file;
   private final SavedKeys saved;
@@ -30,7 +30,7 @@ final class SnapshotHistory implements History {
     this.saved = SavedKeys.read(file, scope, remarks);
   }
 
-  static void requireSnapshot(Path file) throws StoreFailure {
+  public static void requireSnapshot(Path file) throws StoreFailure {
     if (!StoreFailure.reading(() -> BoltFile.hasMagic(file))) {
       throw new StoreFailure(TerminalText.line(file + whyNoSnapshot(file)));
     }

@@ -1,16 +1,17 @@
 package io.conclave.ctl.history;
 
 import io.conclave.base.Bytes;
+import io.conclave.net.grpc.Compare;
 
 /** One key of a plan: its wanted state, its state now, and its progress. */
-final class Step {
+public final class Step {
   /** At most this many bytes of a transaction are tags, lengths and numbers of one step. */
   private static final int FRAMING_BYTES_MAX = 56;
 
-  final Bytes key;
+  public final Bytes key;
 
   /** The value to write, or null if the key is to be deleted. */
-  ValueSpool.Handle valueOrNull;
+  public ValueSpool.Handle valueOrNull;
 
   /** The lease to attach, or 0. */
   long lease;
@@ -19,10 +20,10 @@ final class Step {
   boolean expiring;
 
   /** The mod revision that the plan is based on; 0 if the key does not exist. */
-  long modRevision;
+  public long modRevision;
 
-  long currentLease;
-  int currentBytes;
+  public long currentLease;
+  public int currentBytes;
   boolean hasCurrentTtl;
   boolean hasSameValue;
 
@@ -36,19 +37,19 @@ final class Step {
   long conflictAt;
 
   /** The revision of the transaction that wrote the key, if that is known. */
-  long writtenAt;
+  public long writtenAt;
 
-  State state = State.PENDING;
+  public State state = State.PENDING;
 
   /** The effect of a step, in the order in which a plan lists them. */
-  enum Write {
+  public enum Write {
     DELETE,
     REVERT,
     RESTORE
   }
 
   /** The progress of a step, or the reason why it is left out. */
-  enum State {
+  public enum State {
     PENDING(""),
     DONE(""),
     CHANGED("changed after the plan was made"),
@@ -67,30 +68,30 @@ final class Step {
     KEY_TOO_LONG("its name is longer than the member allows"),
     TOO_LARGE("it exceeds the member's --max-request-bytes");
 
-    final String reason;
+    public final String reason;
 
     State(String reason) {
       this.reason = reason;
     }
 
-    boolean protectsClient() {
+    public boolean protectsClient() {
       return this == HELD_BY_LEASE || this == HELD_BY_TTL || this == LOCK || this == RELEASED;
     }
   }
 
-  Step(Bytes key) {
+  public Step(Bytes key) {
     this.key = key;
   }
 
-  boolean isPending() {
+  public boolean isPending() {
     return state == State.PENDING;
   }
 
-  boolean isDelete() {
+  public boolean isDelete() {
     return valueOrNull == null;
   }
 
-  boolean exists() {
+  public boolean exists() {
     return modRevision != 0;
   }
 
@@ -102,11 +103,16 @@ final class Step {
     return !exists() || valueBytes() > currentBytes;
   }
 
-  Write write() {
+  public Write write() {
     if (isDelete()) {
       return Write.DELETE;
     }
     return exists() ? Write.REVERT : Write.RESTORE;
+  }
+
+  /** Returns the comparison that holds while the key is as the plan has read it. */
+  public Compare isAsPlanned() {
+    return new Compare().key(key).target(Compare.CompareTarget.MOD).modRevision(modRevision);
   }
 
   /** Returns an upper bound of the bytes that the comparison and the write add to a request. */

@@ -119,7 +119,7 @@ public final class Store implements Closeable {
   }
 
   /** Returns the history that the cluster itself keeps. */
-  History live() throws StoreFailure {
+  public History live() throws StoreFailure {
     if (live == null && isEtcd()) {
       requireAllReadable("etcd");
       live = new EtcdHistory(this, client());
@@ -129,7 +129,7 @@ public final class Store implements Closeable {
     return live;
   }
 
-  boolean isEtcd() throws StoreFailure {
+  public boolean isEtcd() throws StoreFailure {
     if (isEtcd == null) {
       try {
         isEtcd = client.isPresent() && !Source.isConclave(client.get());
@@ -140,11 +140,12 @@ public final class Store implements Closeable {
     return isEtcd;
   }
 
-  Client client() {
+  public Client client() {
     return client.orElseThrow();
   }
 
-  <Q extends Message, R extends Message> R call(Rpc<Q, R> method, Q request) throws StoreFailure {
+  public <Q extends Message, R extends Message> R call(Rpc<Q, R> method, Q request)
+      throws StoreFailure {
     try {
       return transport.call(method, request);
     } catch (CallFailure failure) {
@@ -152,11 +153,11 @@ public final class Store implements Closeable {
     }
   }
 
-  static ChangeListRequest changesOf(KeyRange keys) {
+  public static ChangeListRequest changesOf(KeyRange keys) {
     return new ChangeListRequest().key(keys.key()).rangeEnd(keys.end());
   }
 
-  static RangeRequest rangeOf(KeyRange keys) {
+  public static RangeRequest rangeOf(KeyRange keys) {
     return new RangeRequest().key(keys.key()).rangeEnd(keys.end());
   }
 
@@ -165,7 +166,7 @@ public final class Store implements Closeable {
     return request.maxRevision() > 0 ? Math.min(request.maxRevision(), current) : current;
   }
 
-  long revisionAt(Moment moment) throws StoreFailure {
+  public long revisionAt(Moment moment) throws StoreFailure {
     return switch (moment) {
       case Moment.Revision revision -> revision.number();
       case Moment.Time time -> {
@@ -213,11 +214,11 @@ public final class Store implements Closeable {
     }
   }
 
-  boolean mayReadAll() throws StoreFailure {
+  public boolean mayReadAll() throws StoreFailure {
     return isPermitted(KvService.RANGE, rangeOf(KeyRange.ALL).countOnly(true));
   }
 
-  TxnResponse txn(TxnRequest request) throws StoreFailure {
+  public TxnResponse txn(TxnRequest request) throws StoreFailure {
     return call(KvService.TXN, request);
   }
 
@@ -274,7 +275,7 @@ public final class Store implements Closeable {
     return call(LeaseService.LEASE_GRANT, request).id();
   }
 
-  boolean mayRead(Scope scope) throws StoreFailure {
+  public boolean mayRead(Scope scope) throws StoreFailure {
     if (saved != null) {
       return true; // A file has no permissions by key.
     }
@@ -299,7 +300,7 @@ public final class Store implements Closeable {
         .requestDeleteRange(new DeleteRangeRequest().key(keys.key()).rangeEnd(keys.end()));
   }
 
-  static RequestOp range(RangeRequest request) {
+  public static RequestOp range(RangeRequest request) {
     return new RequestOp().requestRange(request);
   }
 

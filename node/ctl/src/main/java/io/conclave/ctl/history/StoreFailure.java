@@ -11,11 +11,11 @@ import java.nio.file.NoSuchFileException;
 public final class StoreFailure extends Exception {
   private static final long serialVersionUID = 1L;
 
-  StoreFailure(CallFailure cause) {
+  public StoreFailure(CallFailure cause) {
     super(cause.text(), cause);
   }
 
-  StoreFailure(String message) {
+  public StoreFailure(String message) {
     super(message);
   }
 
@@ -32,12 +32,12 @@ public final class StoreFailure extends Exception {
   }
 
   /** A read of an archive or a snapshot. */
-  interface Read<T> {
+  public interface Read<T> {
     T get() throws IOException;
   }
 
   /** Keeps the failure of such a read apart from those of temporary files. */
-  static <T> T reading(Read<T> read) throws StoreFailure {
+  public static <T> T reading(Read<T> read) throws StoreFailure {
     try {
       return read.get();
     } catch (IOException failure) {
@@ -58,11 +58,15 @@ public final class StoreFailure extends Exception {
             || is(EtcdError.TOO_MANY_REQUESTS));
   }
 
-  boolean isCompacted() {
+  public boolean isCompacted() {
     return is(EtcdError.COMPACTED);
   }
 
-  boolean isDenied() {
+  public boolean isFutureRevision() {
+    return is(EtcdError.FUTURE_REVISION);
+  }
+
+  public boolean isDenied() {
     return is(EtcdError.PERMISSION_DENIED) || is(EtcdError.USER_EMPTY);
   }
 
@@ -70,7 +74,7 @@ public final class StoreFailure extends Exception {
     return is(EtcdError.REQUEST_TOO_LARGE);
   }
 
-  boolean isKeyTooLong() {
+  public boolean isKeyTooLong() {
     return getCause() instanceof CallFailure call
         && call.code() == Code.INVALID_ARGUMENT
         && call.description().startsWith("the key has ");

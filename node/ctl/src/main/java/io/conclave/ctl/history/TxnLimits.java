@@ -4,7 +4,7 @@ import io.conclave.net.grpc.ChangeListResponse;
 import java.util.Optional;
 
 /** The size of a transaction that the member accepts. */
-record TxnLimits(int operations, int bytes) {
+public record TxnLimits(int operations, int bytes) {
   /**
    * No transaction is larger than this, whatever the member's flags are. A request may have 50,000
    * fields, and a guarded write has nine.
@@ -23,6 +23,12 @@ record TxnLimits(int operations, int bytes) {
         new TxnLimits(
             Math.clamp(response.maxTxnOps(), 1, LARGEST.operations),
             Math.clamp(response.maxRequestBytes(), 1, LARGEST.bytes)));
+  }
+
+  TxnLimits plus(TxnLimits other) {
+    return new TxnLimits(
+        operations + other.operations,
+        (int) Math.min((long) bytes + other.bytes, Integer.MAX_VALUE));
   }
 
   TxnLimits min(TxnLimits other) {

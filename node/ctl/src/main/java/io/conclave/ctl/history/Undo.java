@@ -40,7 +40,7 @@ public final class Undo {
     /** Lists are printed in full. */
     LIST_ALL;
 
-    String flag() {
+    public String flag() {
       return "--" + name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
   }

@@ -61,12 +61,12 @@ final class UndoPlan extends Plan {
           .forEach(step -> step.state = State.CONFLICT);
     }
     plan.leaveOutTerminating();
-    plan.fitIntoTransactions(extent.limits());
+    plan.fitIntoTransactions(extent.limits(), new TxnLimits(0, 0));
     return plan;
   }
 
   @Override
-  Scope scope() {
+  public Scope scope() {
     return scope;
   }
 

@@ -147,22 +147,22 @@ final class UndoReport extends PlanReport {
   }
 
   @Override
-  String summary(String keys) {
+  protected String summary(String keys) {
     return "Put %s back to %s.".formatted(keys, plan.mistake.goal());
   }
 
   @Override
-  String continuation() {
+  protected String continuation() {
     return "To continue: " + command(sameFlags());
   }
 
   @Override
-  String name() {
+  protected String name() {
     return "undo";
   }
 
   @Override
-  String command(String flags) {
+  protected String command(String flags) {
     return request.program() + " undo " + plan.scope.arguments(plan.source.withSource(flags));
   }
 }

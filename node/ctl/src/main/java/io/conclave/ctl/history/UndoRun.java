@@ -36,9 +36,9 @@ import java.util.function.LongConsumer;
  * <p>If a key has changed before the first write, the run writes nothing. After the first write it
  * leaves such keys alone and finishes the others, since a compaction may prevent a second attempt.
  */
-final class UndoRun {
+public final class UndoRun {
   /** The reason for a stop before the first write. */
-  static final String OUTDATED =
+  public static final String OUTDATED =
       "the plan is out of date; run the command again for a new plan, or add --skip-changed to"
           + " restore the other keys";
 
@@ -63,7 +63,7 @@ final class UndoRun {
   /** The keys of a transaction that was sent, and of which it is not known whether it applied. */
   List<Step> unsettled = List.of();
 
-  boolean hasLostResponse;
+  public boolean hasLostResponse;
 
   /** Whether a compaction removed changes before the run had read them. */
   boolean hasHistoryGap;
@@ -88,7 +88,7 @@ final class UndoRun {
   /**
    * @param skipsChanged whether to begin even if keys have changed since the plan was made
    */
-  UndoRun(Store store, Plan plan, boolean skipsChanged) {
+  public UndoRun(Store store, Plan plan, boolean skipsChanged) {
     this.store = store;
     this.plan = plan;
     this.steps = plan.inOrderOfWrites();
@@ -103,7 +103,7 @@ final class UndoRun {
    *
    * @return the reason if the run stopped before its end
    */
-  Optional<String> runAndReport(Duration patience, Console console, PlanReport report) {
+  public Optional<String> runAndReport(Duration patience, Console console, PlanReport report) {
     AtomicBoolean interrupted = new AtomicBoolean();
     Semaphore reported = new Semaphore(0);
     Thread hook =
@@ -148,7 +148,7 @@ final class UndoRun {
       try {
         checkHistory();
         settle();
-        if (isOutdated && written == 0 && !skipsChanged) {
+        if (written == 0 && !skipsChanged && (isOutdated || !plan.stillHolds())) {
           return Optional.of(OUTDATED);
         }
         List<Step> batch = nextBatch();
@@ -336,12 +336,11 @@ final class UndoRun {
     List<Compare> compares = new ArrayList<>();
     List<RequestOp> writes = new ArrayList<>();
     for (Step step : batch) {
-      compares.add(
-          new Compare()
-              .key(step.key)
-              .target(Compare.CompareTarget.MOD)
-              .modRevision(step.modRevision));
+      compares.add(step.isAsPlanned());
       writes.add(step.isDelete() ? Store.delete(KeyRange.of(step.key)) : put(step));
+    }
+    if (plan.isAtomic && written == 0) {
+      compares.addAll(plan.guard());
     }
     return new TxnRequest().compare(compares).success(writes);
   }

@@ -13,7 +13,7 @@ import java.nio.file.StandardOpenOption;
  * values stay in the heap. The others go to a temporary file that only its owner may read, and that
  * is unlinked as soon as it is open.
  */
-final class ValueSpool implements AutoCloseable {
+public final class ValueSpool implements AutoCloseable {
   private static final long HEAP_BYTES_MAX = 8 << 20;
 
   private long heapBytes;
@@ -23,7 +23,7 @@ final class ValueSpool implements AutoCloseable {
   /** A value in the heap, or its place in the file. */
   record Handle(Bytes valueOrNull, long offset, int length) {}
 
-  Handle add(Bytes value) throws IOException {
+  public Handle add(Bytes value) throws IOException {
     if (heapBytes + value.length() <= HEAP_BYTES_MAX) {
       heapBytes += value.length();
       return new Handle(value, 0, value.length());
@@ -43,7 +43,7 @@ final class ValueSpool implements AutoCloseable {
     return handle;
   }
 
-  Bytes read(Handle handle) throws IOException {
+  public Bytes read(Handle handle) throws IOException {
     if (handle.valueOrNull != null) {
       return handle.valueOrNull;
     }

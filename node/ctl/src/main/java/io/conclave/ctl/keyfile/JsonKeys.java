@@ -5,6 +5,7 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import com.fasterxml.jackson.core.io.JsonEOFException;
 import io.conclave.base.Bytes;
 import java.io.IOException;
@@ -13,16 +14,13 @@ import java.util.List;
 
 /** Reads the JSON of a dump, or that of a response to a range request. */
 final class JsonKeys {
-  /** This is room for the largest value in base64. */
-  private static final int STRING_CHARS_MAX = 16 << 20;
-
   private static final JsonFactory JSON =
       JsonFactory.builder()
           .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
           .streamReadConstraints(
               StreamReadConstraints.builder()
-                  .maxStringLength(STRING_CHARS_MAX)
-                  .maxNameLength(STRING_CHARS_MAX)
+                  .maxStringLength(KeyFile.TEXT_LENGTH_MAX)
+                  .maxNameLength(KeyFile.TEXT_LENGTH_MAX)
                   .build())
           .build();
 
@@ -53,10 +51,13 @@ final class JsonKeys {
       }
     } catch (JsonEOFException cut) {
       throw new MalformedKeyFile(lines.line(), "the JSON was cut off: make a new dump");
+    } catch (StreamConstraintsException huge) {
+      throw KeyFile.tooLong(lines.line());
     } catch (JsonProcessingException malformed) {
       throw new MalformedKeyFile(
           malformed.getLocation() == null ? lines.line() : malformed.getLocation().getLineNr(),
-          "the JSON is malformed or was cut off: " + malformed.getOriginalMessage());
+          "the JSON is malformed or was cut off",
+          ": " + malformed.getOriginalMessage());
     }
   }
 
@@ -160,7 +161,7 @@ final class JsonKeys {
     visitor.entry(bytesOf(field.name, field.line), bytesOf(field.text, field.line), field.line);
   }
 
-  private static Bytes bytesOf(String text, long line) throws MalformedKeyFile {
+  static Bytes bytesOf(String text, long line) throws MalformedKeyFile {
     return text.startsWith(KeyFile.BINARY)
         ? KeyFile.ofBase64(text.substring(KeyFile.BINARY.length()), line)
         : KeyFile.ofText(text, line);

@@ -21,15 +21,9 @@ final class JsonWriter implements KeyWriter {
     var line =
         new StringBuilder(key.length() + value.length() + 16).append(hasBegun ? ",\n  " : "{\n  ");
     hasBegun = true;
-    Quoting.appendQuoted(textOf(key), line);
-    Quoting.appendQuoted(textOf(value), line.append(": "));
+    Quoting.appendQuoted(KeyFile.toJsonString(key), line);
+    Quoting.appendQuoted(KeyFile.toJsonString(value), line.append(": "));
     out.writeBytes(line.toString().getBytes(UTF_8));
-  }
-
-  private static String textOf(Bytes bytes) {
-    return KeyFile.asText(bytes)
-        .filter(text -> !text.startsWith(KeyFile.BINARY))
-        .orElseGet(() -> KeyFile.BINARY + KeyFile.toBase64(bytes));
   }
 
   @Override

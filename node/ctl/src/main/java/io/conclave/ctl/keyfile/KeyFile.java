@@ -23,6 +23,9 @@ public final class KeyFile {
   /** Marks base64 in YAML as a tag, and in JSON as the start of a string. */
   static final String BINARY = "!!binary ";
 
+  /** The limit of a key or value in the file. This is room for the largest value in base64. */
+  static final int TEXT_LENGTH_MAX = 16 << 20;
+
   private static final int PEEKED_CHARS_MAX = 4096;
 
   /** Receives the entries in the order of the file. */
@@ -34,6 +37,9 @@ public final class KeyFile {
 
     /** Learns that the file lacks keys of its range, because a limit cut it short. */
     void partial();
+
+    /** Learns of a spelling that is legal and in use, but may not be what the author meant. */
+    void warning(long line, String text);
   }
 
   private KeyFile() {}
@@ -95,10 +101,25 @@ public final class KeyFile {
 
   static Bytes ofBase64(String text, long line) throws MalformedKeyFile {
     try {
-      return Bytes.adopt(Base64.getDecoder().decode(text.replace("\n", "").replace(" ", "")));
+      return Bytes.adopt(
+          Base64.getDecoder().decode(text.replace("\n", "").replace(" ", "").replace("\t", "")));
     } catch (IllegalArgumentException malformed) {
-      throw new MalformedKeyFile(line, "this is not base64: " + malformed.getMessage());
+      throw new MalformedKeyFile(line, "this is not base64", ": " + malformed.getMessage());
     }
+  }
+
+  static MalformedKeyFile tooLong(long line) {
+    return new MalformedKeyFile(
+        line,
+        "the text that begins here has more than %d MiB, which no key can hold: close its quote, or shorten it"
+            .formatted(TEXT_LENGTH_MAX >> 20));
+  }
+
+  /** Returns the string that a dump in JSON has for some bytes. */
+  public static String toJsonString(Bytes bytes) {
+    return asText(bytes)
+        .filter(text -> !text.startsWith(BINARY))
+        .orElseGet(() -> BINARY + toBase64(bytes));
   }
 
   static MalformedKeyFile nested(long line) {

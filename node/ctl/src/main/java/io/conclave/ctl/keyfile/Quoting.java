@@ -19,6 +19,25 @@ final class Quoting {
         && each < 0xfffe;
   }
 
+  static boolean isPrintable(String text) {
+    for (int i = 0; i < text.length(); i++) {
+      if (!isPrintable(text.charAt(i))) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** Returns a text in single quotes, or in double quotes if it needs escapes. */
+  static String forYaml(String text) {
+    if (isPrintable(text)) {
+      return "'" + text.replace("'", "''") + "'";
+    }
+    var quoted = new StringBuilder();
+    appendQuoted(text, quoted);
+    return quoted.toString();
+  }
+
   static void append(char each, StringBuilder to) {
     switch (each) {
       case '"', '\\' -> to.append('\\').append(each);

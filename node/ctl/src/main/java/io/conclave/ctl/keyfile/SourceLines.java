@@ -17,6 +17,7 @@ final class SourceLines extends Reader {
   private final StringBuilder start = new StringBuilder();
   private long line = 1;
   private long column;
+  private char last;
 
   /** The line of a {@link KeyFile#BEGIN} that has had no {@link KeyFile#END} yet, or 0. */
   private long openDumpLine;
@@ -36,11 +37,16 @@ final class SourceLines extends Reader {
     return line;
   }
 
+  /** Whether the last character that was read ends a line. */
+  boolean isAtStartOfLine() {
+    return last == '\n' || last == '\r';
+  }
+
   @Override
   public int read(char[] into, int offset, int length) throws IOException {
     int kept = 0;
     while (kept == 0 && length > 0) {
-      int count = readWholeCharacters(into, offset, length);
+      int count = decode(into, offset, length);
       if (count < 0) {
         endLine();
         requireEnd();
@@ -56,20 +62,16 @@ final class SourceLines extends Reader {
     return kept;
   }
 
-  /** Some versions of the YAML parser fail if a read ends inside a surrogate pair. */
-  private int readWholeCharacters(char[] into, int offset, int length) throws IOException {
+  private int decode(char[] into, int offset, int length) throws IOException {
     try {
-      int count = text.read(into, offset, Math.max(1, length - 1));
-      if (count > 0 && count < length && Character.isHighSurrogate(into[offset + count - 1])) {
-        count += Math.max(0, text.read(into, offset + count, 1));
-      }
-      return count;
+      return text.read(into, offset, length);
     } catch (CharacterCodingException invalid) {
       throw notUnicode(line);
     }
   }
 
   private void follow(char next) throws MalformedKeyFile {
+    last = next;
     if (next == '\n') {
       endLine();
       line++;

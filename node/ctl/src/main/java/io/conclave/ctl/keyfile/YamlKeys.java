@@ -1,121 +1,268 @@
 package io.conclave.ctl.keyfile;
 
+import static io.conclave.ctl.keyfile.YamlCursor.LINE_END;
+
 import io.conclave.base.Bytes;
+import io.conclave.ctl.keyfile.YamlCursor.Place;
+import io.conclave.ctl.keyfile.YamlScalar.Context;
 import java.io.BufferedReader;
 import java.io.IOException;
-import java.util.HashMap;
-import java.util.Map;
-import org.yaml.snakeyaml.LoaderOptions;
-import org.yaml.snakeyaml.error.Mark;
-import org.yaml.snakeyaml.error.MarkedYAMLException;
-import org.yaml.snakeyaml.error.YAMLException;
-import org.yaml.snakeyaml.events.AliasEvent;
-import org.yaml.snakeyaml.events.Event;
-import org.yaml.snakeyaml.events.ScalarEvent;
-import org.yaml.snakeyaml.nodes.Tag;
-import org.yaml.snakeyaml.parser.Parser;
-import org.yaml.snakeyaml.parser.ParserImpl;
-import org.yaml.snakeyaml.reader.StreamReader;
+import java.util.regex.Pattern;
 
-/** Reads YAML from the parser's events, so that every scalar stays the text that was typed. */
+/**
+ * Reads flat mappings of YAML 1.2, in which every scalar stays the text that was typed. It refuses
+ * the legal spellings that silently drop a part of that text. A general parser does not report the
+ * spelling, and has no limit for one scalar (ADR 3).
+ */
 final class YamlKeys {
-  /** The parser needs time for a line that grows with the square of its length. */
-  private static final int LINE_CHARS_MAX = 1 << 21;
+  /** An invisible character makes a second key that looks the same. Some scripts need joiners. */
+  private static final Pattern INVISIBLE =
+      Pattern.compile(
+          "^\\p{Z}|(?<![^\\p{ASCII}])[\\p{Cf}&&[\\x00-\\uffff]]|[\\p{Cf}&&[\\x00-\\uffff]](?![^\\p{ASCII}])");
 
-  private static final String QUOTE_IT = "put the text in quotes";
+  /** A dump writes such keys without quotes, so they are only worth a warning. */
+  private static final Pattern ODD_KEY = Pattern.compile("^(//|;)|\\p{Z}$");
 
-  private final Parser parser;
+  private static final Pattern NO_JSON = Pattern.compile("^null$|\\s/[/*]");
+
+  private final YamlCursor in;
   private final KeyFile.Visitor visitor;
-  private final Map<String, Bytes> anchors = new HashMap<>();
+  private final YamlAnchors anchors = new YamlAnchors();
 
-  private YamlKeys(SourceLines lines, KeyFile.Visitor visitor) {
-    var options = new LoaderOptions();
-    options.setCodePointLimit(Integer.MAX_VALUE);
-    this.parser = new ParserImpl(new StreamReader(lines), options);
+  private YamlKeys(BufferedReader text, KeyFile.Visitor visitor) {
+    this.in = new YamlCursor(text);
     this.visitor = visitor;
   }
 
   static void read(BufferedReader text, KeyFile.Visitor visitor) throws IOException {
-    var lines = new SourceLines(text, LINE_CHARS_MAX);
-    try {
-      new YamlKeys(lines, visitor).readDocuments();
-    } catch (MarkedYAMLException malformed) {
-      throw new MalformedKeyFile(
-          lineOf(malformed.getProblemMark()),
-          malformed.getProblem().strip()
-              + (malformed.getContextMark() == null
-                  ? ""
-                  : ", %s from line %d"
-                      .formatted(malformed.getContext(), lineOf(malformed.getContextMark())))
-              + ": write KEY: VALUE, and put text with special characters in quotes");
-    } catch (YAMLException failed) {
-      throw failed.getCause() instanceof IOException cause
-          ? cause
-          : new MalformedKeyFile(
-              lines.line(),
-              "this or an earlier line has a control character: write it as an escape inside double"
-                  + " quotes");
-    } catch (IllegalArgumentException noCharacter) {
-      throw new MalformedKeyFile(
-          lines.line(), "an escape in this or an earlier line names no character");
-    }
-  }
-
-  private static long lineOf(Mark mark) {
-    return mark.getLine() + 1L;
+    new YamlKeys(text, visitor).readDocuments();
   }
 
   private void readDocuments() throws IOException {
-    for (Event event = parser.getEvent();
-        !event.is(Event.ID.StreamEnd);
-        event = parser.getEvent()) {
-      if (event.is(Event.ID.MappingStart)) {
-        readMapping();
-      } else if (event.is(Event.ID.SequenceStart)
-          || event.is(Event.ID.Alias)
-          || (event instanceof ScalarEvent scalar && !scalar.getValue().isEmpty())) {
-        throw new MalformedKeyFile(
-            lineOf(event.getStartMark()),
-            "this is no mapping: write KEY: VALUE, with a space after the colon");
+    int indent = -1;
+    while (in.skipToContent()) {
+      if (in.column() == 0 && in.isMarker()) {
+        in.skip(3);
+        indent = -1;
+        if (!in.endsLine() && in.peek() != '{') {
+          throw noMapping(in.line());
+        }
+      } else if (indent < 0 && in.isAt("%YAML ")) {
+        in.takeRest();
+      } else if (indent < 0 && in.peek() == '{') {
+        readBraces();
+      } else if (in.column() != in.indent()) {
+        throw in.refusal("a tab cannot indent a key: remove it");
+      } else if (indent >= 0 && in.column() != indent) {
+        throw in.refusal("the line is not indented like the keys before it: align them");
+      } else {
+        indent = in.column();
+        readEntry(indent);
       }
     }
+    anchors.requireAllUsed();
   }
 
-  private void readMapping() throws IOException {
-    for (Event key = parser.getEvent(); !key.is(Event.ID.MappingEnd); key = parser.getEvent()) {
-      visitor.entry(bytesOf(key), bytesOf(parser.getEvent()), lineOf(key.getStartMark()));
-    }
+  private static MalformedKeyFile noMapping(long line) {
+    return new MalformedKeyFile(
+        line,
+        "this is no mapping: write KEY: VALUE, with an ordinary space after the colon, and put a"
+            + " key with special characters in quotes");
   }
 
-  /** A password may begin with one of YAML's marks, which must not silently drop a part of it. */
-  private Bytes bytesOf(Event event) throws MalformedKeyFile {
-    long line = lineOf(event.getStartMark());
-    if (event instanceof AliasEvent alias) {
-      Bytes named = anchors.get(alias.getAnchor());
-      if (named == null) {
-        throw new MalformedKeyFile(
-            line, "* begins an alias, which names no earlier value: " + QUOTE_IT);
-      }
-      return named;
-    }
-    if (!(event instanceof ScalarEvent scalar)) {
+  private void readEntry(int indent) throws IOException {
+    long line = in.line();
+    if (in.isAtSign('-')) {
       throw KeyFile.nested(line);
     }
-    boolean isBinary = Tag.BINARY.getValue().equals(scalar.getTag());
-    if (scalar.getTag() != null && !isBinary && !Tag.STR.getValue().equals(scalar.getTag())) {
-      throw new MalformedKeyFile(
-          line, "! begins a tag, and only !!binary and !!str are known: " + QUOTE_IT);
+    boolean isExplicit = in.isAtSign('?');
+    in.skip(isExplicit ? 1 : 0);
+    Bytes key = readKey(new Context(indent, !isExplicit));
+    if ((isExplicit && !(in.skipToContent() && in.column() == indent)) || !in.isAtSign(':')) {
+      throw noMapping(line);
     }
-    Bytes bytes =
-        isBinary
-            ? KeyFile.ofBase64(scalar.getValue(), line)
-            : KeyFile.ofText(scalar.getValue(), line);
-    if (scalar.getAnchor() != null) {
-      if (scalar.isPlain() && bytes.isEmpty()) {
-        throw new MalformedKeyFile(line, "& begins an anchor, which has no value: " + QUOTE_IT);
+    in.skip(1);
+    visitor.entry(key, readValue(indent), line);
+  }
+
+  private Bytes readKey(Context context) throws IOException {
+    in.skipBlanks();
+    Place start = in.place().withoutText();
+    boolean isPlain = "'\"!*".indexOf(in.peek()) < 0;
+    Bytes key = readNode(context, start);
+    in.skipBlanks();
+    String name = isPlain ? key.utf8() : "";
+    if (name.length() != key.length() && INVISIBLE.matcher(name).find()) {
+      throw start.needsQuotes("the key has an invisible character, such as a no-break space");
+    }
+    if (ODD_KEY.matcher(name).find()) {
+      visitor.warning(
+          start.line(),
+          "the key begins like a comment or ends with a space, and is stored so: only # begins a"
+              + " comment");
+    }
+    return key;
+  }
+
+  private Bytes readValue(int indent) throws IOException {
+    in.skipBlanks();
+    Place start = in.place();
+    boolean hasComment = false;
+    while (in.endsLine()) {
+      if (in.peek() == '#' && (in.line() == start.line() || in.indent() > indent)) {
+        hasComment = true;
+        if (in.line() == start.line() && !in.isSeparator(1)) {
+          throw start.needsQuotes("# begins a comment, which needs a space after it");
+        }
       }
-      anchors.put(scalar.getAnchor(), bytes);
+      if (!in.nextLine()) {
+        break;
+      }
     }
-    return bytes;
+    if (in.line() == start.line() ? in.peek() != LINE_END : isBelow(indent)) {
+      boolean isOnNextLine = in.line() > start.line();
+      if (isOnNextLine && in.isAtSign('-')) {
+        throw KeyFile.nested(in.line());
+      }
+      return readNode(new Context(indent, false), start);
+    }
+    if (hasComment) {
+      throw start.needsQuotes("# begins a comment, so the value is missing ('' is the empty one)");
+    }
+    return Bytes.EMPTY;
+  }
+
+  private boolean isBelow(int indent) {
+    return in.peek() != LINE_END && in.indent() > indent;
+  }
+
+  /** Reads a text with its anchor and its tag, or an alias. */
+  private Bytes readNode(Context context, Place start) throws IOException {
+    if (in.peek() == '*') {
+      Bytes value = anchors.valueOf(readWord(context).substring(1), start);
+      requireEnd(context, start, "* begins an alias");
+      return value;
+    }
+    String anchor = "";
+    String tag = "";
+    while ((in.peek() == '&' && anchor.isEmpty()) || (in.peek() == '!' && tag.isEmpty())) {
+      boolean isTag = in.peek() == '!';
+      String word = readWord(context);
+      anchor = isTag ? anchor : word;
+      tag = isTag ? word : tag;
+      if (isTag && !tag.equals("!!binary") && !tag.equals("!!str")) {
+        throw start.needsQuotes("! begins a tag, and only !!binary and !!str are known");
+      }
+      if (in.endsLine()
+          && (context.isOneLine() || !in.skipToContent() || !isBelow(context.indent()))) {
+        throw start.needsQuotes(
+            (isTag ? "! begins a tag" : "& begins an anchor") + ", which has no value");
+      }
+    }
+    Bytes text = readText(context, start, tag.equals("!!binary"));
+    if (!anchor.isEmpty()) {
+      anchors.define(anchor.substring(1), text, start);
+    }
+    return text;
+  }
+
+  private String readWord(Context context) {
+    int length = 1;
+    while (!in.isSeparator(length) && !context.isFlowSign(in.peek(length))) {
+      length++;
+    }
+    return in.take(length);
+  }
+
+  private Bytes readText(Context context, Place start, boolean isBinary) throws IOException {
+    char first = in.peek();
+    if (first == '[' || first == '{') {
+      throw start.needsQuotes("a value must be text, but " + first + " begins a list or mapping");
+    }
+    if (first == '"'
+        && Character.isLetter(in.peek(1))
+        && in.peek(2) == ':'
+        && in.peek(3) == '\\'
+        && in.peek(4) != '\\') {
+      visitor.warning(
+          in.line(), "a backslash in double quotes begins an escape: put a path in single quotes");
+    }
+    var scalar = new YamlScalar(in, context, start);
+    Bytes text = scalar.read();
+    if (first == '"' || first == '\'') {
+      requireEnd(context, start, "the text ends at its closing quote");
+    }
+    if (isBinary) {
+      return KeyFile.ofBase64(text.utf8(), start.line());
+    }
+    if (scalar.joinsLines()) {
+      visitor.warning(
+          start.line(),
+          "the text continues in the next line, and the line break is not stored: begin with | to"
+              + " keep it, or with > to join the lines");
+    }
+    return text;
+  }
+
+  private void requireEnd(Context context, Place start, String problem) throws IOException {
+    if (!context.isOneLine() && !context.isFlow() && !in.endsLine()) {
+      throw in.line() > start.line() && in.peek() == ':'
+          ? KeyFile.nested(in.line())
+          : start.needsQuotes(problem + ", but more follows");
+    }
+  }
+
+  /** Reads a mapping in braces. Where a key is in double quotes, the rules of JSON dumps apply. */
+  private void readBraces() throws IOException {
+    long opening = in.line();
+    in.skip(1);
+    while (nextInBraces(opening) != '}') {
+      long line = in.line();
+      if (in.isAt("//") || in.isAt("/*")) {
+        throw in.refusal("JSON has no comments: delete the comment");
+      }
+      boolean isJson = in.peek() == '"';
+      Bytes key = readKey(new Context(-1, true));
+      if (nextInBraces(opening) != ':') {
+        throw noMapping(line);
+      }
+      in.skip(1);
+      Bytes value = readValueInBraces(opening, isJson);
+      visitor.entry(isJson ? JsonKeys.bytesOf(key.utf8(), line) : key, value, line);
+      if (nextInBraces(opening) == ',') {
+        in.skip(1);
+      } else if (in.peek() != '}') {
+        throw in.refusal("a comma or a closing brace must follow a value: put the value in quotes");
+      }
+    }
+    in.skip(1);
+    if (!in.endsLine()) {
+      throw noMapping(in.line());
+    }
+  }
+
+  private Bytes readValueInBraces(long opening, boolean isJson) throws IOException {
+    in.skipBlanks();
+    if (in.peek() == '#') {
+      throw in.place().withoutText().needsQuotes("# begins a comment, so the value is missing");
+    }
+    char first = nextInBraces(opening);
+    Place start = in.place().withoutText();
+    Bytes value =
+        first == ',' || first == '}' ? Bytes.EMPTY : readNode(new Context(-1, false), start);
+    if (isJson && first == '"') {
+      return JsonKeys.bytesOf(value.utf8(), start.line());
+    }
+    if (isJson && first != '\'' && NO_JSON.matcher(value.utf8()).find()) {
+      throw start.needsQuotes("null is no value, and JSON has no comments");
+    }
+    return value;
+  }
+
+  private char nextInBraces(long opening) throws IOException {
+    if (!in.skipToContent() || (in.column() == 0 && in.isMarker())) {
+      throw new MalformedKeyFile(opening, "the brace is not closed: add } after the last value");
+    }
+    return in.peek();
   }
 }

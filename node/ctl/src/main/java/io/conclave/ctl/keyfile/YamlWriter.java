@@ -13,7 +13,7 @@ import java.util.Set;
  * space, so an editor that removes those changes no value.
  */
 final class YamlWriter implements KeyWriter {
-  /** Longer lines are broken, because the parser is slow to read them. */
+  /** Longer lines are broken, because editors and many parsers are slow to read them. */
   private static final int LINE_CHARS_MAX = 16 << 10;
 
   /** YAML allows 1,024 characters for a key that has no question mark before it. */
@@ -84,22 +84,7 @@ final class YamlWriter implements KeyWriter {
   }
 
   private static void appendLine(String text, StringBuilder to) {
-    if (isPlain(text)) {
-      to.append(text);
-    } else if (isPrintable(text)) {
-      to.append('\'').append(text.replace("'", "''")).append('\'');
-    } else {
-      Quoting.appendQuoted(text, to);
-    }
-  }
-
-  private static boolean isPrintable(String text) {
-    for (int i = 0; i < text.length(); i++) {
-      if (!Quoting.isPrintable(text.charAt(i))) {
-        return false;
-      }
-    }
-    return true;
+    to.append(isPlain(text) ? text : Quoting.forYaml(text));
   }
 
   /** Whether a text needs no quotes. One that begins with a digit might be read as a number. */
@@ -111,7 +96,7 @@ final class YamlWriter implements KeyWriter {
         && !text.contains(": ")
         && !text.contains(" #")
         && !(text.length() <= "false".length() && KEYWORDS.contains(text.toLowerCase(Locale.ROOT)))
-        && isPrintable(text);
+        && Quoting.isPrintable(text);
   }
 
   private static boolean fitsBlock(String text) {
@@ -122,7 +107,7 @@ final class YamlWriter implements KeyWriter {
       if (line.length() > LINE_CHARS_MAX
           || line.endsWith(" ")
           || line.endsWith("\t")
-          || !isPrintable(line.replace('\t', ' '))) {
+          || !Quoting.isPrintable(line.replace('\t', ' '))) {
         return false;
       }
     }

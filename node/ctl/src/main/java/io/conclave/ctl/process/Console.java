@@ -143,6 +143,13 @@ public record Console(
     }
   }
 
+  /**
+   * Returns this console for a command whose standard output is a file, which no text may spoil.
+   */
+  public Console printingToStderr() {
+    return new Console(in, err, err, variables, isEtcd37);
+  }
+
   /** Returns this console with an empty standard input. */
   public Console withoutInput() {
     return new Console(InputStream.nullInputStream(), out, err, variables, isEtcd37);

@@ -281,9 +281,13 @@ public final class Root implements Program.Online {
   }
 
   private void execute(ParseResult parsed) throws Failure {
+    V3Command command = parsed.asCommandLineList().getLast().getCommand();
+    if (command.printsYaml() && flags.format.equals("yaml")) {
+      flags.format = "simple";
+    }
     printer(); // refuses an unknown format before anything is changed
     try {
-      parsed.asCommandLineList().getLast().<V3Command>getCommand().run();
+      command.run();
     } finally {
       if (clientOrNull != null) {
         clientOrNull.close();

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import picocli.CommandLine.Model.OptionSpec;
@@ -53,6 +54,8 @@ final class Variables {
         if (!isSet) {
           flags.add(flag + "=" + console.variable(variable));
           isSet = true;
+        } else if (isOwn && name.equals("--user")) {
+          passwordOfSameUser(parsed, console).ifPresent(text -> flags.add("--password=" + text));
         } else if (name.equals(flag) && !isOwn) {
           throw Exit.ERROR.because(
               "conflicting environment variable \""
@@ -69,6 +72,17 @@ final class Variables {
       }
     }
     return flags;
+  }
+
+  /** A suggested command names its user with a flag, while the password stays in the variable. */
+  private static Optional<String> passwordOfSameUser(ParseResult parsed, Console console) {
+    String both = console.variable("ETCDCTL_USER");
+    String name = parsed.commandSpec().findOption("--user").<String>getValue() + ":";
+    boolean hasOther =
+        isGiven(parsed, "--password") || !console.variable("ETCDCTL_PASSWORD").isEmpty();
+    return both.startsWith(name) && both.indexOf(':') == name.length() - 1 && !hasOther
+        ? Optional.of(both.substring(name.length()))
+        : Optional.empty();
   }
 
   /** Whether the environment has the variable of a flag, even if it is empty. */

@@ -94,6 +94,11 @@ final class KeyFileTest {
     }
 
     @Override
+    public void warning(long line, String text) {
+      others.add("warning " + line);
+    }
+
+    @Override
     public void partial() {
       others.add("partial");
     }
@@ -276,7 +281,7 @@ final class KeyFileTest {
           {"a": "1",;"b": {"c": 2}}       | line 2: a value must be text
           {"a": null}                     | line 1: null is no value
           a=1                             | line 1: this is no mapping
-          a: 1;b: c: d                    | line 2: mapping values are not allowed
+          a: 1;b: c: d                    | line 2: a colon before a space
           a: !secret                      | line 1: ! begins a tag
           a: &secret                      | line 1: & begins an anchor
           a: *secret                      | line 1: * begins an alias

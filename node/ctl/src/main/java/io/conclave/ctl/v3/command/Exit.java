@@ -10,6 +10,8 @@ public enum Exit {
   BAD_FEATURE(4),
   INTERRUPTED(5),
   IO(6),
+  /** etcdctl has no such status. */
+  DRIFT(7),
   BAD_ARGUMENTS(128);
 
   private final int status;

@@ -38,14 +38,17 @@ public abstract class V3Command {
    * Like {@link #client}, for a command whose standard output is a file, which no prompt may spoil.
    */
   public final Client clientPromptingOnStderr() throws Failure {
-    Console own = console();
-    return root()
-        .client(new Console(own.in(), own.err(), own.err(), own.variables(), own.isEtcd37()));
+    return root().client(console().printingToStderr());
   }
 
   /** Returns the printer for {@code --write-out} and {@code --hex}. */
   public final Printer printer() throws Failure {
     return program().printer();
+  }
+
+  /** Whether the simple format of the command is YAML, so that {@code -w yaml} names it too. */
+  public boolean printsYaml() {
+    return false;
   }
 
   /** Returns whether the command line has this option of the command. */

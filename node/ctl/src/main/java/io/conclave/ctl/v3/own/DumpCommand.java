@@ -3,7 +3,7 @@ package io.conclave.ctl.v3.own;
 import io.conclave.base.Bytes;
 import io.conclave.ctl.archive.read.Archive;
 import io.conclave.ctl.archive.read.ArchiveFiles;
-import io.conclave.ctl.history.Dump;
+import io.conclave.ctl.dump.Dump;
 import io.conclave.ctl.history.Moment;
 import io.conclave.ctl.history.Store;
 import io.conclave.ctl.history.StoreFailure;
@@ -70,6 +70,11 @@ public final class DumpCommand extends StoreCommand {
       dump.ofCluster(
           new Store(clientPromptingOnStderr(), text -> text.lines().forEach(this::remark)), moment);
     }
+  }
+
+  @Override
+  public boolean printsYaml() {
+    return true;
   }
 
   private KeyWriter writer() throws Failure {

@@ -1,14 +1,16 @@
 package io.conclave.ctl.v3.own;
 
 import io.conclave.base.Bytes;
-import io.conclave.ctl.history.Load;
+import io.conclave.ctl.dump.Load;
 import io.conclave.ctl.history.Store;
 import io.conclave.ctl.history.StoreFailure;
+import io.conclave.ctl.history.TerminalText;
 import io.conclave.ctl.history.Undo.Consent;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.v3.command.Exit;
 import io.conclave.ctl.v3.command.Printer;
 import io.conclave.ctl.v3.etcd.SnapshotGroup;
+import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -27,6 +29,8 @@ import picocli.CommandLine.Parameters;
     name = "load",
     description = "show how a file of keys differs from the cluster, and write the differences")
 public final class LoadCommand extends StoreCommand {
+  private static final Bytes EXAMPLE = Bytes.utf8("KEY");
+
   @Parameters(
       paramLabel = "FILE",
       hideParamSyntax = true,
@@ -58,12 +62,21 @@ public final class LoadCommand extends StoreCommand {
   @Option(names = "--list-all", description = "list all keys of the plan")
   boolean listsAll;
 
+  @Option(names = "--exit-code", description = "exit with 7 if the cluster differed from the file")
+  boolean reportsDrift;
+
+  @Option(
+      names = "--hide-values",
+      description = "print no value, neither in the plan nor in an error")
+  boolean hidesValues;
+
   @Override
   void work() throws Failure, StoreFailure, IOException {
     if (arguments.size() != 1) {
       throw Exit.BAD_ARGUMENTS.because("load takes one file; - is the standard input");
     }
-    if (printer().format() != Printer.Format.SIMPLE) {
+    boolean printsJson = printer().format() == Printer.Format.JSON;
+    if (!printsJson && printer().format() != Printer.Format.SIMPLE) {
       throw printer().unsupported();
     }
     String name = arguments.getFirst();
@@ -79,15 +92,32 @@ public final class LoadCommand extends StoreCommand {
             pruned,
             dryRun ? Consent.DRY_RUN : yes ? Consent.YES : Consent.ASK,
             listsAll,
+            hidesValues,
+            printsJson,
             PATIENCE,
-            commandPrefix());
-    try (InputStream file = isInput ? console().in() : open(Path.of(name))) {
-      new Load(
-              new Store(client(), this::remark),
-              request,
-              isInput ? console().withoutInput() : console())
-          .run(file);
+            suggested().withAllFlags(),
+            suggested().asRoot());
+    try (var file = new BufferedInputStream(isInput ? console().in() : open(Path.of(name)))) {
+      if (isInput || !Files.isRegularFile(Path.of(name))) {
+        requireInput(file, request.name());
+      }
+      var store = new Store(printsJson ? clientPromptingOnStderr() : client(), this::remark);
+      if (new Load(store, request, isInput ? console().withoutInput() : console()).run(file)
+          && reportsDrift) {
+        throw Exit.DRIFT.silently();
+      }
     }
+  }
+
+  /** Even a dump of no keys has its comments, so an empty pipe means that its writer has failed. */
+  private static void requireInput(BufferedInputStream pipe, String name)
+      throws Failure, IOException {
+    pipe.mark(1);
+    if (pipe.read() < 0) {
+      throw Exit.ERROR.because(
+          name + " is empty: check the command that writes it. Nothing was written.");
+    }
+    pipe.reset();
   }
 
   private static InputStream open(Path file) throws Failure {
@@ -111,6 +141,16 @@ public final class LoadCommand extends StoreCommand {
           || byOld.put(rename.slice(0, sign), rename.slice(sign + 1, rename.length())) != null) {
         throw Exit.BAD_ARGUMENTS.because(
             "--rename takes OLD=NEW, such as /staging/=/prod/, once for each OLD");
+      }
+      String old = text.substring(0, sign);
+      String now = text.substring(sign + 1);
+      if (old.endsWith("/") != now.endsWith("/") || old.startsWith("/") != now.startsWith("/")) {
+        remark(
+            "Warning: --rename %s has a slash on only one side, so %s becomes %s."
+                .formatted(
+                    TerminalText.of(rename),
+                    TerminalText.of(rename.slice(0, sign).concat(EXAMPLE)),
+                    TerminalText.of(rename.slice(sign + 1, rename.length()).concat(EXAMPLE))));
       }
     }
     return byOld;

@@ -1,6 +1,5 @@
 package io.conclave.ctl.v3.own;
 
-import io.conclave.base.Bytes;
 import io.conclave.ctl.history.Moment;
 import io.conclave.ctl.history.Store;
 import io.conclave.ctl.history.StoreFailure;
@@ -8,13 +7,10 @@ import io.conclave.ctl.history.TerminalText;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.time.LocalZone;
 import io.conclave.ctl.v3.command.Exit;
-import io.conclave.ctl.v3.command.GlobalFlags;
 import io.conclave.ctl.v3.command.V3Command;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -69,29 +65,7 @@ abstract class StoreCommand extends V3Command {
     }
   }
 
-  /**
-   * Returns the beginning of a command that reaches the same cluster as the same user. It has the
-   * flags that were typed, but no password. Flags from variables must not be repeated.
-   */
-  final String commandPrefix() {
-    GlobalFlags flags = root().flags();
-    List<String> words = new ArrayList<>(List.of("conclavectl"));
-    repeat("--endpoints", String.join(",", flags.endpoints), words);
-    repeat("--discovery-srv", flags.domain, words);
-    repeat("--discovery-srv-name", flags.serviceName, words);
-    repeat("--cacert", flags.authority, words);
-    repeat("--cert", flags.certificate, words);
-    repeat("--key", flags.key, words);
-    repeat("--user", flags.password.isEmpty() ? flags.user.split(":", 2)[0] : flags.user, words);
-    repeat("--insecure-transport", String.valueOf(flags.insecureTransport), words);
-    repeat("--insecure-skip-tls-verify", String.valueOf(flags.skipVerify), words);
-    return String.join(" ", words);
-  }
-
-  private void repeat(String flag, String value, List<String> words) {
-    List<String> names = List.of(spec.findOption(flag).names());
-    if (root().words().stream().anyMatch(word -> names.contains(word.split("=", 2)[0]))) {
-      words.add(flag + "=" + TerminalText.shellWord(Bytes.utf8(value)));
-    }
+  final SuggestedCommand suggested() {
+    return new SuggestedCommand(root().flags(), console());
   }
 }

@@ -88,7 +88,7 @@ public final class UndoCommand extends PastCommand {
               dryRun ? Consent.DRY_RUN : yes ? Consent.YES : Consent.ASK,
               switches(),
               PATIENCE,
-              commandPrefix());
+              suggested().besideVariables());
       new Undo(store, request, console()).run();
     }
   }

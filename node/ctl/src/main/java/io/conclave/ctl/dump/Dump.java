@@ -1,9 +1,16 @@
-package io.conclave.ctl.history;
+package io.conclave.ctl.dump;
 
 import io.conclave.base.Bytes;
 import io.conclave.ctl.archive.format.Query;
 import io.conclave.ctl.archive.read.Archive;
 import io.conclave.ctl.archive.read.Timeline;
+import io.conclave.ctl.history.Moment;
+import io.conclave.ctl.history.SavedKeys;
+import io.conclave.ctl.history.Scope;
+import io.conclave.ctl.history.SnapshotHistory;
+import io.conclave.ctl.history.Store;
+import io.conclave.ctl.history.StoreFailure;
+import io.conclave.ctl.history.TerminalText;
 import io.conclave.ctl.keyfile.KeyWriter;
 import io.conclave.ctl.process.Failure;
 import io.conclave.keyspace.key.KeyRange;
@@ -64,9 +71,7 @@ public final class Dump {
 
   /** The first later change of a key knows whether it had a TTL. Any other key is as it was. */
   private Predicate<Bytes> hadTtlAt(Store store, long revision) throws StoreFailure, IOException {
-    TtlKeys now =
-        TtlKeys.find(
-            store, directory -> directory.startsWith(prefix) || prefix.startsWith(directory));
+    TtlKeys now = TtlKeys.find(store, List.of(KeyRange.withPrefix(prefix)));
     Map<Bytes, Boolean> before = new HashMap<>();
     if (!store.isEtcd()) {
       store

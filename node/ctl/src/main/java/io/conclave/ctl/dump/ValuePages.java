@@ -1,8 +1,11 @@
-package io.conclave.ctl.history;
+package io.conclave.ctl.dump;
 
 import io.conclave.base.Bytes;
 import io.conclave.ctl.grpc.CallFailure;
 import io.conclave.ctl.grpc.Client;
+import io.conclave.ctl.history.Scope;
+import io.conclave.ctl.history.Store;
+import io.conclave.ctl.history.StoreFailure;
 import io.conclave.ctl.process.Failure;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.net.grpc.EtcdError;
@@ -45,8 +48,20 @@ final class ValuePages implements AutoCloseable {
 
   /** Reads single keys, which need not be neighbours, in their current state. */
   static List<KeyValue> each(Client client, List<Bytes> keys) throws CallFailure {
+    return each(client, keys, false);
+  }
+
+  /** Like {@link #each}, but without the values. */
+  static List<KeyValue> eachName(Client client, List<Bytes> keys) throws CallFailure {
+    return each(client, keys, true);
+  }
+
+  private static List<KeyValue> each(Client client, List<Bytes> keys, boolean keysOnly)
+      throws CallFailure {
     List<RequestOp> reads =
-        keys.stream().map(key -> Store.range(Store.rangeOf(KeyRange.of(key)))).toList();
+        keys.stream()
+            .map(key -> Store.range(Store.rangeOf(KeyRange.of(key)).keysOnly(keysOnly)))
+            .toList();
     return client.call(KvService.TXN, new TxnRequest().success(reads)).responses().stream()
         .flatMap(response -> response.responseRange().orElseThrow().kvs().stream())
         .toList();

@@ -1,5 +1,8 @@
-package io.conclave.ctl.history;
+package io.conclave.ctl.dump;
 
+import io.conclave.ctl.history.Scope;
+import io.conclave.ctl.history.Store;
+import io.conclave.ctl.history.StoreFailure;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.net.grpc.KeyValue;
 import io.conclave.net.grpc.KvService;

@@ -1,17 +1,29 @@
-package io.conclave.ctl.history;
+package io.conclave.ctl.dump;
 
 import io.conclave.base.Bytes;
+import io.conclave.ctl.history.Expiring;
+import io.conclave.ctl.history.Plan;
+import io.conclave.ctl.history.PrefixCounts;
+import io.conclave.ctl.history.Scope;
+import io.conclave.ctl.history.Step;
 import io.conclave.ctl.history.Step.State;
+import io.conclave.ctl.history.Store;
+import io.conclave.ctl.history.StoreFailure;
+import io.conclave.ctl.history.TerminalText;
+import io.conclave.ctl.history.Undo.Consent;
+import io.conclave.ctl.history.ValueSpool;
 import io.conclave.ctl.keyfile.KeyFile;
 import io.conclave.ctl.keyfile.MalformedKeyFile;
-import io.conclave.ctl.process.Failure;
 import io.conclave.keyspace.key.KeyRange;
+import io.conclave.net.grpc.Compare;
 import io.conclave.net.grpc.KeyValue;
 import io.conclave.net.grpc.PutRequest;
 import io.conclave.net.grpc.RequestOp;
 import io.conclave.net.grpc.TxnRequest;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
@@ -20,6 +32,8 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** The writes that give the keys of a file their values, and delete those that it lacks. */
 final class LoadPlan extends Plan {
@@ -28,24 +42,66 @@ final class LoadPlan extends Plan {
   /** Every member accepts a key of this length. */
   private static final int SHORT_KEY_BYTES = 256;
 
+  private static final int WARNINGS_MAX = 20;
+
   /** The keys that had a lease when the file was written. They are neither written nor deleted. */
   final Set<Bytes> leasedInFile = new HashSet<>();
 
-  /** The number of keys of the file that already have their values. */
-  long unchanged;
+  /** The keys of the file that already have their values, in their order. */
+  final List<Step> unchanged = new ArrayList<>();
+
+  final LoadGuard guard;
 
   private final Load.Request request;
+  private final ValuePages pages;
+  private final Consumer<String> warnings;
   private final Set<Bytes> usedRenames = new HashSet<>();
+  private int warned;
   private boolean isPartial;
   private Scope scope = Scope.prefix(Bytes.EMPTY);
 
-  LoadPlan(Store store, Load.Request request, ValueSpool values) {
+  LoadPlan(
+      Store store,
+      Load.Request request,
+      ValueSpool values,
+      ValuePages pages,
+      Consumer<String> warnings) {
     super(store, values, new Expiring.Skip());
     this.request = request;
+    this.pages = pages;
+    this.warnings = warnings;
+    this.guard = new LoadGuard(this, request.pruned(), pages);
   }
 
   @Override
-  Scope scope() {
+  protected List<Compare> guard() {
+    return guard.compares();
+  }
+
+  @Override
+  protected boolean stillHolds() throws StoreFailure, IOException {
+    return guard.holds();
+  }
+
+  @Nullable Step unchangedOrNull(Bytes key) {
+    int at =
+        Collections.binarySearch(unchanged, new Step(key), Comparator.comparing(step -> step.key));
+    return at < 0 ? null : unchanged.get(at);
+  }
+
+  /** A transaction without operations needs no permission for any key. */
+  long currentRevision() throws StoreFailure {
+    return store.txn(new TxnRequest()).headerOrEmpty().revision();
+  }
+
+  /** Whether the user may write none of the keys that differ, as in a review. */
+  boolean isReadOnly() {
+    return steps.values().stream()
+        .allMatch(step -> step.state == State.DENIED || step.state.protectsClient());
+  }
+
+  @Override
+  public Scope scope() {
     return scope;
   }
 
@@ -54,7 +110,7 @@ final class LoadPlan extends Plan {
    * comparisons of the transactions protect the writes of other clients without it.
    */
   @Override
-  boolean readsHistory(boolean hasWritten) throws StoreFailure {
+  protected boolean readsHistory(boolean hasWritten) throws StoreFailure {
     return !store.isEtcd() || (!hasWritten && store.mayReadAll());
   }
 
@@ -63,7 +119,10 @@ final class LoadPlan extends Plan {
     try {
       KeyFile.read(file, new Entries());
     } catch (MalformedKeyFile malformed) {
-      throw refusal(request.name() + ", " + malformed.getMessage());
+      throw refusal(
+          request.name()
+              + ", "
+              + (request.hidesValues() ? malformed.withoutValues() : malformed.getMessage()));
     } catch (IOException failed) {
       if (failed.getCause() instanceof StoreFailure tooMany) {
         throw tooMany;
@@ -124,6 +183,15 @@ final class LoadPlan extends Plan {
     }
 
     @Override
+    public void warning(long line, String text) {
+      if (++warned <= WARNINGS_MAX) {
+        warnings.accept("%s, line %d: %s".formatted(request.name(), line, text));
+      } else if (warned == WARNINGS_MAX + 1) {
+        warnings.accept("further warnings are not shown");
+      }
+    }
+
+    @Override
     public void partial() {
       isPartial = true;
     }
@@ -142,30 +210,43 @@ final class LoadPlan extends Plan {
   }
 
   /** Keeps the steps of the keys that differ in the cluster, and checks that all can be written. */
-  void compareWithCluster() throws StoreFailure, Failure, IOException {
-    // A transaction without operations needs no permission for any key.
-    revision = store.txn(new TxnRequest()).headerOrEmpty().revision();
+  void compareWithCluster() throws StoreFailure, IOException {
+    revision = currentRevision();
     List<Bytes> inFile = List.copyOf(steps.keySet());
     for (Bytes prefix : request.pruned()) {
       addDeletes(prefix);
     }
-    try (var pages = new ValuePages(store)) {
-      pages.read(inFile, ValuePages::each, this::compare);
-      if (store.isEtcd()) {
-        // etcd 3.7 lists keys without their leases.
-        List<Bytes> deleted = matching(Step::isDelete).stream().map(step -> step.key).toList();
-        pages.read(deleted, ValuePages::each, this::compare);
-      }
+    pages.read(inFile, ValuePages::each, this::compare);
+    if (store.isEtcd()) {
+      // etcd 3.7 lists keys without their leases.
+      List<Bytes> deleted = matching(Step::isDelete).stream().map(step -> step.key).toList();
+      pages.read(deleted, ValuePages::each, this::compare);
     }
     if (steps.isEmpty()) {
       return;
     }
     scope = Scope.prefix(PrefixCounts.sharedDirectory(steps.firstKey(), steps.lastKey()));
     leaveAloneExpiring();
-    leaveOutDenied(matching(Step::isPending));
-    fitIntoTransactions(
-        store.isEtcd() ? Optional.empty() : store.live().extent(scope.keys()).limits());
-    requireUsableKeys();
+    checkPermissions(matching(Step::isPending));
+    if (!isReadOnly()) {
+      fitIntoTransactions(
+          store.isEtcd() ? Optional.empty() : store.live().extent(scope.keys()).limits(),
+          guard.size());
+      requireUsableKeys();
+    }
+  }
+
+  /** A dry run takes a user who may write none of the first thousand keys for a reader. */
+  private void checkPermissions(List<Step> pending) throws StoreFailure {
+    if (findDenied(pending)) {
+      return;
+    }
+    boolean isReader =
+        pending.stream().dropWhile(step -> step.state == State.DENIED).allMatch(Step::isPending);
+    if (request.consent() != Consent.DRY_RUN || !isReader) {
+      throw deniedInManyParts();
+    }
+    pending.forEach(step -> step.state = State.DENIED);
   }
 
   private void addDeletes(Bytes prefix) throws StoreFailure {
@@ -181,11 +262,10 @@ final class LoadPlan extends Plan {
 
   private void compare(KeyValue now) throws IOException {
     Step step = Objects.requireNonNull(steps.get(now.key()));
+    record(now, step);
     if (hasPlannedValue(step, now)) {
-      remove(step);
-      unchanged++;
-    } else {
-      record(now, step);
+      steps.remove(step.key);
+      unchanged.add(step);
     }
   }
 
@@ -197,11 +277,14 @@ final class LoadPlan extends Plan {
 
   /** A write would take such a key from the client that keeps it alive. */
   private void leaveAloneExpiring() throws StoreFailure {
-    TtlKeys expiringKeys = TtlKeys.find(store, this::hasKeyBelow);
+    List<KeyRange> ranges = new ArrayList<>();
+    request.pruned().forEach(prefix -> ranges.add(KeyRange.withPrefix(prefix)));
+    ranges.add(new KeyRange(steps.firstKey(), Scope.end(KeyRange.of(steps.lastKey()))));
+    TtlKeys expiringKeys = TtlKeys.find(store, ranges);
     for (Step step : steps.values()) {
       if (step.currentLease != 0) {
         step.state = State.HELD_BY_LEASE;
-      } else if (expiringKeys.hasOwnTtl(step.key) || expiringKeys.isBelowTtl(step.key)) {
+      } else if (expiringKeys.contains(step.key)) {
         step.state = State.HELD_BY_TTL;
       }
     }

@@ -1,0 +1,108 @@
+package io.conclave.ctl.dump;
+
+import io.conclave.base.Bytes;
+import io.conclave.ctl.history.Store;
+import io.conclave.ctl.history.StoreFailure;
+import io.conclave.keyspace.key.KeyRange;
+import io.conclave.net.grpc.BrowseKeysRequest;
+import io.conclave.net.grpc.BrowseKeysResponse;
+import io.conclave.net.grpc.BrowseService;
+import io.conclave.net.grpc.BrowsedEntry;
+import io.conclave.net.grpc.KeyValue;
+import io.conclave.net.grpc.TtlListing;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+
+/**
+ * The keys that have a v2 TTL now, or are in a directory with one. The v3 API does not show these.
+ */
+final class TtlKeys {
+  private static final Bytes ROOT = Bytes.utf8("/");
+  private static final int ENTRIES_PER_PAGE = 1000;
+
+  private final Set<Bytes> keys = new HashSet<>();
+
+  /** Holds no directory that lies in another of them. */
+  private final TreeSet<Bytes> directories = new TreeSet<>();
+
+  private TtlKeys() {}
+
+  /** Finds at least those in the given ranges. */
+  static TtlKeys find(Store store, List<KeyRange> ranges) throws StoreFailure {
+    var found = new TtlKeys();
+    if (store.isEtcd()) {
+      for (KeyRange range : ranges) {
+        found.listThroughProxy(store, range);
+      }
+    } else {
+      found.browse(
+          store,
+          prefix ->
+              ranges.stream()
+                  .anyMatch(range -> range.contains(prefix) || range.key().startsWith(prefix)));
+    }
+    return found;
+  }
+
+  /** What looks like etcd may be its proxy in front of Conclave. */
+  private void listThroughProxy(Store store, KeyRange range) throws StoreFailure {
+    var pages = new KeyPages(store, range, TtlListing.REVISION);
+    try {
+      for (List<KeyValue> page = pages.next(); !page.isEmpty(); page = pages.next()) {
+        page.stream()
+            .filter(kv -> kv.lease() == TtlListing.LEASE)
+            .map(KeyValue::key)
+            .forEach(keys::add);
+      }
+    } catch (StoreFailure failure) {
+      // A user may read the keys of a file, but not all keys between them.
+      if (!failure.isFutureRevision() && !failure.isDenied()) {
+        throw failure;
+      }
+    }
+  }
+
+  /** Walks through the directories that matter, which are selected by their prefixes. */
+  private void browse(Store store, Predicate<Bytes> matters) throws StoreFailure {
+    Deque<Bytes> open = new ArrayDeque<>();
+    if (matters.test(ROOT)) {
+      open.add(ROOT);
+    }
+    while (!open.isEmpty()) {
+      var request =
+          new BrowseKeysRequest().prefix(open.pop()).withTtl(true).limit(ENTRIES_PER_PAGE);
+      while (true) {
+        BrowseKeysResponse page = store.call(BrowseService.BROWSE_KEYS, request);
+        for (BrowsedEntry entry : page.entries()) {
+          if (entry.expires() && entry.lease() == 0) {
+            (entry.dir() ? directories : keys).add(entry.key());
+          } else if (entry.dir() && matters.test(entry.key())) {
+            open.push(entry.key());
+          }
+        }
+        if (page.next().isEmpty()) {
+          break;
+        }
+        request = request.withoutFrom().from(page.next());
+      }
+    }
+  }
+
+  boolean contains(Bytes key) {
+    return hasOwnTtl(key) || isBelowTtl(key);
+  }
+
+  boolean hasOwnTtl(Bytes key) {
+    return keys.contains(key);
+  }
+
+  boolean isBelowTtl(Bytes key) {
+    Bytes directory = directories.floor(key);
+    return directory != null && key.startsWith(directory);
+  }
+}
