@@ -130,7 +130,8 @@ final class PageEditorTest {
 
   @Test
   void otherValuesAreRestoredButNotEdited() throws Exception {
-    for (String value : List.of("\0\1", "{\"apiVersion\":\"v1\",\"kind\":\"Pod\"}")) {
+    for (String value :
+        List.of("\0\1", "{\"apiVersion\":\"v1\",\"kind\":\"Pod\",\"metadata\":{}}")) {
       String key = "/other" + value.length();
       put(key, value, "");
       open(key);

@@ -206,9 +206,9 @@ final class DumpAndLoadTest extends HistoryFixture {
 
   @Test
   void theUndoNamesItsUserHoweverThatWasSpelled() throws Exception {
-    assertEquals(
-        0, run("load -yuroot:r " + file("P/a: 1"), InputStream.nullInputStream()), this::printed);
-    assertPrinted(" --user=root undo ");
+    String load = "load -C%s -yuroot:r %s".formatted(member.clientUrl(), file("P/a: 1"));
+    assertEquals(0, run(load, InputStream.nullInputStream()), this::printed);
+    assertPrinted("conclavectl --endpoints=" + member.clientUrl() + " --user=root undo ");
     assertEquals("a: '1'", dumped("-w yaml"));
   }
 
