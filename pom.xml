@@ -81,7 +81,7 @@
     <conclave.coverage.agent/>
     <!-- The scripts in .ci collect the reports of all modules in one directory. -->
     <conclave.reports>${project.build.directory}/surefire-reports</conclave.reports>
-    <!-- Tags of tests to leave out; see docs/testing.md. -->
+    <!-- Tags of tests to leave out; see docs/dev/testing.md. -->
     <excludedGroups>campaign | gate | nightly</excludedGroups>
     <!-- .ci/run narrows this to the packages of an area. -->
     <conclave.tests.included>**/*Test.java,**/*Properties.java</conclave.tests.included>

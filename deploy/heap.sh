@@ -1,5 +1,5 @@
 # Derives a member's heap from its memory and its quota. Sourced by the launchers; POSIX sh, no other effects.
-# The member derives its budgets from the heap. docs/sizing.md has the results.
+# The member derives its budgets from the heap. docs/operate/sizing.md has the results.
 
 # user_sets PATTERN...: do the user's options for the JVM contain one of the patterns? The JVM reads three of the
 # variables itself, and each may name files with further options. $conclave_also has more such words.

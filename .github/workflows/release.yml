@@ -82,4 +82,4 @@ jobs:
           prerelease=false
           [[ $TAG != *-* ]] || prerelease=true
           gh release create "$TAG" target/publish/* --verify-tag --prerelease="$prerelease" --title "Conclave ${TAG#v}" \
-            --notes "See the [changelog]($GITHUB_SERVER_URL/$GH_REPO/blob/$TAG/docs/changelog.md)."
+            --notes "See the [changelog]($GITHUB_SERVER_URL/$GH_REPO/blob/$TAG/docs/reference/changelog.md)."

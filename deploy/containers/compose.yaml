@@ -1,4 +1,4 @@
-# Three members on one machine. The manual describes this file in docs/containers.md. In the unpacked tarball, run:
+# Three members on one machine. The manual describes this file in docs/start/containers.md. In the unpacked tarball, run:
 #   docker compose up --detach --wait
 
 # A fixed name keeps the volumes when a later release is unpacked into another directory.

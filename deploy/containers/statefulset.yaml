@@ -1,4 +1,4 @@
-# Three members in any namespace of Kubernetes, rendered from the Helm chart. See docs/containers.md.
+# Three members in any namespace of Kubernetes, rendered from the Helm chart. See docs/start/containers.md.
 # If the image names no registry, put yours before it. Then run: kubectl apply -f statefulset.yaml
 # Only members may connect to the peer port.
 apiVersion: networking.k8s.io/v1

@@ -1,4 +1,4 @@
-# The manual describes this chart in docs/helm.md.
+# The manual describes this chart in docs/start/helm.md.
 
 # The number of members: 1, 3 or 5. Change it with helm upgrade, not with kubectl scale.
 replicaCount: 3

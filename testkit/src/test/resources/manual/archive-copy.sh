@@ -1,4 +1,4 @@
-# Follows docs/archive-copy.md after archive.sh, with a directory as the bucket, and restores the copy on machine 5.
+# Follows docs/operate/archive-copy.md after archive.sh, with a directory as the bucket, and restores the copy on machine 5.
 
 has_copied() {
   [ "$(sed -n 's/^revision=//p' backup/archive/copy)" -ge "$1" ]

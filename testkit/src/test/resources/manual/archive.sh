@@ -1,4 +1,4 @@
-# Follows docs/archive.md beside a running cluster. archive-copy.sh continues with its archive.
+# Follows docs/operate/archive.md beside a running cluster. archive-copy.sh continues with its archive.
 
 # become_unit: does what systemd does with the packaged unit and the page's settings.
 become_unit() {

@@ -1,4 +1,4 @@
-# Follows docs/backup.md, and leaves the restored cluster running.
+# Follows docs/operate/backup.md, and leaves the restored cluster running.
 
 # Back up.
 follow backup/back-up-1

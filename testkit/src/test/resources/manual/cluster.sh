@@ -1,4 +1,4 @@
-# Follows docs/cluster.md with the cluster that backup.sh has restored. It shrinks to one member, and grows again.
+# Follows docs/start/cluster.md with the cluster that backup.sh has restored. It shrinks to one member, and grows again.
 
 id_of() {
   printf %x "$(status "$1" MemberID)"

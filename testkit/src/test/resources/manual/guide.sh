@@ -1,4 +1,4 @@
-# Follows docs/production.md, and then causes symptoms of docs/troubleshooting.md. GuidePage names the steps.
+# Follows docs/start/production.md, and then causes symptoms of docs/troubleshooting.md. GuidePage names the steps.
 # It runs on the workstation 10.0.0.4, which also has the bucket.
 
 # step NAME: runs a block of commands in this shell, and keeps its output.

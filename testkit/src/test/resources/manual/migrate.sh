@@ -1,4 +1,4 @@
-# Follows docs/migrate.md with three members of etcd.
+# Follows docs/start/migrate.md with three members of etcd.
 PATH=$DEPLOY/bin/etcd3:$PATH
 AS_ETCD='s|^conclave|etcd|; s|var/lib/conclave|var/lib/etcd|'
 ORIGINAL="s|^etcd |${ETCD:-/usr/bin/etcd} |"

@@ -1,4 +1,4 @@
-# Machines that meet the checklist of docs/production.md, on which the other scripts follow the manual. POSIX sh.
+# Machines that meet the checklist of docs/start/production.md, on which the other scripts follow the manual. POSIX sh.
 # Machine N has the address 127.0.0.N and the directory N. ManualProcedures replaces the ports, here as in the pages.
 # shellcheck source=/dev/null
 . "$DEPLOY/../testkit/src/test/resources/manual/processes.sh"

@@ -13,9 +13,12 @@ import java.nio.file.Path;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** Generates the table of docs/metrics.md from the declarations, also those without a value yet. */
+/**
+ * Generates the table of docs/reference/metrics.md from the declarations, also those without a
+ * value yet.
+ */
 final class MetricsPageTest {
-  private static final Path PAGE = Path.of("../docs/metrics.md");
+  private static final Path PAGE = Path.of("../docs/reference/metrics.md");
   private static final String GENERATED = "<!-- The table below is generated: ./dev rewrite -->\n";
 
   @Test

@@ -95,7 +95,7 @@ record PrivatePort(InetSocketAddress address, Optional<String> obstacle) {
       return Optional.of(
           ("cannot connect to this member's private port %d on loopback (%s: %s), so no other"
                + " member can join it: let the firewall accept connections on loopback, or set %s"
-               + " to a port that it accepts. See docs/hosts.md")
+               + " to a port that it accepts. See docs/reference/hosts.md")
               .formatted(
                   address.getPort(),
                   address.getAddress().getHostAddress(),

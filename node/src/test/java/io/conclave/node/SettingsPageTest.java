@@ -16,9 +16,11 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** Generates the tables of docs/settings.md from the comments in the {@code .conf} files. */
+/**
+ * Generates the tables of docs/reference/settings.md from the comments in the {@code .conf} files.
+ */
 final class SettingsPageTest {
-  private static final Path PAGE = Path.of("..", "docs", "settings.md");
+  private static final Path PAGE = Path.of("..", "docs", "reference", "settings.md");
   private static final String GENERATED =
       "<!-- The tables below are generated from the files reference.conf: ./dev rewrite -->\n";
 

@@ -42,7 +42,7 @@ public final class DifferenceFiles implements DifferenceRecord {
   public synchronized void set(Mark mark, boolean isSet) throws IOException {
     if (isSet && !has(mark)) {
       DurableFiles.write(
-          fileOf(mark), Bytes.utf8("See \"Members that differ\" in docs/storage.md.\n"));
+          fileOf(mark), Bytes.utf8("See \"Members that differ\" in docs/reference/storage.md.\n"));
       marks.add(mark);
     } else if (!isSet && marks.remove(mark)) {
       Files.deleteIfExists(fileOf(mark));

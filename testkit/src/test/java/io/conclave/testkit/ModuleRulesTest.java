@@ -19,7 +19,7 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** Checks the dependency rules of docs/architecture.md on the compiled classes. */
+/** Checks the dependency rules of docs/dev/architecture.md on the compiled classes. */
 final class ModuleRulesTest {
   private static final String ROOT = "io.conclave.";
   private static final Set<String> JAVA_BASE =

@@ -83,7 +83,7 @@ final class SpecCitationsTest {
 
   @Test
   void everyCitedDivergenceIsARow() throws IOException {
-    Set<String> known = rows(Files.readString(ROOT.resolve("docs/divergences.md")));
+    Set<String> known = rows(Files.readString(ROOT.resolve("docs/reference/divergences.md")));
     Set<String> cited = new TreeSet<>();
     for (String source : SOURCES) {
       DIVERGENCE
@@ -100,7 +100,7 @@ final class SpecCitationsTest {
 
   @Test
   void everyCitedPartOfTheArchitectureIsThere() throws IOException {
-    String document = Files.readString(ROOT.resolve("docs/architecture.md"));
+    String document = Files.readString(ROOT.resolve("docs/dev/architecture.md"));
     Set<String> cited = new TreeSet<>();
     for (String source : SOURCES) {
       ARCHITECTURE.matcher(source).results().forEach(found -> cited.add(found.group(1)));
@@ -118,7 +118,7 @@ final class SpecCitationsTest {
           file -> files.add(file.getFileName().toString().replaceFirst("(?<=\\d\\d)-.*", "")));
     }
     Set<String> named = new TreeSet<>();
-    Matcher recording = RECORDING.matcher(Files.readString(ROOT.resolve("docs/spec.md")));
+    Matcher recording = RECORDING.matcher(Files.readString(ROOT.resolve("docs/dev/spec.md")));
     recording.results().forEach(found -> named.add(found.group(1)));
     assertFalse(named.isEmpty(), NO_MATCH);
     named.removeAll(files);
@@ -129,7 +129,7 @@ final class SpecCitationsTest {
   @Test
   void everyRowOfTheDocumentNamesARecordingOrATest() throws IOException {
     List<String> rows =
-        Files.readAllLines(ROOT.resolve("docs/spec.md")).stream()
+        Files.readAllLines(ROOT.resolve("docs/dev/spec.md")).stream()
             .filter(ROW.asPredicate())
             .toList();
     assertFalse(rows.isEmpty(), NO_MATCH);
@@ -240,7 +240,7 @@ final class SpecCitationsTest {
 
   private static Set<String> sections() throws IOException {
     Set<String> sections = new HashSet<>();
-    for (String part : Files.readString(ROOT.resolve("docs/spec.md")).split("\n## ")) {
+    for (String part : Files.readString(ROOT.resolve("docs/dev/spec.md")).split("\n## ")) {
       String document = part.lines().findFirst().orElseThrow();
       sections.add(document);
       rows(part).forEach(row -> sections.add(document + " §" + row));

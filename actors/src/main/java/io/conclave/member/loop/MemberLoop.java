@@ -55,7 +55,7 @@ import java.util.random.RandomGenerator;
  * the owner calls after the inputs that were already queued, so that they share one journal event
  * and one sync.
  *
- * @see "docs/architecture.md: The rules of order"
+ * @see "docs/dev/architecture.md: The rules of order"
  */
 public final class MemberLoop {
   /** A named successor has one election timeout to catch up, and two for its election. */

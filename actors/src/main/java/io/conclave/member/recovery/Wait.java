@@ -42,7 +42,7 @@ public enum Wait {
       6,
       "cannot finish the move from etcd, because another member has conflicting data or import"
           + " flags, which its log names: start all other members, or follow \"A move that"
-          + " waits\" in docs/migrate-reference.md"),
+          + " waits\" in docs/reference/migrate-reference.md"),
   JOIN_LACKS_FOUNDERS(
       7,
       "has an empty data directory, and founds a cluster only when all members in --initial-cluster"

@@ -13,7 +13,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** Generates the tables of docs/commands.md from the programs' help texts. */
+/** Generates the tables of docs/reference/commands.md from the programs' help texts. */
 final class CommandsPageTest {
   private static final String GENERATED =
       "<!-- The tables below are generated: ./dev rewrite -->\n";
@@ -55,7 +55,7 @@ final class CommandsPageTest {
   }
 
   private static void check(String tables) throws IOException {
-    Path file = Path.of("../../docs/commands.md");
+    Path file = Path.of("../../docs/reference/commands.md");
     String page = Files.readString(file);
     String expected = page.substring(0, page.indexOf(GENERATED)) + GENERATED + tables;
     if (Boolean.getBoolean("conclave.rewrite")) {

@@ -66,7 +66,7 @@ final class ReleasedNamesTest {
   private static final Pattern METRIC = Pattern.compile("# TYPE ((?:etcd|conclave|grpc)_\\w+)");
 
   /** MetricsPageTest keeps this page equal to the declared metrics. */
-  private static final Path METRICS_PAGE = Path.of("../../docs/metrics.md");
+  private static final Path METRICS_PAGE = Path.of("../../docs/reference/metrics.md");
 
   private static final Pattern METRIC_ROW = Pattern.compile("(?m)^\\| `(\\w+)` \\|");
 

@@ -28,7 +28,7 @@ import java.util.stream.Stream;
 /**
  * The table of all flags of a member: those of etcd 2.3.8 (spec cli §1, §4), of etcd 3.4 to 3.7,
  * and our own. It drives the parsing of flags, variables and configuration files, {@code --help},
- * and the tables in docs/configuration.md.
+ * and the tables in docs/reference/configuration.md.
  */
 public enum Flag {
   CONFIG_FILE(

@@ -45,8 +45,8 @@ final class FlagHelp {
   }
 
   /**
-   * Returns the generated part of docs/configuration.md: one Markdown table for each section, and
-   * the flags that select etcd 3's TLS rules.
+   * Returns the generated part of docs/reference/configuration.md: one Markdown table for each
+   * section, and the flags that select etcd 3's TLS rules.
    */
   static String tables() {
     var page = new StringBuilder();

@@ -59,7 +59,7 @@ final class EffectTablesTest {
 
   /** Returns the settings of the manual, whose tables {@code SettingsPageTest} keeps complete. */
   private static List<String> settings() throws IOException {
-    return Files.readAllLines(ROOT.resolve("docs/settings.md")).stream()
+    return Files.readAllLines(ROOT.resolve("docs/reference/settings.md")).stream()
         .dropWhile(line -> !line.startsWith("<!-- The tables below"))
         .filter(line -> line.startsWith("| `"))
         .flatMap(line -> Stream.of(line.substring(3, line.indexOf("` |")).split("`, `", -1)))

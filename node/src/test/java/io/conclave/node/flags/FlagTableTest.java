@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** The rules that hold for every row of {@link Flag}. */
 final class FlagTableTest {
-  private static final Path MANUAL = Path.of("..", "docs", "configuration.md");
+  private static final Path MANUAL = Path.of("..", "docs", "reference", "configuration.md");
   private static final String GENERATED =
       "<!-- The tables below are generated from Flag.java: ./dev rewrite -->\n";
 

@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 
-/** Prints how long the kit's operations take in a new JVM; see {@code docs/performance.md}. */
+/**
+ * Prints how long the kit's operations take in a new JVM; see {@code
+ * docs/reference/performance.md}.
+ */
 final class KitMeasurement {
   private static final int ROUNDS = 9;
   private static final int KEYS = 100;

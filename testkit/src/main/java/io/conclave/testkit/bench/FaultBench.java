@@ -30,7 +30,9 @@ import picocli.CommandLine.Parameters;
       ""
     })
 final class FaultBench implements Callable<Integer> {
-  @Parameters(paramLabel = "ROW", description = "by default all; docs/performance.md lists them")
+  @Parameters(
+      paramLabel = "ROW",
+      description = "by default all; docs/reference/performance.md lists them")
   private List<String> rows = new ArrayList<>();
 
   @Option(

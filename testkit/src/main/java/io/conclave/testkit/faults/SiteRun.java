@@ -16,7 +16,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The process of a {@link SiteTorture}. It acts as docs/two-sites.md tells an operator to. */
+/**
+ * The process of a {@link SiteTorture}. It acts as docs/operate/two-sites.md tells an operator to.
+ */
 public final class SiteRun {
   private static final int ROUND_TRIP_MILLIS = 100;
 

@@ -53,7 +53,7 @@ final class TlsProcessTest {
   @TempDir private Path home;
   private volatile boolean over;
 
-  /** From http to https between members, as docs/tls.md has it, while a client writes. */
+  /** From http to https between members, as docs/operate/tls.md has it, while a client writes. */
   @Test
   void noWriteIsLostOnTheWay() throws Exception {
     Certificates certificates = Certificates.generate(home.resolve("certificates"));

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** Two sites switch, and survive the loss of one, as docs/two-sites.md says. */
+/** Two sites switch, and survive the loss of one, as docs/operate/two-sites.md says. */
 @Isolated
 @Needs({Program.NAMESPACES, Program.DNSMASQ, Program.CC})
 @Tag("campaign")

@@ -25,7 +25,8 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 
 /**
- * The Java examples of docs/applications.md, which {@link ApplicationGuideTest} compares and runs.
+ * The Java examples of docs/apps/applications.md, which {@link ApplicationGuideTest} compares and
+ * runs.
  */
 @SuppressWarnings("try") // a watcher exists only to be closed
 final class ApplicationExamples {

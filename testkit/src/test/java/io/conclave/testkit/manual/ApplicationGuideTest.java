@@ -41,7 +41,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the examples of docs/applications.md, and kills the leader meanwhile. */
+/** Runs the examples of docs/apps/applications.md, and kills the leader meanwhile. */
 @Tag("campaign")
 @Tag("ecosystem")
 @Timeout(180)
@@ -309,7 +309,7 @@ final class ApplicationGuideTest {
   }
 
   private static List<String> blocks(String language) throws IOException {
-    String page = Files.readString(ShellScript.root().resolve("docs/applications.md"));
+    String page = Files.readString(ShellScript.root().resolve("docs/apps/applications.md"));
     return Pattern.compile("(?s)```" + language + "\n(.*?)```")
         .matcher(page)
         .results()

@@ -29,13 +29,18 @@ final class ManualCommands {
   /** Returns the commands of the README and of all pages in this source tree, by name. */
   static Map<String, String> of(Path tree) throws IOException {
     Map<String, String> commands = ofPage("readme", Files.readString(tree.resolve("README.md")));
-    try (var pages = Files.newDirectoryStream(tree.resolve("docs"), "*.md")) {
-      for (Path page : pages) {
+    try (Stream<Path> files = Files.walk(tree.resolve("docs"))) {
+      for (Path page : files.filter(ManualCommands::isPage).toList()) {
         String name = page.getFileName().toString().replace(".md", "");
         commands.putAll(ofPage(name, Files.readString(page)));
       }
     }
     return commands;
+  }
+
+  /** Pages have different names in all folders. The decisions are no part of the manual. */
+  private static boolean isPage(Path file) {
+    return file.toString().endsWith(".md") && !file.getParent().endsWith("adr");
   }
 
   private static Map<String, String> ofPage(String page, String text) {

@@ -40,13 +40,13 @@ final class ManualTest {
 
   private static final List<String> PAGES =
       List.of(
-          "docs/backup-reference.md",
-          "docs/command-line.md",
-          "docs/dump-and-load.md",
-          "docs/history.md",
-          "docs/monitoring.md",
-          "docs/tls.md",
-          "docs/v2.md");
+          "docs/operate/backup-reference.md",
+          "docs/reference/command-line.md",
+          "docs/operate/dump-and-load.md",
+          "docs/operate/history.md",
+          "docs/operate/monitoring.md",
+          "docs/operate/tls.md",
+          "docs/reference/v2.md");
 
   /** Matches a table row with a kind of user and the keys that it may read and write. */
   private static final Pattern RIGHTS =
@@ -141,8 +141,8 @@ final class ManualTest {
 
   @Test
   void usersGetTheirRightsAndALostPasswordIsReplaced() throws Exception {
-    List<String> commands = commandsOf("docs/users.md");
-    List<MatchResult> rows = RIGHTS.matcher(page("docs/users.md")).results().toList();
+    List<String> commands = commandsOf("docs/operate/users.md");
+    List<MatchResult> rows = RIGHTS.matcher(page("docs/operate/users.md")).results().toList();
     assertEquals(REQUESTS.keySet(), rows.stream().map(row -> row.group(1)).collect(toSet()));
     try (MemberProcess member = MemberProcess.prepare(LaunchCommand.member(), "one", home)) {
       member.start(List.of("--debug"));

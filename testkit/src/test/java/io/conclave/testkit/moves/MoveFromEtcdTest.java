@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The commands of docs/migrate.md, on a data directory that etcd 2.3 wrote. */
+/** The commands of docs/start/migrate.md, on a data directory that etcd 2.3 wrote. */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("campaign")
 @Tag("portable")

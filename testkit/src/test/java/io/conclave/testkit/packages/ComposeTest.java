@@ -33,7 +33,7 @@ final class ComposeTest {
 
   @Test
   void theClusterSurvivesALostVolumeAndAReboot() throws Exception {
-    String page = Files.readString(ShellScript.root().resolve("docs/containers.md"));
+    String page = Files.readString(ShellScript.root().resolve("docs/start/containers.md"));
     List<String> blocks = BLOCK.matcher(page).results().map(block -> block.group(1)).toList();
     assertEquals(2, blocks.size(), "the page has the start, and the replacement of a volume");
     try (var hosts = SystemdHosts.boot(1)) {

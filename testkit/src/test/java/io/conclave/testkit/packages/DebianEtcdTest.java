@@ -101,7 +101,7 @@ final class DebianEtcdTest {
   }
 
   private static List<String> steps(String section) throws Exception {
-    return new GuidePage(Files.readString(ShellScript.root().resolve("docs/migrate.md")))
+    return new GuidePage(Files.readString(ShellScript.root().resolve("docs/start/migrate.md")))
         .steps().stream()
             .filter(step -> step.name().matches(section + "-\\d+"))
             .map(GuidePage.Step::commands)

@@ -81,7 +81,7 @@ final class InstalledPackageTest {
     host.run(
         """
         cd /usr/share
-        ls bash-completion/completions/conclavectl doc/conclave/copyright doc/conclave/docs/install.md
+        ls bash-completion/completions/conclavectl doc/conclave/copyright doc/conclave/docs/start/install.md
         ls doc/conclave/licenses/THIRD-PARTY.txt
         """);
     // With this option, Java fails if the AOT cache does not fit the installed jars.

@@ -68,7 +68,7 @@ final class PackageTest {
     assertServes(tree);
     assertEquals("etcdctl version 2.3.8\n", run(home, tree + "/bin/etcdctl", "--version"));
     assertTrue(run(home, tree + "/bin/etcdutl", "version").startsWith("etcdutl version: 3."));
-    assertExist(tree, "bin/etcd", "README.md", "LICENSE", "docs/install.md");
+    assertExist(tree, "bin/etcd", "README.md", "LICENSE", "docs/start/install.md");
     assertExist(tree, "proto/conclavepb/history.proto", "proto/etcdserverpb/header.proto");
     assertExist(tree, "helm/conclave/values.schema.json", "helm/conclave/alerts/alerts.yml");
     assertFalse(

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class ProductionGuideTest {
   private static final Path ROOT = ShellScript.root();
   private static final List<Path> PAGES =
-      List.of(Path.of("docs/production.md"), Path.of("docs/troubleshooting.md"));
+      List.of(Path.of("docs/start/production.md"), Path.of("docs/troubleshooting.md"));
 
   @Test
   void theCommandsPrintWhatThePagesShow() throws Exception {

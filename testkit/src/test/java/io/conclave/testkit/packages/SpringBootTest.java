@@ -18,7 +18,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The XML of docs/embedding.md starts a member although Spring Boot's parent selects libraries. */
+/**
+ * The XML of docs/apps/embedding.md starts a member although Spring Boot's parent selects
+ * libraries.
+ */
 @Tag("nightly")
 @Timeout(value = 2, unit = TimeUnit.HOURS)
 final class SpringBootTest {
@@ -50,7 +53,7 @@ final class SpringBootTest {
                 "persistence",
                 "http-api",
                 "http-api"));
-    String page = Files.readString(LaunchCommand.projectRoot().resolve("docs/embedding.md"));
+    String page = Files.readString(LaunchCommand.projectRoot().resolve("docs/apps/embedding.md"));
     String xml =
         Pattern.compile("```xml\n(.*?)```", Pattern.DOTALL)
             .matcher(page)

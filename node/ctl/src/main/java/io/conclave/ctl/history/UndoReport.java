@@ -47,7 +47,8 @@ final class UndoReport extends PlanReport {
     if (pending.stream().anyMatch(step -> KubernetesKeys.ALL.contains(step.key))) {
       out.println(
           "Warning: these are objects of Kubernetes. Stop the controller manager on every control"
-              + " plane node first, or it deletes restored objects again. See docs/kubernetes.md.");
+              + " plane node first, or it deletes restored objects again. See"
+              + " docs/start/kubernetes.md.");
     }
   }
 

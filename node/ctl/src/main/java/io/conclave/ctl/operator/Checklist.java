@@ -15,8 +15,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Checks the points of docs/production.md that concern a cluster's set-up rather than its health.
- * An operator may have reasons to depart from them, so the results are only notes.
+ * Checks the points of docs/start/production.md that concern a cluster's set-up rather than its
+ * health. An operator may have reasons to depart from them, so the results are only notes.
  */
 final class Checklist {
   private static final String CLIENT_URLS = "clientURLs";
@@ -58,8 +58,8 @@ final class Checklist {
     if (hasRemoteClients && figures(reports, Figure.AUTH_ENABLED).getMax() == 0) {
       notes.add(
           "authentication is off, so every client that can connect may read and write all keys:"
-              + " enable it as docs/users.md describes, unless client certificates keep others"
-              + " out.");
+              + " enable it as docs/operate/users.md describes, unless client certificates keep"
+              + " others out.");
     }
     addIfAny(
         notes,
@@ -75,7 +75,7 @@ final class Checklist {
         notes,
         reports.stream().filter(Checklist::fillsDiskFirst).map(MemberReport::title),
         "the quota allows more data than fits the free disk space of",
-        "enlarge the disk as docs/sizing.md describes, or lower --quota-backend-bytes.");
+        "enlarge the disk as docs/operate/sizing.md describes, or lower --quota-backend-bytes.");
     return notes;
   }
 

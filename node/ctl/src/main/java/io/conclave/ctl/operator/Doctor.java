@@ -254,7 +254,8 @@ public final class Doctor {
         + IS_ETCD
         + Json.parse(version.body()).at("etcdserver").text()
         + ", not Conclave, and doctor examines only Conclave. To replace that etcd, follow"
-        + " docs/migrate.md. To run both, give Conclave other ports, and name them in --endpoints.";
+        + " docs/start/migrate.md. To run both, give Conclave other ports, and name them in"
+        + " --endpoints.";
   }
 
   /** Explains a response to {@code /version} that has no version. */

@@ -14,16 +14,16 @@ import java.util.TreeMap;
 
 /** The file of benchmark results below {@code root}, and the files that are rendered from it. */
 public record Pages(Path root) {
-  static final String DATA = "docs/performance.json";
-  static final String PAGE = "docs/performance.md";
-  static final String CHART = "docs/performance.svg";
+  static final String DATA = "docs/reference/performance.json";
+  static final String PAGE = "docs/reference/performance.md";
+  static final String CHART = "docs/reference/performance.svg";
   static final String README = "README.md";
 
   private static final ObjectMapper JSON = new ObjectMapper();
 
   /** Copies the files to another directory, for results that must not be published. */
   public Pages copyTo(Path other) throws IOException {
-    Files.createDirectories(other.resolve("docs"));
+    Files.createDirectories(other.resolve(PAGE).getParent());
     for (String file : List.of(DATA, PAGE, README)) {
       Files.copy(root.resolve(file), other.resolve(file), StandardCopyOption.REPLACE_EXISTING);
     }

@@ -94,7 +94,7 @@ final class MemberSwitch extends AdminCommand {
     if (!view.hasLeader()) {
       throw Exit.ERROR.because(
           "the cluster has no leader, so nothing was changed. If its voters are lost for good,"
-              + " follow \"After a disaster\" in docs/two-sites.md");
+              + " follow \"After a disaster\" in docs/operate/two-sites.md");
     }
     try (Client at = client().at(view.endpoint())) {
       at.call(VotersService.MEMBER_DEMOTE, new MemberDemoteRequest().checkOnly(true));
