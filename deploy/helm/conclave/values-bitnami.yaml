@@ -1,4 +1,4 @@
-# Takes over the volumes of Bitnami's etcd chart. Follow docs/start/helm-move.md, and keep these values for all upgrades.
+# Takes over the volumes of Bitnami's etcd chart. Follow docs/start/helm.md, and keep these values for all upgrades.
 # Also set fullnameOverride and replicaCount to the name and the size of the old StatefulSet.
 
 # With a wrong name, the pods get new volumes. They must then wait, and not serve an empty store.

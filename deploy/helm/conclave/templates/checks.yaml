@@ -36,7 +36,7 @@
 {{- $unrecorded := include "conclave.layout" (dict "Values" (dict "tls" (dict "peer" $peer))) | fromYaml }}
 {{- $installed := (lookup "v1" "ConfigMap" $.Release.Namespace (print $name "-fixed-layout")).data | default $unrecorded }}
 {{- if ne (toJson .spec.selector.matchLabels) (include "conclave.label" $ | fromYaml | toJson) }}
-{{- fail (printf "the StatefulSet %s is of another chart: remove it and keep its volumes, as docs/start/helm-move.md describes" $name) }}
+{{- fail (printf "the StatefulSet %s is of another chart: remove it and keep its volumes, as docs/start/helm.md describes" $name) }}
 {{- end }}
 {{- range $key, $value := include "conclave.layout" $ | fromYaml }}
 {{- if ne $value (get $installed $key) }}

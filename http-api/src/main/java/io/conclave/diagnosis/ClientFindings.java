@@ -69,7 +69,7 @@ public final class ClientFindings {
     String remedy =
         near.client().isEmpty()
             ? "only root sees which, so run 'conclavectl doctor --user root'"
-            : "check %s for a leak with 'conclavectl clients', and follow docs/noisy-clients.md"
+            : "check %s for a leak with 'conclavectl clients', and follow docs/troubleshooting.md"
                 .formatted(isAlone ? "it" : "them");
     return "%s holds %d %% of %s's limit on %s%s%s: %s."
         .formatted(

@@ -27,6 +27,14 @@ final class ManualProcedures {
   private static final Pattern ROOT_DIRECTORY =
       Pattern.compile("(?<=[ =])/(?=(backup|data|etc|home|mnt|opt|run|srv|tmp|usr|var)\\b)");
 
+  /** The sections that are no procedure for these machines. The first one needs systemd. */
+  private static final List<String> OTHER_SECTIONS =
+      List.of(
+          "migrate/debian-s-etcd-",
+          "archive/buckets-",
+          "backup/formats-and-other-ways-",
+          "cluster/members-that-replace-themselves-");
+
   private final Path tree;
   private final Path scripts;
   private final Path home;
@@ -61,7 +69,7 @@ final class ManualProcedures {
     return ManualCommands.of(tree).keySet().stream()
         .filter(name -> pages.contains(name.substring(0, name.indexOf('/'))))
         .filter(name -> !name.contains("/top-"))
-        .filter(name -> !name.startsWith("migrate/debian-s-etcd-")) // these need systemd
+        .filter(name -> OTHER_SECTIONS.stream().noneMatch(name::startsWith))
         .toList();
   }
 

@@ -40,7 +40,7 @@ final class ManualTest {
 
   private static final List<String> PAGES =
       List.of(
-          "docs/operate/backup-reference.md",
+          "docs/operate/backup.md",
           "docs/reference/command-line.md",
           "docs/operate/dump-and-load.md",
           "docs/operate/history.md",

@@ -18,10 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * The XML of docs/apps/embedding.md starts a member although Spring Boot's parent selects
- * libraries.
- */
+/** The XML of docs/apps/java.md starts a member although Spring Boot's parent selects libraries. */
 @Tag("nightly")
 @Timeout(value = 2, unit = TimeUnit.HOURS)
 final class SpringBootTest {
@@ -53,10 +50,10 @@ final class SpringBootTest {
                 "persistence",
                 "http-api",
                 "http-api"));
-    String page = Files.readString(LaunchCommand.projectRoot().resolve("docs/apps/embedding.md"));
+    String page = Files.readString(LaunchCommand.projectRoot().resolve("docs/apps/java.md"));
     String xml =
         Pattern.compile("```xml\n(.*?)```", Pattern.DOTALL)
-            .matcher(page)
+            .matcher(page.substring(page.indexOf("\n## Embed it in your program\n")))
             .results()
             .findFirst()
             .orElseThrow()
