@@ -68,7 +68,7 @@ final class ApplicationGuideTest {
     String source =
         Files.readString(
             Path.of("src/test/java/io/conclave/testkit/manual/ApplicationExamples.java"));
-    assertEquals(5, blocks("java").size());
+    assertEquals(6, blocks("java").size());
     for (String block : blocks("java")) {
       assertTrue(source.replaceAll("\\s", "").contains(block.replaceAll("\\s", "")), block);
     }
