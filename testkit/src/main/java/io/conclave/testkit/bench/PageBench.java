@@ -32,8 +32,9 @@ import picocli.CommandLine.Parameters;
     description = {
       "Measures this build, the previous release and etcd for the manual.",
       "",
-      "Each section saves its result in docs/reference/performance.json, and rewrites the"
-          + " performance page, the chart and the README. A section that fails keeps its old"
+      "Each section prints all its rows. It saves those for users, without the previous release,"
+          + " in docs/reference/performance.json, and rewrites the pages with figures,"
+          + " the chart and the README. A section that fails keeps its old"
           + " result. It needs Linux, etcd on the PATH, etcd and etcdctl 3.5 in the directory"
           + " $ETCD35_BIN for the sections that use v3, openssl, 16 GB of memory, for 'slow-member'"
           + " and 'fault-rounds' what 'conclave-bench faults' needs, and minio for 'copy'.",

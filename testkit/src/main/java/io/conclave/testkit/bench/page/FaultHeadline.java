@@ -2,20 +2,23 @@ package io.conclave.testkit.bench.page;
 
 import java.util.List;
 
-/** A row of the table of faults that is measured in several rounds, and that the README shows. */
+/** A row of the table of faults that is measured in several rounds. */
 public record FaultHeadline(String row, String label) {
   static final String SECTION = "fault-rounds";
 
   /** The closed port comes first, because etcd copes with it much worse after the other faults. */
   public static final List<FaultHeadline> ALL =
       List.of(
-          new FaultHeadline("closed-port", "A peer port is closed in one direction"),
+          new FaultHeadline("closed-port", "peer port closed in one direction"),
           new FaultHeadline(
-              "cut-leader-and-follower", "The link between the leader and a follower is cut"),
-          new FaultHeadline("hung-disk-follower", "A follower's disk hangs"),
-          new FaultHeadline("slow-disk-follower", "A follower's disk takes 300 ms for each sync"),
-          new FaultHeadline("slow-disk-leader", "The leader's disk takes 300 ms for each sync"),
-          new FaultHeadline("slow-disk-all", "All disks take 900 ms for each sync"));
+              "cut-leader-and-follower", "cut link between the leader and a follower"),
+          new FaultHeadline("hung-disk-follower", "hung disk at a follower"),
+          new FaultHeadline("slow-disk-follower", "syncs of 300 ms at a follower"),
+          new FaultHeadline("slow-disk-leader", "syncs of 300 ms at the leader"),
+          new FaultHeadline("slow-disk-all", "syncs of 900 ms at all members"));
+
+  /** A clear win, and the clearest loss. */
+  static final List<FaultHeadline> IN_README = List.of(ALL.get(2), ALL.getFirst());
 
   /** Returns the name of the figure that counts the failed calls. */
   public String failedCalls() {

@@ -9,60 +9,61 @@ import java.util.stream.Stream;
  * A row of the performance page that the chart shows.
  *
  * @param members the size of the cluster that was measured
- * @param unit the unit in the README's table; empty if only the chart has the row
+ * @param inReadme the label in the README's table; empty if only the chart has the row
  */
-record Headline(String section, int members, String figure, String label, String unit) {
+record Headline(String section, int members, String figure, String label, String inReadme) {
   static final List<Headline> ALL =
       List.of(
           new Headline(
-              "transactions", 3, "16 clients", "transactions, 16 clients, warm", "a second"),
-          new Headline(
-              "transactions", 3, "16 clients, cold", "transactions, 16 clients, cold", "a second"),
-          new Headline("transactions", 3, "1 client", "transactions, one client, warm", "a second"),
-          new Headline(
-              "transactions", 3, "1 client, cold", "transactions, one client, cold", "a second"),
-          new Headline(
-              "everyday",
+              "transactions",
               3,
-              "minute 10: CPU, % of a core",
-              "everyday load, tenth minute: CPU",
-              "% of a core"),
+              "16 clients",
+              "transactions, 16 clients, warm",
+              "Transactions a second, three warm members"),
+          new Headline(
+              "transactions",
+              3,
+              "16 clients, cold",
+              "transactions, 16 clients, cold",
+              "The same in the first ten seconds"),
+          new Headline("transactions", 3, "1 client", "transactions, one client, warm", ""),
+          new Headline("transactions", 3, "1 client, cold", "transactions, one client, cold", ""),
+          new Headline(
+              "everyday", 3, "minute 10: CPU, % of a core", "everyday load, tenth minute: CPU", ""),
           new Headline(
               "everyday",
               3,
               "minute 10: median put, ms",
               "everyday load, tenth minute: median put",
-              "ms"),
+              ""),
           new Headline(
               "everyday",
               3,
               "minute 10: resident MiB",
               "everyday load, tenth minute: memory",
-              "MiB"),
+              "Memory under a light load, MiB"),
           new Headline(
               "everyday", 3, "minute 1: CPU, % of a core", "everyday load, first minute: CPU", ""),
           new Headline("everyday", 3, "idle: resident MiB", "memory of an idle member", ""),
           new Headline(
-              "requests", 1, "`v3-range`, 64 connections", "v3 reads, 64 clients", "a second"),
-          new Headline(
-              "requests", 1, "`v3-put`, 64 connections", "v3 puts, 64 clients", "a second"),
+              "requests",
+              1,
+              "`v3-range`, 64 connections",
+              "v3 reads, 64 clients",
+              "Reads a second, one member"),
+          new Headline("requests", 1, "`v3-put`, 64 connections", "v3 puts, 64 clients", ""),
           new Headline("requests", 1, "`v3-put`, 1 connection", "v3 puts, one client", ""),
           new Headline("requests", 1, "`put`, 1 connection", "v2 puts, one client", ""),
           new Headline(
               "cluster", 3, "`v3-put`, 64 connections", "v3 puts, 64 clients, first minutes", ""),
           new Headline(
-              "cluster",
-              3,
-              "`v3-put`, 1 connection",
-              "v3 puts, one client, first minutes",
-              "a second"),
+              "cluster", 3, "`v3-put`, 1 connection", "v3 puts, one client, first minutes", ""),
           new Headline("first-seconds", 1, "puts a second", "v2 puts in the first ten seconds", ""),
           new Headline(
               "tls", 1, "`put`, 16 clients that reconnect", "new connections with mutual TLS", ""),
           new Headline(
               "watches", 1, "`v3-watch`, 10,000 watchers", "events for 10,000 watchers", ""),
-          new Headline(
-              "loading", 1, "MB per second", "loading objects of 5 KB, warm", "MB a second"),
+          new Headline("loading", 1, "MB per second", "loading objects of 5 KB, warm", ""),
           new Headline(
               "kubernetes",
               1,
@@ -75,22 +76,28 @@ record Headline(String section, int members, String figure, String label, String
               1,
               "resident at the peak, MB",
               "peak memory with 2 GB, with mapped files",
-              "MB"),
+              "Peak memory with 2 GB stored, MB"),
           new Headline("restart", 1, "start of an empty member, s", "start of an empty member", ""),
-          new Headline("restart", 1, "restart, s", "restart with a million keys", "s"),
+          new Headline(
+              "restart",
+              1,
+              "restart, s",
+              "restart with a million keys",
+              "Restart with a million keys, s"),
           new Headline(
               "restart",
               1,
               "longest put beside a large delete, ms",
               "longest put beside a large delete",
               ""),
-          new Headline("command-line", 1, "`get`, ms", "get on the command line", ""),
+          new Headline(
+              "command-line", 1, "`get`, ms", "get on the command line", "One command, ms"),
           new Headline(
               "failover",
               3,
               "the leader is killed: median, s",
               "outage after the leader is killed",
-              "s"),
+              "Outage after killing the leader, s"),
           new Headline(
               "failover",
               3,

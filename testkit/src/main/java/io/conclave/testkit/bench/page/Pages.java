@@ -11,20 +11,25 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /** The file of benchmark results below {@code root}, and the files that are rendered from it. */
 public record Pages(Path root) {
   static final String DATA = "docs/reference/performance.json";
   static final String PAGE = "docs/reference/performance.md";
   static final String CHART = "docs/reference/performance.svg";
+  static final String FAULTS = "docs/reference/faults.md";
+  static final String TOOLS = "docs/reference/tool-speed.md";
   static final String README = "README.md";
+
+  private static final String ALL_FAULTS = "slow-member";
 
   private static final ObjectMapper JSON = new ObjectMapper();
 
   /** Copies the files to another directory, for results that must not be published. */
   public Pages copyTo(Path other) throws IOException {
     Files.createDirectories(other.resolve(PAGE).getParent());
-    for (String file : List.of(DATA, PAGE, README)) {
+    for (String file : List.of(DATA, PAGE, FAULTS, TOOLS, README)) {
       Files.copy(root.resolve(file), other.resolve(file), StandardCopyOption.REPLACE_EXISTING);
     }
     return new Pages(other);
@@ -33,37 +38,57 @@ public record Pages(Path root) {
   /** Replaces the result of one section, keeps the others, and renders all. */
   public void save(String section, Table table) throws IOException {
     Map<String, Table> tables = read();
-    tables.put(section, table);
+    tables.put(section, table.forManual());
     write(DATA, JSON.writerWithDefaultPrettyPrinter().writeValueAsString(tables) + "\n");
     render();
   }
 
-  /** Rewrites the chart, and the marked parts of the performance page and the README. */
+  /** Rewrites the chart, and the marked parts of the pages and the README. */
   public void render() throws IOException {
     Map<String, Table> tables = read();
-    for (var table : tables.entrySet()) {
-      replace(PAGE, table.getKey(), table.getValue().markdown());
+    for (var named : tables.entrySet()) {
+      Table table = named.getValue();
+      switch (named.getKey()) {
+        case FaultHeadline.SECTION -> replace(PAGE, FaultHeadline.SECTION, faults(tables));
+        case ALL_FAULTS -> replace(FAULTS, ALL_FAULTS, withoutRepeatedCells(table.results()));
+        default -> replace(table.rows().isEmpty() ? TOOLS : PAGE, named.getKey(), table.results());
+      }
     }
+    replace(
+        PAGE,
+        "machine",
+        tables.values().stream()
+            .map(table -> table.origin().machine())
+            .distinct()
+            .collect(Collectors.joining(" or ", "The machine has ", ".\n")));
     List<Chart.Bar> bars = new ArrayList<>();
     List<List<String>> figures = new ArrayList<>();
-    figures.add(List.of("Figure", "Members", "Conclave", "etcd"));
+    figures.add(List.of("Figure", "Conclave", "etcd"));
     for (Headline headline : Headline.ALL) {
       Optional<Comparison> row = headline.find(tables);
       row.ifPresent(
           found -> bars.add(new Chart.Bar(headline.label(), headline.members(), found.lead())));
-      if (row.isPresent() && !headline.unit().isEmpty()) {
-        String unit = " " + headline.unit();
-        figures.add(
-            List.of(
-                headline.label(),
-                Integer.toString(headline.members()),
-                Comparison.text(row.get().conclave()) + unit,
-                Comparison.text(row.get().etcd()) + unit));
-      }
+      row.filter(found -> !headline.inReadme().isEmpty())
+          .ifPresent(found -> figures.add(cells(headline.inReadme(), found)));
+    }
+    for (FaultHeadline fault : FaultHeadline.IN_README) {
+      Headline.find(tables, FaultHeadline.SECTION, fault.failedCalls())
+          .ifPresent(found -> figures.add(cells("Failed calls: " + fault.label(), found)));
     }
     write(CHART, Chart.svg(bars));
     replace(README, "headlines", Table.markdown(figures, column -> column == 0));
-    replace(README, "faults", faults(tables));
+  }
+
+  private static List<String> cells(String label, Comparison row) {
+    return List.of(label, Comparison.text(row.conclave()), Comparison.text(row.etcd()));
+  }
+
+  /** The performance page has two figures of some faults from more rounds. */
+  private static String withoutRepeatedCells(String table) {
+    String rows =
+        FaultHeadline.ALL.stream().map(FaultHeadline::row).collect(Collectors.joining("|"));
+    return table.replaceAll(
+        "(?m)^(\\| `(?:" + rows + ")` \\|)[^|]+(\\|[^|]+\\|)[^|]+", "$1 † $2 † ");
   }
 
   private static String faults(Map<String, Table> tables) {

@@ -3,6 +3,7 @@ package io.conclave.testkit.bench.page;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntPredicate;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -12,8 +13,34 @@ import java.util.stream.IntStream;
  * @param text Markdown that precedes the rows: the size of the load, or a command with its output
  */
 public record Table(Origin origin, String text, List<Comparison> rows) {
+  /** The figures that explain others, or repeat them. They help only those who tune the code. */
+  private static final Pattern FOR_TUNERS =
+      Pattern.compile(
+          "compilers|per write|CPU per|, early$|^start: |^minute 5|^second restart|1 client: p99"
+              + "|connections?: p99|reconnect: p99|keep-alive`, 1 |^`(put|endpoint health)`, ms");
+
+  /** Returns this table without the rows for tuners, and without the previous release. */
+  Table forManual() {
+    return new Table(
+        new Origin(origin.commit(), origin.date(), origin.machine(), "", origin.etcd()),
+        rows.isEmpty() ? text : "",
+        rows.stream()
+            .filter(row -> !FOR_TUNERS.matcher(row.figure()).find())
+            .map(
+                row ->
+                    new Comparison(
+                        row.figure(), row.rate(), row.conclave(), List.of(), row.etcd(), List.of()))
+            .toList());
+  }
+
   /** Returns the text, the rows and the origin as Markdown. */
   public String markdown() {
+    return results()
+        + "\nCommit `%s`, %s; %s.\n".formatted(origin.commit(), origin.date(), origin.machine());
+  }
+
+  /** Returns the text and the rows as Markdown. */
+  String results() {
     var out = new StringBuilder(text.strip()).append("\n\n");
     if (!rows.isEmpty()) {
       boolean hasPrevious = rows.stream().anyMatch(row -> !row.previous().isEmpty());
@@ -48,9 +75,7 @@ public record Table(Origin origin, String text, List<Comparison> rows) {
       }
       out.append(markdown(lines, column -> column == 0)).append('\n');
     }
-    return out
-        + "<sub>Commit `%s`, %s; %s.</sub>\n"
-            .formatted(origin.commit(), origin.date(), origin.machine());
+    return out.toString().strip() + "\n";
   }
 
   /** Renders any table as Markdown. Its first row has the headings. */

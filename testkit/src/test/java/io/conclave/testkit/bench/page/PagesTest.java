@@ -28,7 +28,7 @@ final class PagesTest {
   @Test
   void theCommittedPagesShowTheCommittedResults(@TempDir Path copy) throws IOException {
     PROJECT.copyTo(copy).render();
-    for (String file : List.of(Pages.PAGE, Pages.README, Pages.CHART)) {
+    for (String file : List.of(Pages.PAGE, Pages.FAULTS, Pages.TOOLS, Pages.README, Pages.CHART)) {
       assertEquals(
           Files.readString(copy.resolve(file)),
           Files.readString(PROJECT.root().resolve(file)),
@@ -40,14 +40,25 @@ final class PagesTest {
   void aSavedSectionReachesAllPagesAndKeepsTheOtherResults(@TempDir Path copy) throws IOException {
     Pages pages = PROJECT.copyTo(copy);
     Map<String, Table> expected = pages.read();
-    expected.put("restart", RESTART);
+    expected.put("restart", RESTART.forManual());
     pages.save("restart", RESTART);
     assertEquals(expected, pages.read());
     String page = Files.readString(copy.resolve(Pages.PAGE));
-    assertTrue(
-        page.contains("| restart, s | 8 **worse** | 2 | 4 | 4 |\n\n<sub>Commit `abcd1234`"), page);
-    assertTrue(Files.readString(copy.resolve(Pages.README)).contains("keys | 1 | 8 s | 2 s |"));
+    assertTrue(page.contains("| restart, s | 8 | 2 | 4 |\n"), page);
+    assertFalse(page.contains("abcd1234"), page);
+    assertTrue(Files.readString(copy.resolve(Pages.README)).contains("keys, s | 8 | 2 |"));
     assertTrue(Files.readString(copy.resolve(Pages.CHART)).contains("\"end\">4.0×"));
+  }
+
+  @Test
+  void thePreviousReleaseAndTheRowsForTunersAreOnlyPrinted() {
+    var cost =
+        new Comparison("syncs per write", false, List.of(1.0), List.of(), List.of(2.0), List.of());
+    var table = new Table(RESTART.origin(), "", List.of(RESTART.rows().getFirst(), cost));
+    for (String part : List.of("**worse**", "Release 1.1.0", "syncs per write")) {
+      assertTrue(table.markdown().contains(part), part);
+      assertFalse(table.forManual().results().contains(part), part);
+    }
   }
 
   @Test
@@ -69,8 +80,10 @@ final class PagesTest {
         "restart", new Table(RESTART.origin(), "", List.of(row(false, List.of(8.0), List.of()))));
 
     String readme = Files.readString(copy.resolve(Pages.README));
-    assertTrue(readme.contains(fault.label() + " | 0 | 8 | – | – |"), readme);
-    assertFalse(readme.contains("restart with a million keys"), readme);
+    assertTrue(readme.contains(fault.label() + " | 0 | 8 |"), readme);
+    String page = Files.readString(copy.resolve(Pages.PAGE));
+    assertTrue(page.contains(fault.label() + " | 0 | 8 | – | – |"), page);
+    assertFalse(readme.contains("Restart with a million keys"), readme);
   }
 
   @Test
@@ -78,7 +91,7 @@ final class PagesTest {
     Pages pages = PROJECT.copyTo(copy);
     Files.writeString(copy.resolve(Pages.PAGE), "prose");
     assertThrows(IOException.class, () -> pages.save("restart", RESTART));
-    assertEquals(RESTART, pages.read().get("restart"));
+    assertEquals(RESTART.forManual(), pages.read().get("restart"));
     assertEquals("prose", Files.readString(copy.resolve(Pages.PAGE)));
   }
 
