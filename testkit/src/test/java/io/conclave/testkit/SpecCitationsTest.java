@@ -160,6 +160,24 @@ final class SpecCitationsTest {
     assertEquals(Set.of(), dead);
   }
 
+  /** The tests of the manual's commands name a page without its folder. */
+  @Test
+  void theIndexLinksToEveryPageAndTheirNamesDiffer() throws IOException {
+    Path docs = ROOT.resolve("docs");
+    String index = Files.readString(docs.resolve("README.md"));
+    Set<Path> names = new HashSet<>();
+    for (Path page : pages()) {
+      if (page.startsWith(docs)
+          && !page.getParent().endsWith("adr")
+          && !page.endsWith("README.md")) {
+        assertTrue(
+            index.contains("(" + docs.relativize(page) + ")"), page + " is not in the index");
+        assertTrue(names.add(page.getFileName()), page + " has the name of another page");
+      }
+    }
+    assertFalse(names.isEmpty(), NO_MATCH);
+  }
+
   @Test
   void everyPageThatSourcesNameIsThere() throws IOException {
     Set<String> named = new TreeSet<>();

@@ -73,12 +73,12 @@ final class UpgradeCheck {
             "1.2.0",
             member -> isAtLeast(etcdVersion.apply(member), "3.7.0"),
             "the upgrade gives %s more of the responses of etcd 3.7: check your clients against"
-                + " \"From 1.1.0\" in docs/upgrade.md."),
+                + " \"From 1.1.0\" in docs/reference/older-upgrades.md."),
         new Step(
             "1.1.0",
             member -> true,
             "a hold keeps no way back to the version on %s, and the upgrade may refuse some"
-                + " clients: first go through \"From 1.0.0\" in docs/upgrade.md."),
+                + " clients: first go through \"From 1.0.0\" in docs/reference/older-upgrades.md."),
         new Step(
             "1.1.0",
             member ->
