@@ -206,9 +206,10 @@ final class DumpAndLoadTest extends HistoryFixture {
 
   @Test
   void theUndoNamesItsUserHoweverThatWasSpelled() throws Exception {
-    String load = "load -C%s -yuroot:r %s".formatted(member.clientUrl(), file("P/a: 1"));
+    String endpoint = asRoot("").split("[= ]", -1)[1];
+    String load = "load -C%s -yuroot:r %s".formatted(endpoint, file("P/a: 1"));
     assertEquals(0, run(load, InputStream.nullInputStream()), this::printed);
-    assertPrinted("conclavectl --endpoints=" + member.clientUrl() + " --user=root undo ");
+    assertPrinted("conclavectl --endpoints=" + endpoint + " --user=root undo ");
     assertEquals("a: '1'", dumped("-w yaml"));
   }
 

@@ -12,6 +12,7 @@ import {isHidden} from './secrets.js';
 const MISSING = {bytes: null, revision: '0'};
 const STORED_CHARS_SHOWN = 20_000;
 const NO_TEXT = /[\0-\6\x0e-\x1a]|^k8s:enc:/;
+const NOT_EDITABLE = 'The stored value is not text, or is an object of Kubernetes, so it cannot be edited here.';
 
 /**
  * The open dialog. `stored` is the key as last loaded. `bytes` is the value to restore, null to delete the key, and
@@ -41,7 +42,7 @@ export const createButton = prefix => opener('create', 'New key', async () => sh
 
 export const changeButton = key => opener('change', 'Edit', async () => {
   const stored = await load(key);
-  if (textOf(stored.bytes) === undefined) throw new Error('This value is not text, or is an object of Kubernetes, so it cannot be edited here.');
+  if (textOf(stored.bytes) === undefined) throw new Error(NOT_EDITABLE);
   show({title: 'Edit', verb: 'Save', key, stored});
 });
 
@@ -89,11 +90,13 @@ function render() {
   const isSame = edit.bytes === undefined ? old === wanted : stored.bytes === edit.bytes;
   const isShown = old !== undefined && !(isHidden(keyOf()) && old !== null);
   const amount = bytes => bytes === null ? 'no key' : size(bytes.length);
-  const found = warnings(old, wanted);
+  const isBlocked = edit.bytes === undefined && old === undefined;
+  const found = isBlocked ? [NOT_EDITABLE] : warnings(old, wanted);
   update($('editor-title'), edit.title, edit.key && [' ', h('span', {class: 'mono'}, keyText(edit.key))]);
   update($('conflict'), hasConflict && [
     h('p', {class: 'warning'}, stored.bytes === null
       ? 'Nothing was saved, because another client has deleted this key.'
+      : !edit.key ? `Nothing was saved, because this key exists. At revision ${stored.revision}, it holds:`
       : `Nothing was saved, because another client has written this key at revision ${stored.revision}. It now holds:`),
     stored.bytes !== null && (isShown ? h('pre', {tabindex: 0}, old.slice(0, STORED_CHARS_SHOWN)) : note(amount(stored.bytes)))]);
   update($('difference'),
@@ -104,7 +107,7 @@ function render() {
   update($('warnings'), [...found, edit.problem].filter(Boolean).map(text => h('p', {class: 'warning'}, text)));
   update($('save'), edit.verb, (hasConflict || found.length > 0) && ' anyway');
   $('save').className = edit.bytes === null ? 'danger' : 'primary';
-  $('save').ariaDisabled = Boolean(isSame || !keyOf() || edit.isSaving);
+  $('save').ariaDisabled = Boolean(isSame || isBlocked || !keyOf() || edit.isSaving);
 }
 
 async function submit() {

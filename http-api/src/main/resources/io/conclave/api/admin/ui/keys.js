@@ -27,7 +27,7 @@ export async function keysView(place) {
   const total = Number(page.keys ?? 0) < 0 ? 'Only the keys that this user may read' : counted(page.keys, 'key') + (place.prefix && ' with this prefix');
   const create = createButton(place.prefix);
   const directory = card('directory', crumbs('keys', place.prefix), create,
-    h('div', {id: 'keys'}, entries.length ? entries.map(entry => row(place, entry)) : note(isSought ? 'No key begins with this.' : 'No keys.')),
+    h('div', {id: 'keys'}, entries.length ? entries.map(entry => row(place, entry)) : note(isSought ? 'No key begins with exactly this.' : 'No keys.')),
     pager(place, 'from', fromBase64(page.next), total));
   return h('div', {class: 'split'},
     h('div', {class: 'stack'}, matches, directory),

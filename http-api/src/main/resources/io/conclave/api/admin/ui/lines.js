@@ -1,7 +1,7 @@
 // Compares a stored text with a typed one. A text area knows only \n, so the stored line ends are put back here.
 
 import {visible} from './bytes.js';
-import {dim, h} from './dom.js';
+import {dim, h, note} from './dom.js';
 
 /** Changed parts with more pairs of lines count as replaced as a whole. */
 const PAIRS_MAX = 1_000_000;
@@ -54,6 +54,7 @@ export function differenceOf(stored, wanted) {
   const [old, now] = [stored, wanted].map(text => text === null ? [] : linesOf(text));
   const pairs = align(old, now);
   const differs = pair => pair.includes(null);
+  if (!pairs.some(differs)) return note('Only the line ends differ.');
   const shown = [...pairs.keys()].filter(n => pairs.slice(Math.max(0, n - CONTEXT_LINES), n + CONTEXT_LINES + 1).some(differs))
     .slice(0, SHOWN_LINES_MAX + 1);
   const [removed, added] = [1, 0].map(side => pairs.find(pair => pair[side] === null)?.[1 - side]);

@@ -33,6 +33,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The writes that give the keys of a file their values, and delete those that it lacks. */
@@ -89,9 +90,14 @@ final class LoadPlan extends Plan {
     return at < 0 ? null : unchanged.get(at);
   }
 
-  /** A transaction without operations needs no permission for any key. */
+  /** Reads a key of the file, because a transaction without operations may be answered stale. */
   long currentRevision() throws StoreFailure {
-    return store.txn(new TxnRequest()).headerOrEmpty().revision();
+    List<RequestOp> read =
+        Stream.concat(steps.values().stream(), unchanged.stream())
+            .limit(1)
+            .map(step -> Store.range(Store.rangeOf(KeyRange.of(step.key)).countOnly(true)))
+            .toList();
+    return store.txn(new TxnRequest().success(read)).headerOrEmpty().revision();
   }
 
   /** Whether the user may write none of the keys that differ, as in a review. */
@@ -242,7 +248,10 @@ final class LoadPlan extends Plan {
       return;
     }
     boolean isReader =
-        pending.stream().dropWhile(step -> step.state == State.DENIED).allMatch(Step::isPending);
+        pending.getFirst().state == State.DENIED
+            && pending.stream()
+                .dropWhile(step -> step.state == State.DENIED)
+                .allMatch(Step::isPending);
     if (request.consent() != Consent.DRY_RUN || !isReader) {
       throw deniedInManyParts();
     }
@@ -277,10 +286,11 @@ final class LoadPlan extends Plan {
 
   /** A write would take such a key from the client that keeps it alive. */
   private void leaveAloneExpiring() throws StoreFailure {
-    List<KeyRange> ranges = new ArrayList<>();
-    request.pruned().forEach(prefix -> ranges.add(KeyRange.withPrefix(prefix)));
-    ranges.add(new KeyRange(steps.firstKey(), Scope.end(KeyRange.of(steps.lastKey()))));
-    TtlKeys expiringKeys = TtlKeys.find(store, ranges);
+    TtlKeys expiringKeys =
+        TtlKeys.find(
+            store,
+            request.pruned().stream().map(KeyRange::withPrefix).toList(),
+            List.copyOf(steps.keySet()));
     for (Step step : steps.values()) {
       if (step.currentLease != 0) {
         step.state = State.HELD_BY_LEASE;

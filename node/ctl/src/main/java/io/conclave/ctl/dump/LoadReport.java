@@ -2,6 +2,7 @@ package io.conclave.ctl.dump;
 
 import static io.conclave.ctl.history.TerminalText.count;
 
+import io.conclave.base.Bytes;
 import io.conclave.ctl.history.PlanReport;
 import io.conclave.ctl.history.RunningClients;
 import io.conclave.ctl.history.Step;
@@ -11,6 +12,7 @@ import io.conclave.ctl.history.StoreFailure;
 import io.conclave.ctl.history.TerminalText;
 import io.conclave.ctl.history.Undo.Consent;
 import io.conclave.ctl.history.Undo.Switch;
+import io.conclave.display.ValueDiff;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.util.EnumSet;
@@ -20,6 +22,8 @@ import java.util.function.Predicate;
 
 /** Prints the plan of a load and its result. */
 final class LoadReport extends PlanReport {
+  private static final int WHOLE_BYTES_MAX = 64 << 10;
+
   private final LoadPlan plan;
   private final Load.Request request;
   private boolean undoNeedsRoot;
@@ -99,6 +103,14 @@ final class LoadReport extends PlanReport {
       out.printf("%s: %s.%n", title, count(omitted.size(), "key"));
       listWithReasons(omitted);
     }
+  }
+
+  /** A plan always shows values, so a large one must not flood the terminal. */
+  @Override
+  protected List<String> difference(Bytes current, Bytes planned) {
+    return Math.max(current.length(), planned.length()) > WHOLE_BYTES_MAX
+        ? ValueDiff.briefly(current, planned)
+        : super.difference(current, planned);
   }
 
   @Override

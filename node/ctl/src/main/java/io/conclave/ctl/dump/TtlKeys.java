@@ -1,6 +1,7 @@
 package io.conclave.ctl.dump;
 
 import io.conclave.base.Bytes;
+import io.conclave.ctl.history.Scope;
 import io.conclave.ctl.history.Store;
 import io.conclave.ctl.history.StoreFailure;
 import io.conclave.keyspace.key.KeyRange;
@@ -32,38 +33,61 @@ final class TtlKeys {
 
   private TtlKeys() {}
 
-  /** Finds at least those in the given ranges. */
+  /** Finds at least those in some ranges. */
   static TtlKeys find(Store store, List<KeyRange> ranges) throws StoreFailure {
+    return find(store, ranges, List.of());
+  }
+
+  /** Finds at least those in some ranges, and among some sorted keys. */
+  static TtlKeys find(Store store, List<KeyRange> ranges, List<Bytes> keys) throws StoreFailure {
     var found = new TtlKeys();
-    if (store.isEtcd()) {
-      for (KeyRange range : ranges) {
-        found.listThroughProxy(store, range);
-      }
-    } else {
+    if (!store.isEtcd()) {
+      var sorted = new TreeSet<>(keys);
       found.browse(
           store,
           prefix ->
-              ranges.stream()
-                  .anyMatch(range -> range.contains(prefix) || range.key().startsWith(prefix)));
+              !sorted.subSet(prefix, prefix.prefixEnd()).isEmpty()
+                  || ranges.stream()
+                      .anyMatch(range -> range.contains(prefix) || range.key().startsWith(prefix)));
+      return found;
+    }
+    try { // What looks like etcd may be its proxy in front of Conclave.
+      for (KeyRange range : ranges) {
+        found.list(store, range);
+      }
+      found.listAround(store, keys);
+    } catch (StoreFailure failure) {
+      if (!failure.isFutureRevision()) {
+        throw failure;
+      }
     }
     return found;
   }
 
-  /** What looks like etcd may be its proxy in front of Conclave. */
-  private void listThroughProxy(Store store, KeyRange range) throws StoreFailure {
+  private void list(Store store, KeyRange range) throws StoreFailure {
     var pages = new KeyPages(store, range, TtlListing.REVISION);
+    for (List<KeyValue> page = pages.next(); !page.isEmpty(); page = pages.next()) {
+      page.stream()
+          .filter(kv -> kv.lease() == TtlListing.LEASE)
+          .map(KeyValue::key)
+          .forEach(keys::add);
+    }
+  }
+
+  /** A user may read the keys of a file, but not all keys between them. */
+  private void listAround(Store store, List<Bytes> sorted) throws StoreFailure {
     try {
-      for (List<KeyValue> page = pages.next(); !page.isEmpty(); page = pages.next()) {
-        page.stream()
-            .filter(kv -> kv.lease() == TtlListing.LEASE)
-            .map(KeyValue::key)
-            .forEach(keys::add);
+      if (sorted.size() == 1) {
+        list(store, KeyRange.of(sorted.getFirst()));
+      } else if (!sorted.isEmpty()) {
+        list(store, new KeyRange(sorted.getFirst(), Scope.end(KeyRange.of(sorted.getLast()))));
       }
     } catch (StoreFailure failure) {
-      // A user may read the keys of a file, but not all keys between them.
-      if (!failure.isFutureRevision() && !failure.isDenied()) {
+      if (!failure.isDenied() || sorted.size() == 1) {
         throw failure;
       }
+      listAround(store, sorted.subList(0, sorted.size() / 2));
+      listAround(store, sorted.subList(sorted.size() / 2, sorted.size()));
     }
   }
 

@@ -159,11 +159,14 @@ public abstract class PlanReport {
         Bytes current =
             plan.store.get(step.key).stream().findFirst().map(KeyValue::value).orElse(Bytes.EMPTY);
         Bytes planned = step.isDelete() ? Bytes.EMPTY : plan.values.read(step.valueOrNull);
-        ValueDiff.between(current, planned)
-            .forEach(each -> out.println("    " + TerminalText.line(each)));
+        difference(current, planned).forEach(each -> out.println("    " + TerminalText.line(each)));
       }
     }
     countRest(steps);
+  }
+
+  protected List<String> difference(Bytes current, Bytes planned) {
+    return ValueDiff.between(current, planned);
   }
 
   final <T> void list(List<T> items, Function<T, String> line) {

@@ -1,5 +1,7 @@
 package io.conclave.ctl.keyfile;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
@@ -9,18 +11,22 @@ import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import com.fasterxml.jackson.core.io.JsonEOFException;
 import io.conclave.base.Bytes;
 import java.io.IOException;
+import java.io.OutputStreamWriter;
+import java.nio.charset.CharacterCodingException;
 import java.util.ArrayList;
 import java.util.List;
 
 /** Reads the JSON of a dump, or that of a response to a range request. */
 final class JsonKeys {
+  private static final Bytes BINARY = Bytes.utf8(KeyFile.BINARY);
+
   private static final JsonFactory JSON =
       JsonFactory.builder()
           .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
           .streamReadConstraints(
               StreamReadConstraints.builder()
                   .maxStringLength(KeyFile.TEXT_LENGTH_MAX)
-                  .maxNameLength(KeyFile.TEXT_LENGTH_MAX)
+                  .maxNameLength(KeyFile.LINE_CHARS_MAX)
                   .build())
           .build();
 
@@ -37,7 +43,7 @@ final class JsonKeys {
   private boolean hasKvs;
   private boolean hasValue;
 
-  private record Field(String name, String text, long line) {}
+  private record Field(String name, Bytes text, long line) {}
 
   private JsonKeys(JsonParser json, KeyFile.Visitor visitor) {
     this.json = json;
@@ -108,7 +114,7 @@ final class JsonKeys {
               + " dump");
     }
     if (doubtful.stream()
-        .anyMatch(field -> field.name.equals("more") && field.text.equals("true"))) {
+        .anyMatch(field -> field.name.equals("more") && field.text.utf8().equals("true"))) {
       visitor.partial();
     }
   }
@@ -123,12 +129,12 @@ final class JsonKeys {
       String name = json.currentName();
       json.nextToken();
       switch (name) {
-        case "key" -> key = KeyFile.ofBase64(scalar(), line());
+        case "key" -> key = KeyFile.ofBase64(scalar().utf8(), line());
         case "value" -> {
-          value = KeyFile.ofBase64(scalar(), line());
+          value = KeyFile.ofBase64(scalar().utf8(), line());
           hasValue = true;
         }
-        case "lease" -> isLeased = !scalar().equals("0");
+        case "lease" -> isLeased = !scalar().utf8().equals("0");
         default -> json.skipChildren();
       }
     }
@@ -147,23 +153,33 @@ final class JsonKeys {
   }
 
   /** A number stays the text that was typed. */
-  private String scalar() throws IOException {
+  private Bytes scalar() throws IOException {
     if (json.currentToken().isStructStart()) {
       throw KeyFile.nested(line());
     }
     if (json.currentToken() == JsonToken.VALUE_NULL) {
       throw new MalformedKeyFile(line(), "null is no value: write a string, or leave the key out");
     }
-    return json.getText();
+    var bytes = new TextBytes(line());
+    // A large text is encoded piece by piece, and never becomes one string.
+    try (var encoder = new OutputStreamWriter(bytes, UTF_8.newEncoder())) {
+      json.getText(encoder);
+    } catch (CharacterCodingException halfOfPair) {
+      throw KeyFile.noCharacter(line());
+    }
+    return bytes.toBytes();
   }
 
   private void add(Field field) throws IOException {
-    visitor.entry(bytesOf(field.name, field.line), bytesOf(field.text, field.line), field.line);
+    visitor.entry(
+        bytesOf(KeyFile.ofText(field.name, field.line), field.line),
+        bytesOf(field.text, field.line),
+        field.line);
   }
 
-  static Bytes bytesOf(String text, long line) throws MalformedKeyFile {
-    return text.startsWith(KeyFile.BINARY)
-        ? KeyFile.ofBase64(text.substring(KeyFile.BINARY.length()), line)
-        : KeyFile.ofText(text, line);
+  static Bytes bytesOf(Bytes text, long line) throws MalformedKeyFile {
+    return text.startsWith(BINARY)
+        ? KeyFile.ofBase64(text.slice(BINARY.length(), text.length()).utf8(), line)
+        : text;
   }
 }

@@ -26,6 +26,9 @@ public final class KeyFile {
   /** The limit of a key or value in the file. This is room for the largest value in base64. */
   static final int TEXT_LENGTH_MAX = 16 << 20;
 
+  /** The limit of a line of YAML, and of a key in JSON. */
+  static final int LINE_CHARS_MAX = 1 << 21;
+
   private static final int PEEKED_CHARS_MAX = 4096;
 
   /** Receives the entries in the order of the file. */
@@ -89,10 +92,14 @@ public final class KeyFile {
   static Bytes ofText(String text, long line) throws MalformedKeyFile {
     Bytes bytes = Bytes.utf8(text);
     if (!bytes.utf8().equals(text)) {
-      throw new MalformedKeyFile(
-          line, "an escape names no character: write such bytes as " + BINARY + "BASE64");
+      throw noCharacter(line);
     }
     return bytes;
+  }
+
+  static MalformedKeyFile noCharacter(long line) {
+    return new MalformedKeyFile(
+        line, "an escape names no character: write such bytes as " + BINARY + "BASE64");
   }
 
   static String toBase64(Bytes bytes) {

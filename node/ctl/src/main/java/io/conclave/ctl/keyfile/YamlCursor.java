@@ -8,7 +8,6 @@ final class YamlCursor {
   /** What {@link #peek} returns after the last character of a line. No line contains it. */
   static final char LINE_END = 0;
 
-  private static final int LINE_CHARS_MAX = 1 << 21;
   private static final int QUOTED_CHARS_MAX = 200;
 
   private final SourceLines source;
@@ -46,7 +45,7 @@ final class YamlCursor {
   }
 
   YamlCursor(BufferedReader file) {
-    this.source = new SourceLines(file, LINE_CHARS_MAX);
+    this.source = new SourceLines(file, KeyFile.LINE_CHARS_MAX);
     this.lines = new BufferedReader(source);
   }
 
@@ -159,6 +158,15 @@ final class YamlCursor {
   boolean endsLine() {
     skipBlanks();
     return peek() == LINE_END || isAtComment();
+  }
+
+  /** Skips a comment, and returns whether a space and a text follow its signs. */
+  boolean skipClearComment(boolean mayBeEmpty) {
+    while (peek() == '#') {
+      column++;
+    }
+    boolean hasSpace = isBlank(peek());
+    return takeRest().isBlank() ? mayBeEmpty : hasSpace;
   }
 
   /** Skips blanks, comments and line breaks, and returns whether anything follows. */

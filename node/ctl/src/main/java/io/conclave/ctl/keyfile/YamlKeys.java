@@ -20,9 +20,6 @@ final class YamlKeys {
       Pattern.compile(
           "^\\p{Z}|(?<![^\\p{ASCII}])[\\p{Cf}&&[\\x00-\\uffff]]|[\\p{Cf}&&[\\x00-\\uffff]](?![^\\p{ASCII}])");
 
-  /** A dump writes such keys without quotes, so they are only worth a warning. */
-  private static final Pattern ODD_KEY = Pattern.compile("^(//|;)|\\p{Z}$");
-
   private static final Pattern NO_JSON = Pattern.compile("^null$|\\s/[/*]");
 
   private final YamlCursor in;
@@ -95,11 +92,13 @@ final class YamlKeys {
     if (name.length() != key.length() && INVISIBLE.matcher(name).find()) {
       throw start.needsQuotes("the key has an invisible character, such as a no-break space");
     }
-    if (ODD_KEY.matcher(name).find()) {
+    if (name.startsWith("//") || name.startsWith(";")) {
       visitor.warning(
-          start.line(),
-          "the key begins like a comment or ends with a space, and is stored so: only # begins a"
-              + " comment");
+          start.line(), "this line is loaded as a key, because only # begins a comment");
+    } else if (!name.isEmpty() && Character.isSpaceChar(name.charAt(name.length() - 1))) {
+      // A dump writes such a key without quotes, so it cannot be refused.
+      visitor.warning(
+          start.line(), "the key ends with a no-break space or its like, which is kept");
     }
     return key;
   }
@@ -111,7 +110,7 @@ final class YamlKeys {
     while (in.endsLine()) {
       if (in.peek() == '#' && (in.line() == start.line() || in.indent() > indent)) {
         hasComment = true;
-        if (in.line() == start.line() && !in.isSeparator(1)) {
+        if (!in.skipClearComment(true)) {
           throw start.needsQuotes("# begins a comment, which needs a space after it");
         }
       }
@@ -179,14 +178,6 @@ final class YamlKeys {
     if (first == '[' || first == '{') {
       throw start.needsQuotes("a value must be text, but " + first + " begins a list or mapping");
     }
-    if (first == '"'
-        && Character.isLetter(in.peek(1))
-        && in.peek(2) == ':'
-        && in.peek(3) == '\\'
-        && in.peek(4) != '\\') {
-      visitor.warning(
-          in.line(), "a backslash in double quotes begins an escape: put a path in single quotes");
-    }
     var scalar = new YamlScalar(in, context, start);
     Bytes text = scalar.read();
     if (first == '"' || first == '\'') {
@@ -194,6 +185,11 @@ final class YamlKeys {
     }
     if (isBinary) {
       return KeyFile.ofBase64(text.utf8(), start.line());
+    }
+    if (scalar.seemsPath()) {
+      visitor.warning(
+          start.line(),
+          "a backslash in double quotes begins an escape: if this is a path, use single quotes");
     }
     if (scalar.joinsLines()) {
       visitor.warning(
@@ -228,7 +224,7 @@ final class YamlKeys {
       }
       in.skip(1);
       Bytes value = readValueInBraces(opening, isJson);
-      visitor.entry(isJson ? JsonKeys.bytesOf(key.utf8(), line) : key, value, line);
+      visitor.entry(isJson ? JsonKeys.bytesOf(key, line) : key, value, line);
       if (nextInBraces(opening) == ',') {
         in.skip(1);
       } else if (in.peek() != '}') {
@@ -251,7 +247,7 @@ final class YamlKeys {
     Bytes value =
         first == ',' || first == '}' ? Bytes.EMPTY : readNode(new Context(-1, false), start);
     if (isJson && first == '"') {
-      return JsonKeys.bytesOf(value.utf8(), start.line());
+      return JsonKeys.bytesOf(value, start.line());
     }
     if (isJson && first != '\'' && NO_JSON.matcher(value.utf8()).find()) {
       throw start.needsQuotes("null is no value, and JSON has no comments");

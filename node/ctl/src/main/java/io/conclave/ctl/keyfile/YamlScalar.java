@@ -4,7 +4,6 @@ import static io.conclave.ctl.keyfile.YamlCursor.LINE_END;
 
 import io.conclave.base.Bytes;
 import io.conclave.ctl.keyfile.YamlCursor.Place;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.HexFormat;
 import java.util.regex.Matcher;
@@ -24,8 +23,9 @@ final class YamlScalar {
   private final YamlCursor in;
   private final Context context;
   private final Place start;
-  private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+  private final TextBytes bytes;
   private boolean joinsLines;
+  private boolean seemsPath;
 
   /**
    * The surroundings of a text.
@@ -48,11 +48,17 @@ final class YamlScalar {
     this.in = in;
     this.context = context;
     this.start = start;
+    this.bytes = new TextBytes(start.line());
   }
 
   /** Whether the text had a line break that YAML turns into a space, or drops. */
   boolean joinsLines() {
     return joinsLines;
+  }
+
+  /** Whether a backslash in double quotes looks like that of a path, such as {@code C:\new}. */
+  boolean seemsPath() {
+    return seemsPath;
   }
 
   /** Reads the text. It leaves the cursor behind it, or at a later line that is no part of it. */
@@ -68,19 +74,12 @@ final class YamlScalar {
     } else {
       readPlain();
     }
-    return Bytes.adopt(bytes.toByteArray());
+    return bytes.toBytes();
   }
 
   private void append(String text) throws MalformedKeyFile {
     Bytes more = KeyFile.ofText(text, in.line());
-    requireRoom(more.length());
-    bytes.writeBytes(more.unsafeArray());
-  }
-
-  private void requireRoom(int more) throws MalformedKeyFile {
-    if (bytes.size() + more > KeyFile.TEXT_LENGTH_MAX) {
-      throw KeyFile.tooLong(start.line());
-    }
+    bytes.write(more.unsafeArray(), 0, more.length());
   }
 
   private void readPlain() throws IOException {
@@ -96,12 +95,16 @@ final class YamlScalar {
             : start.needsQuotes("a colon before a space or at the end of a line ends a key");
       }
       if (in.isAtComment()) {
-        requireClearComment();
+        requireClearComment(false);
       }
       if (in.peek() != LINE_END) {
         return;
       }
       int emptyLines = skipEmptyLines();
+      if (isContinuation() && in.isAtComment() && !context.isFlow()) {
+        requireClearComment(true);
+        return;
+      }
       if (!isContinuation() || in.isAtComment() || context.isFlowSign(in.peek())) {
         return;
       }
@@ -124,13 +127,10 @@ final class YamlScalar {
   }
 
   /** In {@code Room #5} or {@code press #}, the sign is hardly meant as a comment. */
-  private void requireClearComment() throws MalformedKeyFile {
-    while (in.peek() == '#') {
-      in.skip(1);
-    }
-    boolean hasSpace = YamlCursor.isBlank(in.peek());
-    if (in.takeRest().isBlank() || !hasSpace) {
-      throw start.needsQuotes("# begins a comment, which needs a space and a text after it");
+  private void requireClearComment(boolean isOwnLine) throws MalformedKeyFile {
+    Place comment = isOwnLine ? in.place().withoutText() : start;
+    if (!in.skipClearComment(isOwnLine)) {
+      throw comment.needsQuotes("# begins a comment, which needs a space and a text after it");
     }
   }
 
@@ -199,6 +199,11 @@ final class YamlScalar {
     char name = in.peek(1);
     in.skip(2);
     if (ESCAPES.indexOf(name) >= 0) {
+      boolean isAfterDrive =
+          to.length() == 2 && Character.isUpperCase(to.charAt(0)) && to.charAt(1) == ':';
+      seemsPath |=
+          Character.isLetter(in.peek())
+              && (isAfterDrive ? Character.isLetter(name) : "abefv".indexOf(name) >= 0);
       to.append(ESCAPED.charAt(ESCAPES.indexOf(name)));
       return;
     }
@@ -226,11 +231,13 @@ final class YamlScalar {
     String digit = header.replaceAll("\\D", "");
     int breaks =
         readLines(isFolded, digit.isEmpty() ? 0 : context.indent + Integer.parseInt(digit));
-    if (bytes.size() == 0) {
+    if (bytes.isEmpty()) {
       throw start.needsQuotes(problem);
     }
     if (in.peek() != LINE_END && in.indent() > context.indent) {
-      throw in.refusal("the line is indented less than its block: indent all its lines alike");
+      throw in.refusal(
+          "the line is indented less than its block: indent it like the text, or if it is a"
+              + " comment, like the keys");
     }
     breaks -= in.hasEndedWithinLine() ? 1 : 0;
     append(
@@ -259,7 +266,7 @@ final class YamlScalar {
         indent = spaces;
       }
       if (isBlank && (indent == 0 || spaces < indent || blanks == indent)) {
-        requireRoom(++breaks);
+        bytes.requireRoom(++breaks);
       } else if (indent == 0 || spaces < indent) {
         break;
       } else {

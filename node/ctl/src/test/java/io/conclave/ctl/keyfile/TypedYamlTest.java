@@ -162,6 +162,7 @@ final class TypedYamlTest {
           a: >-↵  x↵  y↵b: 1                  ¦ {a=x y, b=1}           ¦ []
           # c↵{"a": "!!binary QQ==", b: 2,}   ¦ {a=A, b=2}             ¦ []
           a: x↵  y                            ¦ {a=x y}                ¦ [1]
+          a: "C:\\\\x\\bin"                   ¦ {a=C:\\x\bin}          ¦ [1]
           a: 1↵// b: 2                        ¦ {a=1, // b=2}          ¦ [2]
           """)
   void aLegalSpellingIsRead(String file, String keys, String warnings) throws IOException {
@@ -179,6 +180,8 @@ final class TypedYamlTest {
           a: #ff0000                  ¦ line 1: # begins a comment
           a: Room #5                  ¦ line 1: # begins a comment
           a:↵  #ff0000↵b: 1           ¦ line 1: # begins a comment
+          a: x↵  #ff0000              ¦ line 2: # begins a comment
+          a:↵  #ff0000↵  x            ¦ line 1: # begins a comment
           a: >5↵b: 1                  ¦ line 1: > begins a block
           a: |↵    x↵  # y            ¦ line 3: the line is indented less
           a: &copy 2027 Shop↵b: 1     ¦ line 1: & begins an anchor

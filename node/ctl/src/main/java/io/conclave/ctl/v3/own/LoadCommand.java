@@ -98,7 +98,7 @@ public final class LoadCommand extends StoreCommand {
             suggested().withAllFlags(),
             suggested().asRoot());
     try (var file = new BufferedInputStream(isInput ? console().in() : open(Path.of(name)))) {
-      if (isInput || !Files.isRegularFile(Path.of(name))) {
+      if (isInput || reportsDrift || !Files.isRegularFile(Path.of(name))) {
         requireInput(file, request.name());
       }
       var store = new Store(printsJson ? clientPromptingOnStderr() : client(), this::remark);

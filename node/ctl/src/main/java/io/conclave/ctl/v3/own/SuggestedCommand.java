@@ -8,6 +8,8 @@ import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The beginning of a command that reaches the same cluster as the running one, and as the same
@@ -19,8 +21,14 @@ record SuggestedCommand(GlobalFlags flags, Console console) {
     return words(connection(), user());
   }
 
+  /** The password or token of another user must not reach the command. */
   String asRoot() {
-    return words(connection(), Map.of("--user", "root"));
+    String unset =
+        Stream.of("ETCDCTL_PASSWORD", "ETCDCTL_AUTH_JWT_TOKEN")
+            .filter(name -> !console.variable(name).isEmpty())
+            .map(name -> "-u " + name + " ")
+            .collect(Collectors.joining());
+    return (unset.isEmpty() ? "" : "env " + unset) + words(connection(), Map.of("--user", "root"));
   }
 
   /** Repeats no variable, because the commands of etcdctl refuse a flag beside its variable. */
