@@ -202,7 +202,7 @@ final class MemberStart {
       member.setMoving(isTakenOver);
       member.begin(address);
       if (isTakenOver) {
-        var watch = new SuccessionWatch(member, settings, directory);
+        var watch = new DataChoiceWatch(member, settings, directory);
         // During a restart, this is the only thread that keeps the JVM alive.
         Thread.ofPlatform().name("succession").daemon(false).start(watch);
       }

@@ -372,7 +372,7 @@ public final class RunningMember implements AutoCloseable {
     return AskPattern.ask(system, NodeGuardian.GetPublications::new, timeout, system.scheduler());
   }
 
-  /** Says whether {@link SuccessionWatch} still decides whose data this member continues from. */
+  /** Says whether {@link DataChoiceWatch} still decides whose data this member continues from. */
   void setMoving(boolean isMoving) {
     this.isMoving = isMoving;
   }

@@ -94,7 +94,7 @@ final class EtcdTakeover {
    * @param ownId gives this member's id in a cluster that is founded from a backup
    */
   static Backup asBegunBy(
-      Supplier<List<Succession.Peer>> peers, Backup backup, Function<Backup, MemberId> ownId) {
+      Supplier<List<DataChoice.Peer>> peers, Backup backup, Function<Backup, MemberId> ownId) {
     return LogStart.ofEarlierReleases(backup)
         .filter(earlier -> peers.get().stream().anyMatch(peer -> peer.knows(ownId.apply(earlier))))
         .orElse(backup);

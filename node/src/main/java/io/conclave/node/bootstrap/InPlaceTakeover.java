@@ -29,7 +29,7 @@ import java.util.stream.Collectors;
 /**
  * Prepares the first start on a data directory of etcd 3 (ADR 16). As in etcd, the directory
  * decides who the members are, because the {@code --initial-*} flags of a running cluster are often
- * out of date. {@link Succession} decides whose data the cluster continues from.
+ * out of date. {@link DataChoice} decides whose data the cluster continues from.
  */
 final class InPlaceTakeover {
   private InPlaceTakeover() {}
@@ -81,7 +81,7 @@ final class InPlaceTakeover {
     LogPosition rank = self.learner() ? LogPosition.ORIGIN : data.position();
     List<List<MemberUrl>> others =
         known.stream().filter(one -> !one.isSelf()).map(Founder::peerUrls).toList();
-    List<Succession.Peer> peers = Succession.ask(others, settings);
+    List<DataChoice.Peer> peers = DataChoice.ask(others, settings);
     Function<Backup, String> tokenOf =
         one -> TakeoverNote.tokenOf(one.mark(), text(founders), options);
     Backup backup =
@@ -92,8 +92,8 @@ final class InPlaceTakeover {
     String token = tokenOf.apply(backup);
     var note = new TakeoverNote(files.get(), token, rank, options, data.digest().stream().toList());
     Bootstrap own = bootstrap(founders, note.token(), data.clusterId());
-    var succession = new Succession(settings, note, own.clusterId(), self.peerUrls());
-    Optional<Succession.Source> better = succession.atFirstStart(peers, others.size());
+    var dataChoice = new DataChoice(settings, note, own.clusterId(), self.peerUrls());
+    Optional<DataChoice.Source> better = dataChoice.atFirstStart(peers, others.size());
     if (!EtcdImport.isFreshRestore(data.position())) {
       log.info(new KeptEtcdFiles(layout).description());
       log.warn(
@@ -101,8 +101,8 @@ final class InPlaceTakeover {
               .formatted(layout.etcdDatabase()));
     }
     if (better.isPresent()) {
-      log.warn(succession.explanation(better.get()));
-      succession.countRepair(better.get());
+      log.warn(dataChoice.explanation(better.get()));
+      dataChoice.countRepair(better.get());
       return new Restoring(
           layout.root(),
           Optional.empty(),

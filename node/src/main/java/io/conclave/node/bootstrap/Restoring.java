@@ -36,7 +36,7 @@ import java.util.random.RandomGenerator;
  *
  * @param file the file or etcd data directory that the backup was read from
  * @param backup the backup, already read and verified; empty if this member receives the data from
- *     another one, see {@link Succession}
+ *     another one, see {@link DataChoice}
  * @param note present if etcd's directory is taken over in place
  * @param origin the origin as far as the data that was read shows it
  * @param leavesVoters whether a forced move leaves out voters, which may have issued later
@@ -182,7 +182,7 @@ public record Restoring(
     others.remove(founders.get(settings.name()));
     Backup backup =
         EtcdTakeover.asBegunBy(
-            () -> Succession.ask(others, settings),
+            () -> DataChoice.ask(others, settings),
             continues ? EtcdTakeover.asForced(given, settings) : given.asCopy(),
             founding.andThen(Bootstrap::self));
     Bootstrap bootstrap = founding.apply(backup);

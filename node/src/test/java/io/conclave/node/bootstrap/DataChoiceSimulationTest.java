@@ -3,7 +3,7 @@ package io.conclave.node.bootstrap;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.conclave.node.bootstrap.SuccessionSimulation.Bug;
+import io.conclave.node.bootstrap.DataChoiceSimulation.Bug;
 import io.conclave.node.flags.CommandLine;
 import io.conclave.node.flags.CommandLine.Request;
 import io.conclave.node.flags.NodeSettings;
@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-final class SuccessionSimulationTest {
+final class DataChoiceSimulationTest {
   private static final int SEEDS = Integer.getInteger("conclave.takeovers", 500);
 
   @Test
@@ -41,7 +41,7 @@ final class SuccessionSimulationTest {
     NodeSettings settings = NodeSettings.from(start.values(), log);
     for (int seed = 0; seed < SEEDS; seed++) {
       try {
-        new SuccessionSimulation(settings, seed, bug).run();
+        new DataChoiceSimulation(settings, seed, bug).run();
       } catch (AssertionError failure) {
         return "seed " + seed + ": " + failure.getMessage();
       }

@@ -44,7 +44,7 @@ import java.util.stream.Stream;
  * <p>Data that may be damaged is never followed ({@link StoreVote}). A member that sees such data
  * keeps running, because the others need its vote.
  */
-public final class Succession {
+public final class DataChoice {
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
   /** How long a member waits for the votes of all others before it follows one of them. */
@@ -89,7 +89,7 @@ public final class Succession {
     }
   }
 
-  Succession(NodeSettings settings, TakeoverNote own, long clusterId, List<MemberUrl> ownUrls) {
+  DataChoice(NodeSettings settings, TakeoverNote own, long clusterId, List<MemberUrl> ownUrls) {
     this.settings = settings;
     this.own = own;
     this.clusterId = clusterId;
@@ -114,7 +114,7 @@ public final class Succession {
       throws IOException, StartRefused {
     PeerUrls known = PeerUrls.read(directory.member()).orElse(PeerUrls.NONE);
     MemberId self = directory.identity().orElseThrow().member();
-    Succession succession = of(settings, directory);
+    DataChoice dataChoice = of(settings, directory);
     List<List<MemberUrl>> others =
         known.byMember().keySet().stream().filter(id -> !id.equals(self)).map(known::of).toList();
     return succession
@@ -134,7 +134,7 @@ public final class Succession {
     if (!source.cluster().hasFormed() && Backup.hasAdvanced(directory.journal())) {
       return Optional.empty();
     }
-    Succession before = of(settings, directory);
+    DataChoice before = of(settings, directory);
     directory.abandon();
     before.own.following(source.note()).write(directory.member());
     source.joining().initialize(directory, random);
@@ -142,9 +142,9 @@ public final class Succession {
     return Optional.of(before.explanation(source));
   }
 
-  private static Succession of(NodeSettings settings, DataDirectory directory) throws IOException {
+  private static DataChoice of(NodeSettings settings, DataDirectory directory) throws IOException {
     Identity identity = directory.identity().orElseThrow();
-    return new Succession(
+    return new DataChoice(
         settings,
         TakeoverNote.read(directory.member())
             .orElseThrow(() -> new IOException("the note of the takeover is damaged")),

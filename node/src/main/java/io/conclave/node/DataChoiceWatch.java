@@ -4,7 +4,7 @@ import io.conclave.member.MemberView;
 import io.conclave.member.Publications;
 import io.conclave.member.loop.ClusterNow;
 import io.conclave.member.recovery.Wait;
-import io.conclave.node.bootstrap.Succession;
+import io.conclave.node.bootstrap.DataChoice;
 import io.conclave.node.directory.DataDirectory;
 import io.conclave.node.directory.KeptEtcdFiles;
 import io.conclave.node.flags.NodeSettings;
@@ -20,12 +20,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs {@link Succession} for a member that has taken over etcd's directory in place, until its
+ * Runs {@link DataChoice} for a member that has taken over etcd's directory in place, until its
  * cluster has formed. The other members may start much later than this one, and the member that
  * this one follows may itself follow another. The watch also publishes what the member waits for.
  */
-final class SuccessionWatch implements Runnable {
-  private static final Logger LOG = LoggerFactory.getLogger(SuccessionWatch.class);
+final class DataChoiceWatch implements Runnable {
+  private static final Logger LOG = LoggerFactory.getLogger(DataChoiceWatch.class);
   private static final Duration INTERVAL = Duration.ofMillis(500);
 
   private final RunningMember member;
@@ -35,7 +35,7 @@ final class SuccessionWatch implements Runnable {
   private final long startNanos = System.nanoTime();
   private boolean hasEntries;
 
-  SuccessionWatch(RunningMember member, NodeSettings settings, DataDirectory directory) {
+  DataChoiceWatch(RunningMember member, NodeSettings settings, DataDirectory directory) {
     this.member = member;
     this.settings = settings;
     this.directory = directory;
@@ -46,7 +46,7 @@ final class SuccessionWatch implements Runnable {
     try {
       while (!member.isClosing()) {
         Optional<Publications> recovered =
-            publications().filter(SuccessionWatch::hasAppliedJournal);
+            publications().filter(DataChoiceWatch::hasAppliedJournal);
         if (recovered.isPresent() && step(recovered.get())) {
           return;
         }
@@ -87,8 +87,8 @@ final class SuccessionWatch implements Runnable {
     if (!hasFormed(published)) {
       Set<String> conflicts = new HashSet<>();
       Duration waited = Duration.ofNanos(System.nanoTime() - startNanos);
-      Optional<Succession.Source> source =
-          Succession.find(settings, directory, hasEntries, waited, conflicts::add);
+      Optional<DataChoice.Source> source =
+          DataChoice.find(settings, directory, hasEntries, waited, conflicts::add);
       conflicts.forEach(this::warnOnce);
       show(published, !conflicts.isEmpty());
       source.ifPresent(better -> member.restart(() -> follow(better, published)));
@@ -126,13 +126,13 @@ final class SuccessionWatch implements Runnable {
     }
   }
 
-  private void follow(Succession.Source source, Publications stopped) throws StartRefused {
+  private void follow(DataChoice.Source source, Publications stopped) throws StartRefused {
     if (hasFormed(stopped)) {
       return; // The member's own cluster has formed while the others were asked.
     }
     try {
       Optional<String> followed =
-          Succession.follow(source, settings, directory, new SecureRandom());
+          DataChoice.follow(source, settings, directory, new SecureRandom());
       followed.ifPresent(LOG::warn);
       hasEntries = followed.isEmpty();
     } catch (IOException failed) {

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.etcd.v3.StoreDigest;
 import io.conclave.net.http.MemberUrl;
-import io.conclave.node.bootstrap.Succession.Peer;
+import io.conclave.node.bootstrap.DataChoice.Peer;
 import io.conclave.node.directory.TakeoverNote;
 import io.conclave.node.flags.CommandLine;
 import io.conclave.node.flags.CommandLine.Request;
@@ -23,7 +23,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-final class SuccessionTest {
+final class DataChoiceTest {
   private static final long CLUSTER = 7;
   private static final String OWN = "http://127.0.0.1:1";
   private static final String OTHER = "http://127.0.0.1:2";
@@ -31,7 +31,7 @@ final class SuccessionTest {
   private final List<String> warnings = new ArrayList<>();
   private TakeoverNote own = note("own", 3, 100);
   private int others = 4;
-  private Duration waited = Succession.PATIENCE;
+  private Duration waited = DataChoice.PATIENCE;
 
   @Test
   void theMostUpToDateLogIsFollowed() throws Exception {
@@ -149,7 +149,7 @@ final class SuccessionTest {
   private String choice(Peer... peers) throws Exception {
     var log = new CapturedLog().log();
     var start = (Request.Start) CommandLine.read(List.of(), Map.of(), log);
-    return new Succession(NodeSettings.from(start.values(), log), own, CLUSTER, urls(OWN))
+    return new DataChoice(NodeSettings.from(start.values(), log), own, CLUSTER, urls(OWN))
         .choose(List.of(peers), others, waited, warnings::add)
         .map(source -> source.note().token())
         .orElse("none");

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.etcd.v3.StoreDigest;
 import io.conclave.net.http.MemberUrl;
-import io.conclave.node.bootstrap.Succession.Peer;
+import io.conclave.node.bootstrap.DataChoice.Peer;
 import io.conclave.node.directory.TakeoverNote;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
@@ -23,10 +23,10 @@ import java.util.TreeMap;
 /**
  * One seeded takeover in place. The members have etcd logs of different lengths and terms, and one
  * may be damaged. They start, crash and miss responses in any order, and decide with the real
- * {@link Succession}. Raft is reduced to its effect: a majority with one token stores entries, and
+ * {@link DataChoice}. Raft is reduced to its effect: a majority with one token stores entries, and
  * then commits.
  */
-final class SuccessionSimulation {
+final class DataChoiceSimulation {
   private static final long CLUSTER = 7;
   private static final int FAULTY_STEPS = 40;
   private static final int CALM_ROUNDS = 6;
@@ -65,7 +65,7 @@ final class SuccessionSimulation {
   private final List<Long> acknowledged;
   private Optional<String> formed = Optional.empty();
 
-  SuccessionSimulation(NodeSettings settings, long seed, Bug bug) {
+  DataChoiceSimulation(NodeSettings settings, long seed, Bug bug) {
     this.settings = settings;
     this.random = new SplittableRandom(seed);
     this.bug = bug;
@@ -122,7 +122,7 @@ final class SuccessionSimulation {
       Member member = members.get(random.nextInt(members.size()));
       member.isUp = random.nextInt(5) > 0;
       if (member.isUp && random.nextBoolean()) {
-        poll(member, reachable(0.7), random.nextBoolean() ? Duration.ZERO : Succession.PATIENCE);
+        poll(member, reachable(0.7), random.nextBoolean() ? Duration.ZERO : DataChoice.PATIENCE);
       } else if (member.isUp) {
         lead(member, reachable(0.7), 0.5);
       }
@@ -130,7 +130,7 @@ final class SuccessionSimulation {
     members.forEach(member -> member.isUp = true);
     for (int round = 0; round < CALM_ROUNDS; round++) {
       for (Member member : members) {
-        poll(member, members, Succession.PATIENCE);
+        poll(member, members, DataChoice.PATIENCE);
         lead(member, members, 1);
       }
     }
@@ -148,7 +148,7 @@ final class SuccessionSimulation {
       return;
     }
     List<Peer> peers = reachable.stream().filter(one -> one != member).map(this::response).toList();
-    new Succession(settings, member.note, CLUSTER, MemberUrl.parseList(member.url))
+    new DataChoice(settings, member.note, CLUSTER, MemberUrl.parseList(member.url))
         .choose(peers, members.size() - 1, waited, unused -> {})
         .filter(source -> source.admits(member.hasEntries))
         .ifPresent(
