@@ -20,7 +20,7 @@ import io.conclave.member.peer.PeerLane;
 import io.conclave.member.peer.PeerMessage.AlarmReport;
 import io.conclave.member.peer.PeerMessage.SnapshotOffer;
 import io.conclave.member.peer.TreeNotLoaded;
-import io.conclave.metrics.LinkState;
+import io.conclave.member.peer.link.LinkState;
 import io.conclave.metrics.Metrics;
 import io.conclave.raft.core.Effect;
 import io.conclave.raft.core.Input;

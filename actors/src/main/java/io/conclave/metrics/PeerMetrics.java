@@ -1,5 +1,6 @@
 package io.conclave.metrics;
 
+import io.conclave.member.peer.link.LinkState;
 import io.conclave.metrics.Metrics.Value;
 import io.prometheus.metrics.core.metrics.Histogram;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;

@@ -1,7 +1,7 @@
 package io.conclave.node.peerport;
 
 import io.conclave.member.peer.PeerAddress;
-import io.conclave.metrics.LinkState;
+import io.conclave.member.peer.link.LinkState;
 import io.conclave.raft.core.MemberId;
 import java.io.IOException;
 import java.net.InetAddress;

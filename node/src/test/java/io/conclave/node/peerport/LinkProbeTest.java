@@ -3,7 +3,7 @@ package io.conclave.node.peerport;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.conclave.loopback.FreePort;
-import io.conclave.metrics.LinkState;
+import io.conclave.member.peer.link.LinkState;
 import io.conclave.raft.core.MemberId;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -1,4 +1,4 @@
-package io.conclave.metrics;
+package io.conclave.member.peer.link;
 
 import java.util.ArrayDeque;
 import java.util.Collections;

@@ -1,4 +1,4 @@
-package io.conclave.metrics;
+package io.conclave.member.peer.link;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
