@@ -204,7 +204,7 @@ final class MemberStart {
       if (isTakenOver) {
         var watch = new DataChoiceWatch(member, settings, directory);
         // During a restart, this is the only thread that keeps the JVM alive.
-        Thread.ofPlatform().name("succession").daemon(false).start(watch);
+        Thread.ofPlatform().name("data-choice").daemon(false).start(watch);
       }
       return member;
     } catch (StartRefused | RuntimeException | Error refused) {

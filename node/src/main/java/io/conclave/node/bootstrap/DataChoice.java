@@ -117,7 +117,7 @@ public final class DataChoice {
     DataChoice dataChoice = of(settings, directory);
     List<List<MemberUrl>> others =
         known.byMember().keySet().stream().filter(id -> !id.equals(self)).map(known::of).toList();
-    return succession
+    return dataChoice
         .choose(ask(others, settings), others.size(), waited, warnings)
         .filter(source -> source.admits(hasEntries));
   }
