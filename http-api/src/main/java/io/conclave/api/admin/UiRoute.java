@@ -125,6 +125,9 @@ public final class UiRoute {
 
   /** Runs a transaction of the page. {@link Cors} has checked its origin. */
   public CompletionStage<HttpResponse> save(HttpRequest request) {
+    if (settings.ui() != UiMode.EDIT) {
+      return refusal(403, "the page may only read: start the member with --ui edit");
+    }
     return isClosed() ? refusal(403, CLOSED) : gateway.handle(KvService.TXN, request);
   }
 

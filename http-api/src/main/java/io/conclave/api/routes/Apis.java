@@ -109,7 +109,6 @@ public final class Apis {
   final boolean servesV2;
   final boolean servesGateway;
   final boolean servesUi;
-  final boolean savesFromUi;
 
   private final ClientTracking tracking;
   private final OpenWatches watches;
@@ -175,7 +174,6 @@ public final class Apis {
     this.backup = new BackupRoute(system, gateways, access);
     this.servesV2 = settings.access().v2();
     this.servesUi = settings.ui() != UiMode.OFF;
-    this.savesFromUi = settings.ui() == UiMode.EDIT;
     statuses.readClientsFrom(() -> ClientFindings.summarize(clients.report()));
     this.diagnosis = new DiagnosisRoute(gateways, statuses, settings.v3Api(), metrics);
     ReplyHeader header = new ReplyHeader(gateways);

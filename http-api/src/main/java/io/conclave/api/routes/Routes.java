@@ -235,9 +235,7 @@ final class Routes extends HandlerDirectives {
                 extractRequest(request -> UiRoute.wantsPage(request) ? redirect("ui") : reject())),
         at("ui", onlyGet(guarded(apis.uiFiles::page))),
         at("ui/user", onlyGet(guarded((request, target) -> apis.ui.user(request)))),
-        apis.savesFromUi
-            ? at("ui/save", methods(onPost((request, target) -> apis.ui.save(request))))
-            : reject(),
+        at("ui/save", methods(onPost((request, target) -> apis.ui.save(request)))),
         at("ui/rates", onlyGet(now(apis.ui::rates))),
         below(
             "ui",
