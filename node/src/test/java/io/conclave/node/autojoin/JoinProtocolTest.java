@@ -53,7 +53,9 @@ final class JoinProtocolTest {
         """;
     assertEquals(report, JoinProtocol.decode(released).report());
     assertJson(
-        released.replace("]}}", "], \"declared\": [], \"isBlocked\": false, \"conflicts\": []}}"),
+        withNewestFields(
+            released.replace(
+                "]}}", "], \"declared\": [], \"isBlocked\": false, \"conflicts\": []}}")),
         JoinProtocol.response(report));
   }
 
@@ -79,7 +81,8 @@ final class JoinProtocolTest {
         """;
     assertEquals(report, JoinProtocol.decode(released).report());
     assertJson(
-        released.replace("true}}", "true, \"conflicts\": []}}"), JoinProtocol.response(report));
+        withNewestFields(released.replace("true}}", "true, \"conflicts\": []}}")),
+        JoinProtocol.response(report));
   }
 
   @Test
@@ -105,7 +108,13 @@ final class JoinProtocolTest {
             "isSettled": true, "newest": {"term": 4, "offset": 5, "index": 7, "commit": 6}}]}}
         """;
     assertEquals(report, JoinProtocol.decode(released).report());
-    assertJson(released, JoinProtocol.response(report));
+    assertJson(withNewestFields(released), JoinProtocol.response(report));
+  }
+
+  /** Adds the fields that follow those of release 1.4.0, which ignores them. */
+  private static String withNewestFields(String released) {
+    return released.replace(
+        "{\"running\": {", "{\"running\": {\"isOrphanedStandby\": false, \"commitIndex\": 0, ");
   }
 
   @Test
