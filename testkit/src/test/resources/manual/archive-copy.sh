@@ -25,7 +25,7 @@ stop archiver KILL
 rm -r backup/archive
 
 # Restore from it, as a cluster of another size.
-follow archive/restore-from-it-1 "s/--to '[^']*'/--to '$moment'/" >restore.log 2>&1
+follow archive/restore-from-the-copy-1 "s/--to '[^']*'/--to '$moment'/" >restore.log 2>&1
 grep -w "$restored_locally" restore.log || fail "the archive and its copy give different revisions"
 restore 5 restored.db 's|--initial-cluster [^ ]*|--initial-cluster e=https://127.0.0.5:2380|'
 await curl https://127.0.0.5:2379/health

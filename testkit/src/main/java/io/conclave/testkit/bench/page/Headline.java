@@ -19,13 +19,13 @@ record Headline(String section, int members, String figure, String label, String
               3,
               "16 clients",
               "transactions, 16 clients, warm",
-              "Transactions a second, three warm members"),
+              "Transactions a second, 3 members, 16 clients, warm"),
           new Headline(
               "transactions",
               3,
               "16 clients, cold",
               "transactions, 16 clients, cold",
-              "The same in the first ten seconds"),
+              "Transactions a second in the first ten seconds"),
           new Headline("transactions", 3, "1 client", "transactions, one client, warm", ""),
           new Headline("transactions", 3, "1 client, cold", "transactions, one client, cold", ""),
           new Headline(
@@ -50,7 +50,7 @@ record Headline(String section, int members, String figure, String label, String
               1,
               "`v3-range`, 64 connections",
               "v3 reads, 64 clients",
-              "Reads a second, one member"),
+              "Serializable reads a second, 64 clients"),
           new Headline("requests", 1, "`v3-put`, 64 connections", "v3 puts, 64 clients", ""),
           new Headline("requests", 1, "`v3-put`, 1 connection", "v3 puts, one client", ""),
           new Headline("requests", 1, "`put`, 1 connection", "v2 puts, one client", ""),
@@ -76,7 +76,7 @@ record Headline(String section, int members, String figure, String label, String
               1,
               "resident at the peak, MB",
               "peak memory with 2 GB, with mapped files",
-              "Peak memory with 2 GB stored, MB"),
+              "Peak memory with 2 GB stored, with mapped files, MB"),
           new Headline("restart", 1, "start of an empty member, s", "start of an empty member", ""),
           new Headline(
               "restart",
@@ -91,7 +91,11 @@ record Headline(String section, int members, String figure, String label, String
               "longest put beside a large delete",
               ""),
           new Headline(
-              "command-line", 1, "`get`, ms", "get on the command line", "One command, ms"),
+              "command-line",
+              1,
+              "`get`, ms",
+              "get on the command line",
+              "One run of the command line, ms"),
           new Headline(
               "failover",
               3,
