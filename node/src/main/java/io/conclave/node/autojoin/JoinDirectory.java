@@ -65,7 +65,10 @@ public final class JoinDirectory {
     }
     return urls ->
         reports.containsKey(String.join(",", urls))
-            && JoinRules.mayForceBeside(reports.get(String.join(",", urls)), objectors);
+            && JoinRules.mayForceBeside(
+                reports.getOrDefault(
+                    String.join(",", urls), new JoinReport.Unknown("it was not asked")),
+                objectors);
   }
 
   /** Returns the peer URLs that the member's files know, also those that were set aside. */

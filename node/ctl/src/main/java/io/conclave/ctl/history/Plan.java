@@ -145,6 +145,8 @@ public abstract class Plan {
   }
 
   /**
+   * Decides whether one transaction holds the plan, and leaves out the steps that none holds.
+   *
    * @param reported the limits of the member, if it reports them
    * @param guard the largest size of {@link #guard}
    */
