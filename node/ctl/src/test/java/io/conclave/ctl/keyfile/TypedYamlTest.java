@@ -141,7 +141,8 @@ final class TypedYamlTest {
       }
       String file = new Yaml(options).dump(keys);
       try {
-        assertEquals(keys, read(file).all, file);
+        // Its writer also folds an indented first line, which its own reader keeps apart.
+        assertEquals(new Yaml().<Map<String, String>>load(file), read(file).all, file);
       } catch (MalformedKeyFile refused) {
         throw new AssertionError(file, refused);
       }
