@@ -1,9 +1,9 @@
 package io.conclave.testkit.faults;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.conclave.testkit.torture.JsonLines;
-import io.conclave.testkit.torture.JsonResponse;
-import io.conclave.testkit.torture.V3Requests;
+import io.conclave.testkit.wire.JsonLines;
+import io.conclave.testkit.wire.JsonResponse;
+import io.conclave.testkit.wire.V3Requests;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
 import java.io.IOException;

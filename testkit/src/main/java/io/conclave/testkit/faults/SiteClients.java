@@ -1,8 +1,8 @@
 package io.conclave.testkit.faults;
 
 import io.conclave.testkit.process.Polling;
-import io.conclave.testkit.torture.JsonResponse;
-import io.conclave.testkit.torture.V3Requests;
+import io.conclave.testkit.wire.JsonResponse;
+import io.conclave.testkit.wire.V3Requests;
 import io.conclave.testkit.wire.WireRequest;
 import java.io.IOException;
 import java.time.Duration;

@@ -1,9 +1,9 @@
 package io.conclave.testkit.siege;
 
 import io.conclave.testkit.process.Polling;
-import io.conclave.testkit.torture.JsonLines;
-import io.conclave.testkit.torture.JsonResponse;
 import io.conclave.testkit.torture.KeyEvent;
+import io.conclave.testkit.wire.JsonLines;
+import io.conclave.testkit.wire.JsonResponse;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
 import io.conclave.testkit.wire.WrongResponse;

@@ -13,6 +13,10 @@ import io.conclave.net.grpc.MessageJsonWriter;
 import io.conclave.net.grpc.Rpc;
 import io.conclave.testkit.wire.GrpcClient;
 import io.conclave.testkit.wire.GrpcStream;
+import io.conclave.testkit.wire.JsonLines;
+import io.conclave.testkit.wire.JsonResponse;
+import io.conclave.testkit.wire.JsonStream;
+import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
 import io.netty.handler.codec.http2.Http2CodecUtil;
 import java.io.IOException;
@@ -73,6 +77,19 @@ final class GrpcChannel implements AutoCloseable {
   @Override
   public void close() {
     client.close();
+  }
+
+  /**
+   * Opens a streamed response, through gRPC or the JSON gateway.
+   *
+   * @param timeout how long {@link JsonStream#next} waits
+   * @param grpc whether to send this request of the v3 gateway as a gRPC call instead
+   */
+  static JsonStream openStream(URI member, WireRequest request, Duration timeout, boolean grpc)
+      throws IOException {
+    return grpc
+        ? new GrpcChannel(member, timeout).start(request, false)
+        : new JsonLines(WireConnection.open(member, timeout), request);
   }
 
   /** One call. Its responses appear as the lines of a streamed call of the gateway. */

@@ -1,6 +1,8 @@
 package io.conclave.testkit.torture;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.conclave.testkit.wire.JsonStream;
+import io.conclave.testkit.wire.V3Requests;
 import io.conclave.testkit.wire.WireRequest;
 import io.conclave.testkit.wire.WrongResponse;
 import java.io.IOException;
@@ -48,7 +50,7 @@ final class IdleWatchClient implements Runnable {
     do {
       grpc = !grpc;
       long snapshotsBefore = snapshotsInstalled.getAsLong();
-      try (JsonStream lines = JsonStream.open(member, WATCH, POLL, grpc)) {
+      try (JsonStream lines = GrpcChannel.openStream(member, WATCH, POLL, grpc)) {
         for (var line = next(lines); line.isPresent(); line = next(lines)) {
           if (!receive(line.get(), snapshotsBefore)) {
             break;

@@ -1,6 +1,7 @@
 package io.conclave.testkit.torture;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.conclave.testkit.wire.JsonResponse;
 import io.conclave.testkit.wire.WireRequest;
 import io.conclave.testkit.wire.WrongResponse;
 import java.io.IOException;

@@ -1,6 +1,7 @@
 package io.conclave.testkit.torture;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.conclave.testkit.wire.V3Requests;
 import io.conclave.testkit.wire.WireRequest;
 import java.util.List;
 import java.util.stream.Collectors;

@@ -3,6 +3,7 @@ package io.conclave.testkit.torture;
 import io.conclave.net.grpc.EtcdError;
 import io.conclave.testkit.torture.KeyGroup.Entry;
 import io.conclave.testkit.torture.LeaseHistory.Kind;
+import io.conclave.testkit.wire.V3Requests;
 import io.conclave.testkit.wire.WireRequest;
 import java.net.URI;
 import java.time.Duration;

@@ -2,6 +2,8 @@ package io.conclave.testkit.torture;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.conclave.base.Bytes;
+import io.conclave.testkit.wire.JsonResponse;
+import io.conclave.testkit.wire.V3Requests;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireHeader;
 import io.conclave.testkit.wire.WireRequest;

@@ -1,6 +1,7 @@
 package io.conclave.testkit.torture;
 
 import io.conclave.testkit.process.ProcessCluster;
+import io.conclave.testkit.wire.JsonResponse;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
 import io.conclave.testkit.wire.WrongResponse;

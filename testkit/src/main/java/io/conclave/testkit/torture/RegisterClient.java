@@ -2,6 +2,7 @@ package io.conclave.testkit.torture;
 
 import io.conclave.testkit.linear.Operation.Action;
 import io.conclave.testkit.linear.Operation.Result;
+import io.conclave.testkit.wire.JsonResponse;
 import io.conclave.testkit.wire.WireRequest;
 import java.io.IOException;
 import java.util.List;

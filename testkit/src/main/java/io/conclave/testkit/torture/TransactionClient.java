@@ -5,6 +5,7 @@ import io.conclave.net.grpc.EtcdError;
 import io.conclave.testkit.linear.Operation.Action;
 import io.conclave.testkit.linear.Operation.Result;
 import io.conclave.testkit.torture.KeyGroup.Entry;
+import io.conclave.testkit.wire.V3Requests;
 import io.conclave.testkit.wire.WireRequest;
 import java.net.URI;
 import java.time.Duration;

@@ -3,6 +3,8 @@ package io.conclave.testkit.torture;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.conclave.testkit.process.ProcessCluster;
+import io.conclave.testkit.wire.JsonResponse;
+import io.conclave.testkit.wire.V3Requests;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
 import io.conclave.testkit.wire.WireResponse;

@@ -3,6 +3,7 @@ package io.conclave.testkit.torture;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import io.conclave.net.grpc.EtcdError;
 import io.conclave.testkit.torture.V3Response.Outcome;
+import io.conclave.testkit.wire.JsonResponse;
 import io.conclave.testkit.wire.WireRequest;
 import io.conclave.testkit.wire.WrongResponse;
 import java.io.IOException;

@@ -3,6 +3,7 @@ package io.conclave.testkit.torture;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.conclave.member.MemberAccess;
 import io.conclave.net.grpc.EtcdError;
+import io.conclave.testkit.wire.JsonResponse;
 import io.conclave.testkit.wire.WrongResponse;
 import java.util.Arrays;
 import java.util.List;

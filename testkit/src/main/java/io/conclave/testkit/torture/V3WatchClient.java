@@ -2,6 +2,8 @@ package io.conclave.testkit.torture;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.conclave.testkit.torture.KeyGroup.Entry;
+import io.conclave.testkit.wire.JsonStream;
+import io.conclave.testkit.wire.V3Requests;
 import io.conclave.testkit.wire.WireRequest;
 import io.conclave.testkit.wire.WrongResponse;
 import java.io.IOException;
@@ -49,7 +51,8 @@ final class V3WatchClient implements Runnable {
   private void watch() {
     while (!log.hasEnded()) {
       URI member = members.get(random.nextInt(members.size()));
-      try (JsonStream lines = JsonStream.open(member, request(), SILENCE, random.nextBoolean())) {
+      try (JsonStream lines =
+          GrpcChannel.openStream(member, request(), SILENCE, random.nextBoolean())) {
         log.countMove();
         int left = 2 + random.nextInt(RESPONSES_AT_ONE_MEMBER);
         while (left > 0 && !log.hasEnded() && lines.next().filter(this::receive).isPresent()) {

@@ -1,6 +1,7 @@
 package io.conclave.testkit.torture;
 
 import io.conclave.net.grpc.EtcdError;
+import io.conclave.testkit.wire.V3Requests;
 import io.conclave.testkit.wire.WireRequest;
 import java.io.IOException;
 import java.net.URI;

@@ -1,6 +1,8 @@
 package io.conclave.testkit.torture;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.conclave.testkit.wire.JsonLines;
+import io.conclave.testkit.wire.JsonResponse;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
 import io.conclave.testkit.wire.WireResponse;

@@ -1,5 +1,6 @@
 package io.conclave.testkit.torture;
 
+import io.conclave.testkit.wire.JsonResponse;
 import io.conclave.testkit.wire.WireRequest;
 import java.io.IOException;
 import java.net.URI;

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.conclave.junit.ConclaveCluster;
+import io.conclave.testkit.wire.JsonResponse;
 import io.conclave.testkit.wire.TamperingRelay;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;

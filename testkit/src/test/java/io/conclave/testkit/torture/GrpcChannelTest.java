@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.conclave.junit.ConclaveCluster;
 import io.conclave.testkit.torture.KeyGroup.Entry;
+import io.conclave.testkit.wire.JsonStream;
+import io.conclave.testkit.wire.V3Requests;
 import io.conclave.testkit.wire.WireRequest;
 import java.time.Duration;
 import java.util.List;

@@ -3,6 +3,7 @@ package io.conclave.testkit.torture;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.conclave.testkit.torture.V3Response.Outcome;
+import io.conclave.testkit.wire.JsonResponse;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 

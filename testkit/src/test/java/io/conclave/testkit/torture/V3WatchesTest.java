@@ -8,6 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import io.conclave.testkit.torture.KeyGroup.Entry;
+import io.conclave.testkit.wire.JsonResponse;
+import io.conclave.testkit.wire.V3Requests;
 import io.conclave.testkit.wire.WrongResponse;
 import java.net.URI;
 import java.util.ArrayList;

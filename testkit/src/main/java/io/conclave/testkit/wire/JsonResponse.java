@@ -1,10 +1,8 @@
-package io.conclave.testkit.torture;
+package io.conclave.testkit.wire;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.conclave.testkit.wire.WireResponse;
-import io.conclave.testkit.wire.WrongResponse;
 import java.util.Arrays;
 
 /**
@@ -17,10 +15,10 @@ public record JsonResponse(int status, long index, JsonNode body) {
   private static final ObjectMapper JSON = new ObjectMapper();
 
   /** The key does not exist. */
-  static final int KEY_NOT_FOUND = 100;
+  public static final int KEY_NOT_FOUND = 100;
 
   /** The comparison failed. */
-  static final int COMPARE_FAILED = 101;
+  public static final int COMPARE_FAILED = 101;
 
   /** The history of events does not reach back to the index. */
   public static final int EVENT_INDEX_CLEARED = 401;
@@ -30,7 +28,7 @@ public record JsonResponse(int status, long index, JsonNode body) {
     return new JsonResponse(response.head().status(), index, parse(response.body().utf8()));
   }
 
-  static JsonNode parse(String text) {
+  public static JsonNode parse(String text) {
     try {
       return JSON.readTree(text);
     } catch (JsonProcessingException notJson) {
@@ -58,7 +56,7 @@ public record JsonResponse(int status, long index, JsonNode body) {
     return this;
   }
 
-  boolean isUnavailable() {
+  public boolean isUnavailable() {
     return WrongResponse.isUnavailableStatus(status, body.toString());
   }
 
@@ -66,19 +64,19 @@ public record JsonResponse(int status, long index, JsonNode body) {
     return errorCode() == code;
   }
 
-  int errorCode() {
+  public int errorCode() {
     return body.path("errorCode").asInt();
   }
 
-  String value() {
+  public String value() {
     return body.path("node").path("value").asText();
   }
 
-  String key() {
+  public String key() {
     return body.path("node").path("key").asText();
   }
 
-  long modifiedIndex() {
+  public long modifiedIndex() {
     return body.path("node").path("modifiedIndex").asLong();
   }
 }

@@ -1,10 +1,7 @@
-package io.conclave.testkit.torture;
+package io.conclave.testkit.wire;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.conclave.base.Bytes;
-import io.conclave.testkit.wire.WireConnection;
-import io.conclave.testkit.wire.WireRequest;
-import io.conclave.testkit.wire.WrongResponse;
 import java.io.IOException;
 import java.util.Optional;
 

@@ -1,9 +1,7 @@
-package io.conclave.testkit.torture;
+package io.conclave.testkit.wire;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.conclave.base.Bytes;
-import io.conclave.testkit.wire.WireHeader;
-import io.conclave.testkit.wire.WireRequest;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.List;

@@ -1,0 +1,14 @@
+package io.conclave.testkit.wire;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.util.Optional;
+
+/** A streamed response on a connection of its own, as a sequence of JSON documents. */
+public interface JsonStream extends AutoCloseable {
+  /** The next document; empty at the end of the response. May be repeated after a timeout. */
+  Optional<JsonNode> next() throws IOException;
+
+  @Override
+  void close();
+}
