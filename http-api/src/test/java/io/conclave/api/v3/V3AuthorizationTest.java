@@ -73,6 +73,7 @@ final class V3AuthorizationTest {
       Cluster/MemberUpdate       rights  {'ID':1,'peerURLs':['http://127.0.0.1:1']}
       Cluster/MemberList         user    {}
       Cluster/MemberPromote      rights  {'ID':1}
+      Voters/MemberDemote        rights  {'ID':1}
       Maintenance/Alarm          rights  {'action':'DEACTIVATE'}
       Maintenance/Status         user    {}
       Maintenance/Defragment     rights  {}
