@@ -45,6 +45,7 @@ final class ConstrainedCaTest {
         exchange -> {
           byte[] body =
               "{\"action\":\"get\",\"node\":{\"key\":\"/a\",\"value\":\"1\"}}".getBytes(UTF_8);
+          exchange.getResponseHeaders().add("X-Etcd-Cluster-Id", "1");
           exchange.sendResponseHeaders(200, body.length);
           exchange.getResponseBody().write(body);
           exchange.close();
