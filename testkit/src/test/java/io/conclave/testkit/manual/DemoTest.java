@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.conclave.loopback.FreePort;
 import io.conclave.programs.Needs;
 import io.conclave.programs.Program;
+import io.conclave.repairs.ExpectsRepair;
 import io.conclave.testkit.process.LaunchCommand;
 import io.conclave.testkit.process.ShellScript;
 import io.conclave.testkit.process.ShellScript.Outcome;
@@ -75,7 +76,6 @@ final class DemoTest {
         "kill-all-and-restart",
         "bad-member-add",
         "discovery",
-        "two-sites",
         "undo",
         "dump-and-load",
         "restore-from-bucket",
@@ -91,6 +91,15 @@ final class DemoTest {
     Outcome outcome = demo(name, "60000");
     assertEquals(0, outcome.exitCode(), outcome::output);
     assertTrue(outcome.output().lines().toList().getLast().startsWith("OK: "), outcome::output);
+  }
+
+  /** The members that a forced start has removed set their files aside, and join again. */
+  @Test
+  @Tag("campaign")
+  @ExpectsRepair("files_set_aside")
+  @Needs(Program.CURL)
+  void aSecondSiteTakesOver() throws Exception {
+    whatADemoClaimsHolds("two-sites");
   }
 
   @Test
