@@ -101,7 +101,7 @@ final class MemberSwitch extends AdminCommand {
     } catch (CallFailure failure) {
       throw failure.code() == Code.UNIMPLEMENTED
           ? Exit.ERROR.because(
-              "member switch needs a version after 1.4.0 on all members: upgrade them")
+              "member switch needs version 1.5.0 or later on all members: upgrade them")
           : failure;
     }
   }
