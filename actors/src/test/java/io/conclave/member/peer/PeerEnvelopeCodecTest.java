@@ -28,6 +28,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
@@ -71,6 +72,7 @@ final class PeerEnvelopeCodecTest {
     messages.put("fitness-report", new PeerMessage.FitnessReport(true));
     messages.put("fitness-details", reportWithSilentLink(false));
     messages.put("fitness-interrupted", reportWithSilentLink(true));
+    messages.put("fitness-behind", reportOfALearnerThatIsBehind());
     messages.put("compaction-need", new PeerMessage.CompactionNeed(true, 300));
     messages.put(
         "value-request",
@@ -135,6 +137,19 @@ final class PeerEnvelopeCodecTest {
             Set.of(),
             7,
             new Fitness.Departure(9, Fitness.Reason.DISTANCE)));
+  }
+
+  private static PeerMessage reportOfALearnerThatIsBehind() {
+    return new PeerMessage.FitnessReport(
+        new Fitness(
+            Fitness.Condition.FIT,
+            Map.of(),
+            Set.of(),
+            Set.of(),
+            7,
+            new Fitness.Departure(9, Fitness.Reason.DISTANCE),
+            true,
+            OptionalLong.of(2500)));
   }
 
   @Test
