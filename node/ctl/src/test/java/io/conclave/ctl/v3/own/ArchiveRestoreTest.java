@@ -249,7 +249,9 @@ class ArchiveRestoreTest {
     "1.3.0,archive",
     "1.3.0,copy",
     "1.4.0,archive",
-    "1.4.0,copy"
+    "1.4.0,copy",
+    "1.5.0,archive",
+    "1.5.0,copy"
   })
   @Tag("gate")
   void aReleasedArchiveAndItsEncryptedCopyStayUsable(String version, String part)
@@ -273,7 +275,14 @@ class ArchiveRestoreTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"1.3.0,archive", "1.3.0,copy", "1.4.0,archive", "1.4.0,copy"})
+  @CsvSource({
+    "1.3.0,archive",
+    "1.3.0,copy",
+    "1.4.0,archive",
+    "1.4.0,copy",
+    "1.5.0,archive",
+    "1.5.0,copy"
+  })
   @Tag("gate")
   void aReleasedArchiveKeepsItsQuotas(String version, String part) throws IOException {
     Path released = unpackRelease(version);
