@@ -97,9 +97,13 @@ public record Diagnosis(
     }
     voters.stream().filter(member -> !member.runs()).map(Diagnosis::down).forEach(findings::add);
     if (running < quorum) {
+      boolean hasSecondSite =
+          started.stream().filter(one -> one.isLearner() && one.runs()).count() > 1;
       findings.add(
-          "if these members are lost for good, follow \"Quorum lost for good\" in"
-              + " docs/recovery.md.");
+          "if these members are lost for good, follow "
+              + (hasSecondSite
+                  ? "\"After a disaster\" in docs/operate/two-sites.md."
+                  : "\"Quorum lost for good\" in docs/recovery.md."));
     }
     started.stream()
         .filter(member -> member.isLearner() && !member.runs())
@@ -300,8 +304,13 @@ public record Diagnosis(
     } else if (member.runs() && member.contact().hasSilentUrl()) {
       findings.add(
           ("%s does not respond at a client URL%s, but it was running a moment ago: check its"
-                  + " process and load, its --advertise-client-urls, and the network.")
-              .formatted(name, because(member)));
+                  + " process and load, its --advertise-client-urls, and the network.%s")
+              .formatted(
+                  name,
+                  because(member),
+                  member.isLearner()
+                      ? " A new learner responds only once it has fetched the data."
+                      : ""));
     }
     member
         .contact()

@@ -106,6 +106,13 @@ final class DiagnosisTest {
   }
 
   @Test
+  void aSecondSiteIsNamedWhenTheQuorumIsLost() {
+    MemberReport lost = withoutStatus("a", "infra1", false, Contact.NONE);
+    List<String> findings = Diagnosis.of(List.of(lost, learner(true), learner(true))).findings();
+    assertTrue(findings.get(1).endsWith("in docs/operate/two-sites.md."), findings::toString);
+  }
+
+  @Test
   void twoOfThreeAreDown() {
     Diagnosis diagnosis =
         Diagnosis.of(
