@@ -129,6 +129,7 @@ public final class Doctor {
       Rollback.note(members).ifPresent(notes::add);
       notes.addAll(Reports.ignoredFlags(members, cluster));
       notes.addAll(Reports.conventions(members, cluster));
+      Reports.differentApis(members, cluster).ifPresent(notes::add);
       notes.addAll(
           UpgradeCheck.notes(
               members, BuildVersion.conclave(), member -> Reports.etcdVersion(member, cluster)));

@@ -234,6 +234,34 @@ final class Reports {
     return notes;
   }
 
+  /** Returns a note if members of one release appear to clients as different versions of etcd. */
+  static Optional<String> differentApis(List<MemberReport> members, Cluster cluster) {
+    if (members.stream()
+            .flatMap(member -> member.current().stream())
+            .map(MemberStatus::version)
+            .distinct()
+            .count()
+        != 1) {
+      return Optional.empty();
+    }
+    Map<String, List<String>> names = new TreeMap<>();
+    for (MemberReport member : members) {
+      String version = etcdVersion(member, cluster);
+      if (!version.isEmpty()) {
+        names.computeIfAbsent(version, first -> new ArrayList<>()).add(member.title());
+      }
+    }
+    if (names.size() < 2) {
+      return Optional.empty();
+    }
+    List<String> groups = new ArrayList<>();
+    names.forEach((version, group) -> groups.add(version + " at " + String.join(", ", group)));
+    return Optional.of(
+        ("the members report different versions of etcd (%s), so they may serve different APIs:"
+                + " give all the same --conventions, --enable-v2 and --reported-version.")
+            .formatted(String.join("; ", groups)));
+  }
+
   /** Returns the version of etcd that the member reports; empty if it does not respond. */
   static String etcdVersion(MemberReport member, Cluster cluster) {
     return member.contact().responded()

@@ -58,6 +58,23 @@ final class DoctorTest {
   }
 
   @Test
+  void membersThatReportDifferentVersionsOfEtcdAreNoted() throws IOException {
+    String report =
+        """
+        {"etcdserver": "%s", "members": [
+          {"id": "1", "name": "a", "role": "leader", "clientURLs": ["%s"], "status": {"role": "leader"}},
+          {"id": "2", "name": "b", "role": "follower", "clientURLs": ["%s"], "status": {"role": "follower"}}]}
+        """;
+    String first = serve(200, report.formatted("3.7.1", "", ""));
+    String second = serve(200, report.formatted("3.5.33", "", ""));
+    String endpoint = serve(200, report.formatted("3.7.1", first, second));
+    List<String> lines = run(5, endpoint, "doctor");
+    assertTrue(
+        lines.stream().anyMatch(line -> line.contains("(3.5.33 at b; 3.7.1 at a)")),
+        lines::toString);
+  }
+
+  @Test
   void anEtcdIsNamed() throws IOException {
     String etcd = serveEtcd();
     List<String> lines = run(5, etcd, "doctor");
