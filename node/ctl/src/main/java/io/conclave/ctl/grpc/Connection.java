@@ -165,7 +165,13 @@ final class Connection implements Channel {
         address.usesTls()
             ? "it may require a valid client certificate (--cert, --key)"
             : "it may require TLS (https://, --cacert)";
-    return new IOException("the server does not accept gRPC (" + why + "); " + hint, failed);
+    return new IOException(
+        "the server does not accept gRPC ("
+            + why
+            + "); "
+            + hint
+            + ", or be a member that waits, which 'conclavectl doctor' explains",
+        failed);
   }
 
   private Socket startTls() throws IOException {

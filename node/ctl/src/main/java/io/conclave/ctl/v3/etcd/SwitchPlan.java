@@ -54,13 +54,17 @@ final class SwitchPlan {
             view.members().stream().filter(one -> Long.toHexString(one.id()).equals(name)).toList();
       }
       if (matching.size() != 1) {
+        boolean isOneJoining = view.members().stream().anyMatch(one -> one.name().isEmpty());
         throw Exit.BAD_ARGUMENTS.because(
             matching.isEmpty()
-                ? "no started member is named \"%s\": choose from %s"
+                ? "no started member is named \"%s\": choose from %s%s"
                     .formatted(
                         name,
                         String.join(
-                            ", ", view.members().stream().map(Entry::title).sorted().toList()))
+                            ", ", view.members().stream().map(Entry::title).sorted().toList()),
+                        isOneJoining
+                            ? ", or wait until the members without a name have joined"
+                            : "")
                 : "several members are named \"%s\": give their IDs".formatted(name));
       }
       found.add(matching.getFirst());
