@@ -129,7 +129,12 @@ public final class EtcdWriter {
     long jump = jumps ? KeySpace.RESTORED_INDEX_JUMP : 0;
     this.position = new LogPosition(term, Math.max(1, position.index()) + jump);
     this.version = version;
-    this.self = v2Tree.members().getFirst();
+    // A member that has never started has no name, which etcd's flags need.
+    this.self =
+        v2Tree.members().stream()
+            .filter(one -> !one.name().isEmpty())
+            .findFirst()
+            .orElse(v2Tree.members().getFirst());
     this.members = List.of(self);
     this.progress = progress;
   }

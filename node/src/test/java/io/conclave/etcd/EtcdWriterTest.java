@@ -124,6 +124,13 @@ class EtcdWriterTest {
 
   /** etcd's v2 store can't represent these keys. */
   @Test
+  void theDirectoryBelongsToAMemberWithAName() throws Exception {
+    var added = new Membership.Member(new MemberId(1), "", List.of("http://127.0.0.1:2390"), true);
+    KeySpace tree = KeySpace.initial(10).continuedFor(Membership.of(List.of(added, SELF)));
+    assertEquals("m1", write(tree, Version.THREE, POSITION, scratch.resolve("back")).self().name());
+  }
+
+  @Test
   void leavesOutWhatOnlyV3CanName() throws Exception {
     Samples.unpack("v2.3-snapshots", scratch);
     EtcdData before = read(scratch.resolve("m1"));
