@@ -96,6 +96,10 @@ final class DebianEtcdTest {
         host.run("echo " + export + " | base64 -d | gunzip >" + EXPORT);
       }
     }
+    leader.run("echo ETCD_MAX_LEARNERS=3 >>/etc/default/etcd");
+    String refusal = leader.attempt(steps.get(2)).output();
+    assertTrue(refusal.contains("take the learners out"), refusal);
+    leader.run("test -f /var/lib/etcd/default/member/snap; sed -i /LEARNERS/d /etc/default/etcd");
     runInTurn(hosts, steps.get(2) + steps.get(2));
     runTogether(hosts, steps.get(3));
   }
