@@ -39,6 +39,9 @@ final class Sbom {
       }
     }
     describeProduct(bom, hash(jars.resolve("ctl.jar")));
+    describeDerivedJar(bom, jars.resolve("picocli.jar"), "picocli with a newer class version");
+    describeDerivedJar(
+        bom, jars.resolve("brief.jar"), "the classes of the other jars that common commands need");
     keepShippedJars(bom.withArray("components"), jars);
     describeRuntime(bom.withArray("components").addObject());
     removeDanglingReferences(bom);
@@ -57,6 +60,21 @@ final class Sbom {
     product.set("licenses", ctl.required("licenses"));
     ObjectNode edges = bom.withArray("dependencies").addObject().put("ref", PRODUCT);
     edges.putArray("dependsOn").add(ctl.required("bom-ref")).add(RUNTIME);
+  }
+
+  /** Lists a jar that {@code CommandJars} has made from the others. */
+  private static void describeDerivedJar(ObjectNode bom, Path jar, String description)
+      throws IOException, NoSuchAlgorithmException {
+    String name = jar.getFileName().toString();
+    ObjectNode component = bom.withArray("components").addObject();
+    component.put("type", "file").put("bom-ref", name).put("name", name);
+    component.put("description", description);
+    putHash(component, hash(jar));
+    for (JsonNode edges : bom.withArray("dependencies")) {
+      if (edges.required("ref").asText().equals(PRODUCT)) {
+        edges.withArrayProperty("dependsOn").add(name);
+      }
+    }
   }
 
   private static void keepShippedJars(ArrayNode components, Path directory)
