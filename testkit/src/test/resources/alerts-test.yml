@@ -237,3 +237,18 @@ tests:
       - eval_time: 61m
         alertname: ConclaveRepairedItself
         exp_alerts: []
+  - name: One learner is behind, and only a member that is cut off says so of the other
+    interval: 1m
+    input_series:
+      - {series: 'conclave_learner_behind_seconds{job="j", instance="a", peer="d"}', values: 90x5}
+      - {series: 'conclave_learner_behind_seconds{job="j", instance="b", peer="d"}', values: 90x5}
+      - {series: 'conclave_learner_behind_seconds{job="j", instance="a", peer="e"}', values: 90x5}
+      - {series: 'conclave_learner_behind_seconds{job="j", instance="b", peer="e"}', values: 1x5}
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: ConclaveLearnerBehind
+        exp_alerts:
+          - exp_labels: {job: j, peer: d, severity: warning}
+            exp_annotations:
+              summary: "the learner d may lack the writes of the last 90 seconds"
+              runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#a-member-or-its-network-is-slow"
