@@ -158,7 +158,7 @@ public record Diagnosis(
     if (running - hung - cutOff < quorum) {
       return new Diagnosis(Verdict.NO_QUORUM, count + ". Writes fail.", findings, notes);
     }
-    if (members.stream().anyMatch(member -> member.current(Figure.WRITES_WAIT).isPresent())) {
+    if (writesWait(members)) {
       String text = count + ", but no quorum has the leader's entries. Writes wait or fail.";
       return new Diagnosis(Verdict.NO_QUORUM, text, findings, notes);
     }
@@ -196,6 +196,21 @@ public record Diagnosis(
   static boolean hasOtherData(MemberReport member) {
     return member.current(Figure.DIFFERS).orElse(0) > 0
         || member.current(Figure.NO_MAJORITY).orElse(0) > 0;
+  }
+
+  /**
+   * Returns whether the leader's entries wait in vain. The status of a member that is cut off can
+   * be many seconds old, so a later commit at another member disproves it.
+   */
+  private static boolean writesWait(List<MemberReport> members) {
+    long newest =
+        members.stream()
+            .flatMapToLong(one -> one.current(Figure.COMMIT_INDEX).stream())
+            .max()
+            .orElse(0);
+    return members.stream()
+        .filter(one -> one.current(Figure.COMMIT_INDEX).orElse(0) == newest)
+        .anyMatch(one -> one.current(Figure.WRITES_WAIT).isPresent());
   }
 
   private static boolean lacksLeader(List<MemberReport> members) {

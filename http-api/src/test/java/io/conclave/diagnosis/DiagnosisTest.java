@@ -44,6 +44,16 @@ final class DiagnosisTest {
   }
 
   @Test
+  void writesWaitUntilAMemberHasALaterCommit() {
+    var figures = Map.of(Figure.COMMIT_INDEX, 100L, Figure.WRITES_WAIT, 1L);
+    MemberReport judge = running(3, new MemberStatus(Role.LEADER, "1", figures, Map.of()), 9);
+    assertEquals(Verdict.NO_QUORUM, Diagnosis.of(with(well(2), judge)).verdict());
+
+    MemberReport successor = running(2, status(Role.LEADER, 101, 101, Map.of()), 0);
+    assertEquals(Verdict.HEALTHY, Diagnosis.of(with(with(well(1), successor), judge)).verdict());
+  }
+
+  @Test
   void oneOfThreeIsDown() {
     Diagnosis diagnosis = Diagnosis.of(with(well(2), withoutStatus("c", "infra3", false, REFUSED)));
     assertEquals(State.AT_RISK, diagnosis.state());
