@@ -80,7 +80,8 @@ final class ClusterTest {
         replies.add(through.propose(SingleMember.set("/" + i, "v")));
       }
       for (CompletableFuture<MemberReply<Outcome>> reply : replies) {
-        assertInstanceOf(MemberReply.Done.class, LoopbackMember.get(reply));
+        MemberReply<Outcome> result = LoopbackMember.get(reply);
+        assertInstanceOf(MemberReply.Done.class, result, result::toString);
       }
       for (LoopbackMember member : cluster.up()) {
         await("all of them", () -> member.tree().index() >= before + 3000);
