@@ -96,12 +96,22 @@ final class DebianEtcdTest {
         host.run("echo " + export + " | base64 -d | gunzip >" + EXPORT);
       }
     }
-    leader.run("echo ETCD_MAX_LEARNERS=3 >>/etc/default/etcd");
-    String refusal = leader.attempt(steps.get(2)).output();
-    assertTrue(refusal.contains("take the learners out"), refusal);
-    leader.run("test -f /var/lib/etcd/default/member/snap; sed -i /LEARNERS/d /etc/default/etcd");
+    assertRefused(leader, steps.get(2), "ETCD_MAX_LEARNERS=3", "take the learners out");
+    assertRefused(
+        leader,
+        steps.get(2),
+        "ETCD_INITIAL_CLUSTER=voter=http://a:2380,voter=http://b:2380,learner=http://c:2380",
+        "Remove the learner");
     runInTurn(hosts, steps.get(2) + steps.get(2));
     runTogether(hosts, steps.get(3));
+  }
+
+  private static void assertRefused(SystemdHost host, String step, String setting, String remedy)
+      throws Exception {
+    host.run("echo " + setting + " >>/etc/default/etcd");
+    String refusal = host.attempt(step).output();
+    assertTrue(refusal.contains(remedy), refusal);
+    host.run("test -f /var/lib/etcd/default/member/snap; sed -i '$d' /etc/default/etcd");
   }
 
   private static List<String> steps(String section) throws Exception {
