@@ -1,6 +1,8 @@
 package io.conclave.ctl.v3.etcd;
 
 import io.conclave.base.Bytes;
+import io.conclave.ctl.members.MemberSet;
+import io.conclave.ctl.members.MemberSwitch;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.process.Words;
 import io.conclave.ctl.v3.command.AdminCommand;

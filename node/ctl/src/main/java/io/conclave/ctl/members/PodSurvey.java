@@ -1,9 +1,9 @@
-package io.conclave.ctl.v3.etcd;
+package io.conclave.ctl.members;
 
 import static java.util.Objects.requireNonNull;
 
+import io.conclave.ctl.members.MemberPlan.Entry;
 import io.conclave.ctl.process.Failure;
-import io.conclave.ctl.v3.etcd.MemberPlan.Entry;
 import io.conclave.net.http.MemberUrl;
 import java.net.InetSocketAddress;
 import java.net.URI;

@@ -1,4 +1,4 @@
-package io.conclave.ctl.v3.etcd;
+package io.conclave.ctl.members;
 
 import io.conclave.client.ClusterClient;
 import io.conclave.client.ClusterClient.Request;
@@ -6,10 +6,10 @@ import io.conclave.client.ClusterClient.Response;
 import io.conclave.client.V2Off;
 import io.conclave.ctl.connection.Json;
 import io.conclave.ctl.grpc.Client;
+import io.conclave.ctl.members.MemberPlan.Entry;
+import io.conclave.ctl.members.MemberPlan.Standing;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.v3.command.Exit;
-import io.conclave.ctl.v3.etcd.MemberPlan.Entry;
-import io.conclave.ctl.v3.etcd.MemberPlan.Standing;
 import io.conclave.diagnosis.Diagnosis;
 import io.conclave.member.recovery.Wait;
 import java.io.IOException;

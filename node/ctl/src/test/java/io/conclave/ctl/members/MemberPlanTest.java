@@ -1,11 +1,11 @@
-package io.conclave.ctl.v3.etcd;
+package io.conclave.ctl.members;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.ctl.members.MemberPlan.Entry;
 import io.conclave.ctl.process.Failure;
-import io.conclave.ctl.v3.etcd.MemberPlan.Entry;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;

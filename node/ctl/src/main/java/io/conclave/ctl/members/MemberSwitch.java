@@ -1,16 +1,16 @@
-package io.conclave.ctl.v3.etcd;
+package io.conclave.ctl.members;
 
 import io.conclave.ctl.grpc.CallFailure;
 import io.conclave.ctl.grpc.Client;
 import io.conclave.ctl.history.TerminalText;
+import io.conclave.ctl.members.MemberPlan.Entry;
+import io.conclave.ctl.members.MemberPlan.Step;
+import io.conclave.ctl.members.MemberSurvey.View;
 import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.v3.command.AdminCommand;
 import io.conclave.ctl.v3.command.Exit;
 import io.conclave.ctl.v3.command.Printer;
-import io.conclave.ctl.v3.etcd.MemberPlan.Entry;
-import io.conclave.ctl.v3.etcd.MemberPlan.Step;
-import io.conclave.ctl.v3.etcd.MemberSurvey.View;
 import io.conclave.net.grpc.MemberDemoteRequest;
 import io.conclave.net.grpc.Status.Code;
 import io.conclave.net.grpc.VotersService;
@@ -26,7 +26,7 @@ import picocli.CommandLine.Parameters;
 
 /** {@code member switch}. */
 @Command(name = "switch", description = "make these members the voters, and all others learners")
-final class MemberSwitch extends AdminCommand {
+public final class MemberSwitch extends AdminCommand {
   /** The members need this long to notice that one of them has stopped. */
   private static final Duration NOTICE = Duration.ofSeconds(2);
 

@@ -1,4 +1,4 @@
-package io.conclave.ctl.v3.etcd;
+package io.conclave.ctl.members;
 
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.v3.command.Exit;

@@ -1,11 +1,11 @@
-package io.conclave.ctl.v3.etcd;
+package io.conclave.ctl.members;
 
 import io.conclave.ctl.connection.ReadinessProbe;
+import io.conclave.ctl.members.MemberSurvey.View;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.v3.command.AdminCommand;
 import io.conclave.ctl.v3.command.Exit;
 import io.conclave.ctl.v3.command.Printer;
-import io.conclave.ctl.v3.etcd.MemberSurvey.View;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.node.flags.InitialCluster;
 import io.conclave.raft.core.Membership;
@@ -22,7 +22,7 @@ import picocli.CommandLine.Parameters;
 
 /** {@code member set}. It plans anew after each change, so it can resume any interrupted run. */
 @Command(name = "set", description = "add and remove members until they match a list")
-final class MemberSet extends AdminCommand {
+public final class MemberSet extends AdminCommand {
   @Parameters(
       paramLabel = "NAME=URL,...",
       hideParamSyntax = true,

@@ -1,9 +1,9 @@
-package io.conclave.ctl.v3.etcd;
+package io.conclave.ctl.members;
 
+import io.conclave.ctl.members.MemberPlan.Entry;
+import io.conclave.ctl.members.MemberPlan.Standing;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.v3.command.Exit;
-import io.conclave.ctl.v3.etcd.MemberPlan.Entry;
-import io.conclave.ctl.v3.etcd.MemberPlan.Standing;
 import io.conclave.raft.core.Membership;
 import java.util.List;
 import java.util.Map;

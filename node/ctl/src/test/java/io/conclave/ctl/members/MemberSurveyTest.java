@@ -1,10 +1,10 @@
-package io.conclave.ctl.v3.etcd;
+package io.conclave.ctl.members;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.conclave.base.Bytes;
 import io.conclave.ctl.connection.Json;
-import io.conclave.ctl.v3.etcd.MemberPlan.Standing;
+import io.conclave.ctl.members.MemberPlan.Standing;
 import java.io.IOException;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;

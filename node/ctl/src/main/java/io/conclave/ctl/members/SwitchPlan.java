@@ -1,11 +1,11 @@
-package io.conclave.ctl.v3.etcd;
+package io.conclave.ctl.members;
 
 import io.conclave.ctl.connection.Json;
+import io.conclave.ctl.members.MemberPlan.Entry;
+import io.conclave.ctl.members.MemberPlan.Step;
+import io.conclave.ctl.members.MemberSurvey.View;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.v3.command.Exit;
-import io.conclave.ctl.v3.etcd.MemberPlan.Entry;
-import io.conclave.ctl.v3.etcd.MemberPlan.Step;
-import io.conclave.ctl.v3.etcd.MemberSurvey.View;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

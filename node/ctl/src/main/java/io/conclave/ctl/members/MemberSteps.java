@@ -1,13 +1,13 @@
-package io.conclave.ctl.v3.etcd;
+package io.conclave.ctl.members;
 
 import io.conclave.ctl.grpc.CallFailure;
 import io.conclave.ctl.grpc.Client;
+import io.conclave.ctl.members.MemberPlan.Entry;
+import io.conclave.ctl.members.MemberPlan.Step;
+import io.conclave.ctl.members.MemberSurvey.View;
 import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.v3.command.Exit;
-import io.conclave.ctl.v3.etcd.MemberPlan.Entry;
-import io.conclave.ctl.v3.etcd.MemberPlan.Step;
-import io.conclave.ctl.v3.etcd.MemberSurvey.View;
 import io.conclave.net.grpc.ClusterService;
 import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.MaintenanceService;

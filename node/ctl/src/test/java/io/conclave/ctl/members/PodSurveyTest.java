@@ -1,4 +1,4 @@
-package io.conclave.ctl.v3.etcd;
+package io.conclave.ctl.members;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
