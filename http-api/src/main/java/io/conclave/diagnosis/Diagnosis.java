@@ -84,10 +84,10 @@ public record Diagnosis(
     List<MemberReport> started = members.stream().filter(MemberReport::isStarted).toList();
     List<MemberReport> voters = members.stream().filter(MemberReport::votes).toList();
     long running = voters.stream().filter(MemberReport::runs).count();
-    long hung = voters.stream().filter(voter -> DiskState.of(voter) == DiskState.HUNG).count();
+    long hung = voters.stream().filter(MemberFault.HUNG_DISK::isOf).count();
     int quorum = quorum(voters);
-    long full = voters.stream().filter(Margin::lacksDisk).count() - hung;
-    long cutOff = voters.stream().filter(NetworkFindings::isCutOff).count();
+    long full = voters.stream().filter(MemberFault.FULL_DISK::isOf).count();
+    long cutOff = voters.stream().filter(MemberFault.CUT_OFF::isOf).count();
     long mayFail = Margin.mayFail(members);
     // These findings come first, because they may explain why a member is down.
     for (MemberReport member : members) {

@@ -1,7 +1,5 @@
 package io.conclave.diagnosis;
 
-import io.conclave.cluster.MemberStatus;
-import io.conclave.cluster.MemberStatus.Figure;
 import io.conclave.member.peer.Fitness.Link;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -30,12 +28,7 @@ public final class Margin {
   public static List<MemberReport> reliable(List<MemberReport> members) {
     List<MemberReport> left = new ArrayList<>(members);
     left.removeIf(
-        one ->
-            !one.votes()
-                || !one.runs()
-                || lacksDisk(one)
-                || one.current(Figure.LAGS).isPresent()
-                || NetworkFindings.isCutOff(one));
+        one -> !one.votes() || MemberFault.of(one).filter(MemberFault::costsVote).isPresent());
     ToLongFunction<MemberReport> faults =
         one ->
             left.stream()
@@ -58,10 +51,5 @@ public final class Margin {
     return members.stream()
         .filter(one -> one.votes() && one.runs() && !reliable.contains(one))
         .toList();
-  }
-
-  static boolean lacksDisk(MemberReport member) {
-    return DiskState.of(member) == DiskState.HUNG
-        || member.current().filter(MemberStatus::isDiskFull).isPresent();
   }
 }

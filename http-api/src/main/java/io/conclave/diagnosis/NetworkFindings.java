@@ -17,19 +17,6 @@ public final class NetworkFindings {
     this.running = members.stream().filter(one -> one.isStarted() && one.runs()).toList();
   }
 
-  /** Whether the member runs and has a disk, but takes no part in the commits of a leader. */
-  static boolean isCutOff(MemberReport member) {
-    return member.runs() && !Margin.lacksDisk(member) && (member.isStuck() || lacksLeader(member));
-  }
-
-  /** A gossiped role may date from the last election, so only the member's own response counts. */
-  private static boolean lacksLeader(MemberReport member) {
-    return member
-        .status()
-        .filter(known -> known.age().isZero() && known.status().role() == Role.NO_LEADER)
-        .isPresent();
-  }
-
   static boolean isBroken(MemberReport one, MemberReport other) {
     return linksBetween(one, other).anyMatch(Link::isBroken);
   }
@@ -47,8 +34,8 @@ public final class NetworkFindings {
     List<String> findings = new ArrayList<>();
     for (MemberReport to : running) {
       running.forEach(from -> fault(from, to).ifPresent(findings::add));
-      if (isCutOff(to)
-          && !lacksLeader(to)
+      if (MemberFault.CUT_OFF.isOf(to)
+          && !MemberFault.lacksLeader(to)
           && running.stream().noneMatch(other -> isLeader(other) && isBroken(to, other))) {
         findings.add(
             ("%s runs, but receives no entries from the leader%s: check the link between them. If"

@@ -47,14 +47,9 @@ public final class RollingRestart {
     if (status.role() == Role.NO_LEADER) {
       return Optional.of("knows no leader");
     }
-    if (DiskState.of(status) == DiskState.HUNG) {
-      return Optional.of("has a hung disk");
-    }
-    if (status.isDiskFull()) {
-      return Optional.of("has a full disk");
-    }
-    if (Diagnosis.hasOtherData(member) || status.get(Figure.DAMAGED_VALUES).orElse(0) > 0) {
-      return Optional.of("has the alarm CORRUPT");
+    Optional<MemberFault> fault = MemberFault.of(member);
+    if (fault.isPresent()) {
+      return fault.map(MemberFault::text);
     }
     if (status.get(Figure.WAITS).orElse(0) != 0) {
       return Optional.of("waits for a recovery");
@@ -64,9 +59,7 @@ public final class RollingRestart {
     }
     boolean isStarting =
         status.get(Figure.HOLDS_VERSION).isPresent() && status.get(Figure.NEW_FORMATS).isEmpty();
-    return isStarting
-            || status.get(Figure.LAGS).isPresent()
-            || Diagnosis.lag(member, members).orElse(Long.MAX_VALUE) > Diagnosis.LAG_MAX
+    return isStarting || Diagnosis.lag(member, members).orElse(Long.MAX_VALUE) > Diagnosis.LAG_MAX
         ? Optional.of("is not known to have caught up")
         : Optional.empty();
   }

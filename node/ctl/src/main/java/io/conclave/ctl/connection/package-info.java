@@ -1,2 +1,5 @@
-/** The connection settings and the JSON reader that the commands of v2 and v3 share. */
+/**
+ * The connection settings, the JSON reader and the decoded diagnosis, which the commands of v2 and
+ * v3 share.
+ */
 package io.conclave.ctl.connection;

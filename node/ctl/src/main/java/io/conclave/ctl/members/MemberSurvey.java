@@ -4,6 +4,8 @@ import io.conclave.client.ClusterClient;
 import io.conclave.client.ClusterClient.Request;
 import io.conclave.client.ClusterClient.Response;
 import io.conclave.client.V2Off;
+import io.conclave.ctl.connection.ClusterReport;
+import io.conclave.ctl.connection.ClusterReport.Listed;
 import io.conclave.ctl.connection.Json;
 import io.conclave.ctl.grpc.Client;
 import io.conclave.ctl.members.MemberPlan.Entry;
@@ -11,6 +13,8 @@ import io.conclave.ctl.members.MemberPlan.Standing;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.v3.command.Exit;
 import io.conclave.diagnosis.Diagnosis;
+import io.conclave.diagnosis.MemberReport;
+import io.conclave.member.peer.Fitness.Link;
 import io.conclave.member.recovery.Wait;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -20,7 +24,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Set;
+import java.util.Optional;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
@@ -29,22 +33,30 @@ import java.util.stream.Stream;
 
 /** The members as several endpoints see them, read without a quorum and without credentials. */
 record MemberSurvey(List<View> views, List<Problem> problems) {
-  private static final Set<String> RESPONDING = Set.of("leader", "follower", "learner");
-
   sealed interface Result {}
 
-  /** The response of one endpoint. The status is its whole diagnosis. */
+  /** The response of one endpoint. */
   record View(
       String endpoint,
       String clusterId,
-      long term,
-      boolean isOfLeader,
       List<Entry> members,
       List<String> clientUrls,
-      Json status)
+      ClusterReport report)
       implements Result {
+    long term() {
+      return report.term();
+    }
+
     boolean hasLeader() {
       return members.stream().anyMatch(Entry::leads);
+    }
+
+    boolean isOfLeader() {
+      return report.member(report.self()).filter(Listed::leads).isPresent();
+    }
+
+    Optional<Listed> about(Entry member) {
+      return report.member(Long.toHexString(member.id()));
     }
   }
 
@@ -97,7 +109,11 @@ record MemberSurvey(List<View> views, List<Problem> problems) {
             "%s: status %d: %.300s".formatted(endpoint, status.status(), reason),
             !isEmptyWithoutCluster(status));
       }
-      return view(endpoint, list, Json.parse(status.body()));
+      return view(
+          endpoint,
+          list.headers().getOrDefault("x-etcd-cluster-id", ""),
+          Json.parse(list.body()),
+          ClusterReport.of(Json.parse(status.body())));
     } catch (IOException | Failure | NumberFormatException failed) {
       Throwable cause = failed.getCause();
       boolean isAbsent =
@@ -116,55 +132,41 @@ record MemberSurvey(List<View> views, List<Problem> problems) {
         .equals(Wait.JOIN_LACKS_FOUNDERS.label());
   }
 
-  private static View view(String endpoint, Response list, Json status) throws IOException {
+  /** Combines the list of members, which has their URLs, with the report on their state. */
+  static View view(String endpoint, String clusterId, Json list, ClusterReport report) {
     List<Entry> members = new ArrayList<>();
     List<String> clientUrls = new ArrayList<>();
-    for (Json member : Json.parse(list.body()).at("members").items()) {
+    for (Json member : list.at("members").items()) {
       String id = member.at("id").text();
-      Json state = stateOf(id, status);
-      String role = state.at("role").text();
+      Optional<Listed> listed = report.member(id);
+      Optional<MemberReport> state = listed.map(Listed::report);
       members.add(
           new Entry(
               Long.parseUnsignedLong(id, 16),
               member.at("name").text(),
               new TreeSet<>(member.at("peerURLs").texts()),
-              state.isObject() && !state.at("isLearner").isTrue(),
-              RESPONDING.contains(role) && !state.at("isStuck").isTrue(),
-              role.equals("leader"),
-              standingOf(state, status)));
-      if (RESPONDING.contains(role)) {
+              state.filter(one -> !one.isLearner()).isPresent(),
+              state.filter(one -> one.runs() && !one.isStuck()).isPresent(),
+              listed.filter(Listed::leads).isPresent(),
+              listed.map(one -> standingOf(one, report)).orElse(Standing.UNRELIABLE)));
+      if (state.filter(MemberReport::runs).isPresent()) {
         clientUrls.addAll(member.at("clientURLs").texts());
       }
     }
-    return new View(
-        endpoint,
-        list.headers().getOrDefault("x-etcd-cluster-id", ""),
-        status.at("term").number(),
-        stateOf(status.at("self").text(), status).at("role").text().equals("leader"),
-        members,
-        clientUrls,
-        status);
+    return new View(endpoint, clusterId, members, clientUrls, report);
   }
 
   /** A member is silent during a long interruption, so its peers' reports count too. */
-  static Standing standingOf(Json state, Json status) {
-    if (RESPONDING.contains(state.at("role").text()) && !state.at("isImpaired").isTrue()) {
+  static Standing standingOf(Listed member, ClusterReport report) {
+    if (member.report().runs() && !member.isImpaired()) {
       return Standing.RELIABLE;
     }
-    Stream<Json> own = state.at("links").fields().values().stream();
-    Stream<Json> ofPeers =
-        status.at("members").items().stream()
-            .map(peer -> peer.at("links").at(state.at("id").text()));
-    return Stream.concat(own, ofPeers).anyMatch(link -> link.at("isInterrupted").isTrue())
+    Stream<Link> own = member.report().links().values().stream();
+    Stream<Link> ofPeers =
+        report.members().stream()
+            .flatMap(peer -> Stream.ofNullable(peer.report().links().get(member.report().id())));
+    return Stream.concat(own, ofPeers).anyMatch(Link::isInterrupted)
         ? Standing.INTERRUPTED
         : Standing.UNRELIABLE;
-  }
-
-  /** The status is cached briefly, so it may lack a learner that has just been added. */
-  static Json stateOf(String id, Json status) {
-    return status.at("members").items().stream()
-        .filter(one -> one.at("id").text().equals(id))
-        .findFirst()
-        .orElse(Json.NONE);
   }
 }

@@ -1,11 +1,14 @@
 package io.conclave.ctl.members;
 
-import io.conclave.ctl.connection.Json;
+import io.conclave.ctl.connection.ClusterReport.Listed;
 import io.conclave.ctl.members.MemberPlan.Entry;
 import io.conclave.ctl.members.MemberPlan.Step;
 import io.conclave.ctl.members.MemberSurvey.View;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.v3.command.Exit;
+import io.conclave.diagnosis.MemberFault;
+import io.conclave.diagnosis.MemberReport;
+import io.conclave.member.peer.Fitness.Quality;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -28,7 +31,8 @@ final class SwitchPlan {
     wanted.stream().filter(one -> !one.votes()).map(MemberPlan.Promote::new).forEach(steps::add);
     List<Entry> surplus =
         view.members().stream()
-            .filter(one -> !wanted.contains(one) && !stateOf(one, view).at("isStandby").isTrue())
+            .filter(
+                one -> !wanted.contains(one) && view.about(one).filter(Listed::isStandby).isEmpty())
             .sorted(
                 Comparator.comparing(Entry::responds)
                     .thenComparing(one -> one.leads() && !view.isOfLeader())
@@ -77,7 +81,10 @@ final class SwitchPlan {
     List<Entry> wanted = named(view, names);
     List<String> obstacles = new ArrayList<>();
     for (Entry member : wanted) {
-      Optional<String> own = obstacle(member, stateOf(member, view));
+      Optional<String> own =
+          view.about(member)
+              .map(one -> obstacle(one.report()))
+              .orElse(Optional.of(MemberFault.DOWN.text()));
       own.ifPresent(text -> obstacles.add(member.title() + " " + text));
       for (Entry peer : view.members()) {
         if (own.isEmpty() && peer.responds() && (peer.leads() || wanted.contains(peer))) {
@@ -89,35 +96,25 @@ final class SwitchPlan {
     return obstacles.stream().distinct().toList();
   }
 
-  private static Optional<String> obstacle(Entry member, Json state) {
-    Json status = state.at("status");
-    long seconds = state.at("behindSeconds").number();
-    if (!member.responds()) {
-      return Optional.of("is down, or gets no entries from the leader");
-    }
-    if (seconds > 0 || status.at("lags").number() > 0) {
-      return Optional.of(
-          seconds > 0 ? "is " + seconds + " s behind, or has just stopped" : "is behind");
-    }
-    if (List.of("hung", "full").contains(state.at("diskFault").text())) {
-      return Optional.of("has a " + state.at("diskFault").text() + " disk");
-    }
-    return status.at("differs").number() > 0
-        ? Optional.of("has other data than the majority")
-        : Optional.empty();
+  /** A learner that has just stopped is still reported as running, but it falls behind. */
+  private static Optional<String> obstacle(MemberReport member) {
+    long seconds = member.behindSeconds().orElse(0);
+    return MemberFault.of(member)
+        .map(MemberFault::text)
+        .or(
+            () ->
+                seconds > 0
+                    ? Optional.of("is " + seconds + " s behind, or has just stopped")
+                    : Optional.empty());
   }
 
   private static Optional<String> linkObstacle(Entry from, Entry to, View view) {
-    Json link = stateOf(from, view).at("links").at(Long.toHexString(to.id()));
-    String quality = link.at("isInterrupted").isTrue() ? "interrupted" : link.at("quality").text();
-    return quality.isEmpty() || quality.equals("sound")
-        ? Optional.empty()
-        : Optional.of(
-            "the link from %s to %s is faulty (%s)"
-                .formatted(from.title(), to.title(), quality.replace('_', ' ')));
-  }
-
-  private static Json stateOf(Entry member, View view) {
-    return MemberSurvey.stateOf(Long.toHexString(member.id()), view.status());
+    return view.about(from)
+        .map(one -> one.report().links().get(Long.toHexString(to.id())))
+        .filter(link -> link.isInterrupted() || link.quality() != Quality.SOUND)
+        .map(link -> link.isInterrupted() ? "interrupted" : link.quality().text().replace('_', ' '))
+        .map(
+            fault ->
+                "the link from %s to %s is faulty (%s)".formatted(from.title(), to.title(), fault));
   }
 }

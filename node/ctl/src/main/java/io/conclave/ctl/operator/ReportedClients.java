@@ -2,18 +2,14 @@ package io.conclave.ctl.operator;
 
 import io.conclave.client.ClusterClient.Request;
 import io.conclave.client.ClusterClient.Response;
-import io.conclave.cluster.ClientSummary;
-import io.conclave.cluster.ClientSummary.NearLimit;
-import io.conclave.cluster.ClientUse;
 import io.conclave.ctl.connection.Json;
 import io.conclave.ctl.http.Cluster;
 import io.conclave.ctl.process.Failure;
 import io.conclave.diagnosis.Diagnosis;
 import java.io.IOException;
-import java.util.Optional;
 import java.util.function.Consumer;
 
-/** Fetches and reads what a member's diagnosis says about clients. */
+/** Fetches what a member's diagnosis says about clients. */
 final class ReportedClients {
   private ReportedClients() {}
 
@@ -47,35 +43,5 @@ final class ReportedClients {
 
   static boolean areListed(Json diagnosis) {
     return diagnosis.fields().containsKey("clients");
-  }
-
-  /** Returns the clients of one of the members in a diagnosis. */
-  static Optional<ClientSummary> of(Json member, Json diagnosis) {
-    Json status = member.at("status");
-    if (!status.fields().containsKey("clientCount")) {
-      return Optional.empty();
-    }
-    return Optional.of(
-        new ClientSummary(
-            status.at("clientCount").number(),
-            status.at("nearLimits").items().stream().map(ReportedClients::nearLimit).toList(),
-            diagnosis.at("clients").items().stream()
-                .filter(row -> row.at("memberId").text().equals(member.at("id").text()))
-                .map(ReportedClients::client)
-                .toList()));
-  }
-
-  private static NearLimit nearLimit(Json near) {
-    return new NearLimit(
-        near.at("limit").text(),
-        near.at("client").text(),
-        near.at("heldPercent").number(),
-        near.at("usedPercent").number(),
-        near.at("wasRefused").isTrue());
-  }
-
-  private static ClientUse client(Json row) {
-    return ClientUse.of(
-        row.at("name").text(), row.at("address").text(), column -> row.at(column.key()).number());
   }
 }

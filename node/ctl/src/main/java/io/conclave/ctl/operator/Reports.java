@@ -5,8 +5,9 @@ import io.conclave.client.ClusterClient.Response;
 import io.conclave.cluster.KnownStatus;
 import io.conclave.cluster.MemberStatus;
 import io.conclave.cluster.MemberStatus.Figure;
-import io.conclave.cluster.MemberStatus.Role;
 import io.conclave.cluster.StatusGap;
+import io.conclave.ctl.connection.ClusterReport;
+import io.conclave.ctl.connection.ClusterReport.Listed;
 import io.conclave.ctl.connection.Json;
 import io.conclave.ctl.http.Cluster;
 import io.conclave.ctl.process.Failure;
@@ -18,7 +19,6 @@ import io.conclave.diagnosis.MemberReport.Contact;
 import io.conclave.member.peer.Fitness;
 import io.conclave.member.recovery.Wait;
 import io.conclave.net.http.MemberUrl;
-import io.conclave.raft.core.MemberId;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -27,13 +27,11 @@ import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
@@ -45,18 +43,20 @@ import java.util.stream.Stream;
  * client URLs and its clock, and covers both sides of a network partition.
  */
 final class Reports {
-  private static final Set<String> RUNNING_ROLES = Set.of("leader", "follower", "learner");
-
   /**
    * The result of asking one member.
    *
    * @param cluster the response; {@link Json#NONE} if there is none, or the member lacks the route
+   * @param decoded what the response says about the members
    */
-  record Reply(String id, String name, Contact contact, Json cluster) {
+  record Reply(String id, String name, Contact contact, Json cluster, ClusterReport decoded) {
+    Reply(String id, String name, Contact contact, Json cluster) {
+      this(id, name, contact, cluster, ClusterReport.of(cluster));
+    }
+
     /** Returns what this response says about the member with this id. */
-    Stream<Json> about(String member) {
-      return cluster.at("members").items().stream()
-          .filter(entry -> entry.at("id").text().equals(member));
+    Stream<MemberReport> about(String member) {
+      return decoded.member(member).map(Listed::report).stream();
     }
   }
 
@@ -188,13 +188,8 @@ final class Reports {
 
   /** Returns the waiting states of the member at {@code url}; none if it does not respond. */
   static List<Wait> waitsAt(String url, Cluster cluster) {
-    Json body = jsonAt(url, Diagnosis.PATH, cluster);
-    return new Reply("", "", Contact.NONE, body)
-        .about(body.at("self").text())
-        .flatMap(
-            self ->
-                Wait.fromBits(figures(self.at("status")).getOrDefault(Figure.WAITS, 0L)).stream())
-        .toList();
+    ClusterReport report = ClusterReport.of(jsonAt(url, Diagnosis.PATH, cluster));
+    return Wait.fromBits(report.own(Figure.WAITS));
   }
 
   /** Returns a note for each member that ignores the invalid values of flags. */
@@ -283,25 +278,19 @@ final class Reports {
   }
 
   private static MemberReport report(Reply own, List<Reply> replies) {
-    List<Json> entries = replies.stream().flatMap(reply -> reply.about(own.id())).toList();
+    List<MemberReport> entries = replies.stream().flatMap(reply -> reply.about(own.id())).toList();
     boolean responded = own.contact().responded();
-    boolean runs =
-        responded
-            || entries.stream().anyMatch(one -> RUNNING_ROLES.contains(one.at("role").text()));
+    boolean runs = responded || entries.stream().anyMatch(MemberReport::runs);
     Optional<KnownStatus> status;
     Optional<StatusGap> gap;
-    if (responded && own.about(own.id()).noneMatch(Reports::hasStatus)) {
-      status = own.about(own.id()).findFirst().map(entry -> statusOfOlderVersion(entry, own));
+    if (responded && own.about(own.id()).allMatch(one -> one.status().isEmpty())) {
+      status =
+          own.decoded().member(own.id()).map(one -> new KnownStatus(one.basics(), Duration.ZERO));
       gap = Optional.of(StatusGap.OLDER_VERSION);
     } else {
       status =
-          Stream.concat(Stream.of(own), replies.stream())
-              .flatMap(
-                  reply ->
-                      reply
-                          .about(own.id())
-                          .filter(Reports::hasStatus)
-                          .map(entry -> status(entry, reply.cluster())))
+          Stream.concat(own.about(own.id()), entries.stream())
+              .flatMap(one -> one.status().stream())
               .min(Comparator.comparing(KnownStatus::age));
       boolean isCurrent = status.filter(KnownStatus::isCurrent).isPresent();
       gap = isCurrent ? Optional.empty() : Optional.of(StatusGap.NOT_RECEIVED);
@@ -310,12 +299,14 @@ final class Reports {
     boolean isLearner =
         replies.stream()
             .filter(reply -> reply.about(own.id()).findAny().isPresent())
-            .max(Comparator.comparingLong(Reports::appliedIndex))
+            .max(Comparator.comparingLong(reply -> reply.decoded().own(Figure.APPLIED_INDEX)))
             .flatMap(newest -> newest.about(own.id()).findFirst())
-            .filter(one -> one.at("isLearner").isTrue())
+            .filter(MemberReport::isLearner)
             .isPresent();
     Optional<String> anonymousAccess =
         Optional.of(own.cluster().at(AccessWarning.FIELD).text()).filter(text -> !text.isEmpty());
+    Map<String, Fitness.Link> links = new HashMap<>();
+    (responded ? own.about(own.id()) : entries.stream()).forEach(one -> links.putAll(one.links()));
     return new MemberReport(
         own.id(),
         own.name(),
@@ -325,83 +316,13 @@ final class Reports {
         gap,
         own.contact(),
         anonymousAccess,
-        entries.stream().anyMatch(one -> one.at("isStuck").isTrue()),
-        links(responded ? own.about(own.id()).toList() : entries),
+        entries.stream().anyMatch(MemberReport::isStuck),
+        links,
         // Reports that have not reached a member only make it assume the worst.
         entries.stream()
-            .filter(one -> isLearner && one.fields().containsKey("behindSeconds"))
-            .mapToLong(one -> one.at("behindSeconds").number())
+            .filter(one -> isLearner)
+            .flatMapToLong(one -> one.behindSeconds().stream())
             .min());
-  }
-
-  private static long appliedIndex(Reply reply) {
-    return reply
-        .about(reply.cluster().at("self").text())
-        .mapToLong(self -> self.at("status").at(Figure.APPLIED_INDEX.key()).number())
-        .max()
-        .orElse(0);
-  }
-
-  private static Map<String, Fitness.Link> links(List<Json> entries) {
-    Map<String, Fitness.Link> links = new HashMap<>();
-    for (Json entry : entries) {
-      entry
-          .at("links")
-          .fields()
-          .forEach(
-              (peer, link) ->
-                  links.put(
-                      peer,
-                      new Fitness.Link(
-                          Fitness.Quality.of(link.at("quality").text()),
-                          link.at("isInterrupted").isTrue(),
-                          link.at("error").text(),
-                          link.at("roundTripMicros").number())));
-    }
-    return links;
-  }
-
-  private static boolean hasStatus(Json entry) {
-    return entry.at("status").isObject();
-  }
-
-  private static KnownStatus status(Json entry, Json diagnosis) {
-    Json status = entry.at("status");
-    Map<MemberId, Long> peerLag = new HashMap<>();
-    for (Map.Entry<String, Json> lag : status.at("peerLag").fields().entrySet()) {
-      if (lag.getKey().matches("[0-9a-f]{1,16}")) {
-        peerLag.put(MemberId.parse(lag.getKey()), lag.getValue().number());
-      }
-    }
-    Role role = Role.of(status.at("role").text());
-    return new KnownStatus(
-        new MemberStatus(
-            role,
-            entry.at("version").text(),
-            figures(status),
-            peerLag,
-            ReportedClients.of(entry, diagnosis)),
-        Duration.ofMillis(status.at("ageMillis").number()));
-  }
-
-  /** An older version reports only its role, version, free disk space and memory. */
-  private static KnownStatus statusOfOlderVersion(Json entry, Reply own) {
-    boolean knowsLeader =
-        own.cluster().at("members").items().stream()
-            .anyMatch(one -> one.at("role").text().equals("leader"));
-    Role role = knowsLeader ? Role.of(entry.at("role").text()) : Role.NO_LEADER;
-    Map<Figure, Long> figures = figures(entry);
-    figures.put(Figure.TERM, own.cluster().at("term").number());
-    return new KnownStatus(
-        new MemberStatus(role, entry.at("version").text(), figures, Map.of()), Duration.ZERO);
-  }
-
-  private static Map<Figure, Long> figures(Json object) {
-    Map<Figure, Long> figures = new EnumMap<>(Figure.class);
-    object
-        .fields()
-        .forEach((key, value) -> Figure.of(key).ifPresent(one -> figures.put(one, value.number())));
-    return figures;
   }
 
   private static Optional<Duration> clockAhead(Response response) {

@@ -3,6 +3,7 @@ package io.conclave.ctl.members;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.conclave.base.Bytes;
+import io.conclave.ctl.connection.ClusterReport;
 import io.conclave.ctl.connection.Json;
 import io.conclave.ctl.members.MemberPlan.Standing;
 import java.io.IOException;
@@ -29,8 +30,7 @@ final class MemberSurveyTest {
           {"id": "b", "role": "leader", "links": {"a": {"isInterrupted": %s}}}]}
         """
             .formatted(role, isImpaired, isInterrupted);
-    Json status = Json.parse(Bytes.utf8(text));
-    assertEquals(
-        expected, MemberSurvey.standingOf(status.at("members").items().getFirst(), status));
+    ClusterReport report = ClusterReport.of(Json.parse(Bytes.utf8(text)));
+    assertEquals(expected, MemberSurvey.standingOf(report.members().getFirst(), report));
   }
 }
