@@ -55,7 +55,17 @@ final class MemberPlan {
   }
 
   /** One change of the cluster. */
-  sealed interface Step {}
+  sealed interface Step {
+    default String describe() {
+      return switch (this) {
+        case MoveLeader(Entry to) -> "transfer the leadership to " + to.title();
+        case Remove(Entry member) -> "remove " + member.title();
+        case Promote(Entry member) -> "make " + member.title() + " a voter";
+        case Demote(Entry member) -> "make " + member.title() + " a learner";
+        case Add add -> "add " + add.name();
+      };
+    }
+  }
 
   record MoveLeader(Entry to) implements Step {}
 

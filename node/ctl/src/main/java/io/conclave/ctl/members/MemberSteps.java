@@ -2,6 +2,7 @@ package io.conclave.ctl.members;
 
 import io.conclave.ctl.grpc.CallFailure;
 import io.conclave.ctl.grpc.Client;
+import io.conclave.ctl.history.TerminalText;
 import io.conclave.ctl.members.MemberPlan.Entry;
 import io.conclave.ctl.members.MemberPlan.Step;
 import io.conclave.ctl.members.MemberSurvey.View;
@@ -11,13 +12,14 @@ import io.conclave.ctl.v3.command.Exit;
 import io.conclave.net.grpc.ClusterService;
 import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.MaintenanceService;
+import io.conclave.net.grpc.Member;
 import io.conclave.net.grpc.MemberAddRequest;
 import io.conclave.net.grpc.MemberDemoteRequest;
+import io.conclave.net.grpc.MemberListRequest;
 import io.conclave.net.grpc.MemberPromoteRequest;
 import io.conclave.net.grpc.MemberRemoveRequest;
 import io.conclave.net.grpc.MoveLeaderRequest;
 import io.conclave.net.grpc.VotersService;
-import io.conclave.raft.core.Membership;
 import io.conclave.raft.core.Refusal;
 import java.time.Duration;
 import java.util.LinkedHashSet;
@@ -32,13 +34,11 @@ final class MemberSteps {
   /** A member's view of the cluster is older than a change for less than this time. */
   private static final Duration RETRY_PAUSE = Duration.ofMillis(300);
 
-  /** A complete exchange of the members takes fewer steps, unless someone else undoes them. */
-  private static final int STEPS_MAX = 4 * Membership.MEMBERS_MAX;
-
   private final Client client;
   private final String clusterId;
   private final Set<String> endpoints;
   private final Consumer<String> report;
+  private final TakenSteps taken = new TakenSteps();
 
   /** Returns the steps that are left in a view of the cluster. */
   interface Planner {
@@ -59,25 +59,40 @@ final class MemberSteps {
     return MemberSurvey.of(client, endpoints).newest(one -> one.clusterId().equals(clusterId));
   }
 
+  /** The result of one look at the cluster. */
+  private sealed interface Progress {
+    record Stepped() implements Progress {}
+
+    record Finished() implements Progress {}
+
+    record Undone(Step step) implements Progress {}
+  }
+
+  /**
+   * Takes steps until none is left.
+   *
+   * @throws Failure also if something else has undone a step, because two commands could otherwise
+   *     work against each other for ever
+   */
   void converge(Planner planner) throws Failure {
-    for (int steps = 0; takeNextStep(planner); steps++) {
-      if (steps == STEPS_MAX) {
-        throw Exit.ERROR.because("the members keep changing: stop whatever else changes them");
-      }
+    Progress progress;
+    do {
+      progress = advanceWithRetries(planner);
+    } while (progress instanceof Progress.Stepped);
+    if (progress instanceof Progress.Undone(Step step)) {
+      throw Exit.ERROR.because(
+          TerminalText.line("the step \"" + step.describe() + "\" was undone")
+              + ": check whether another 'member switch' or 'member set' runs, and see"
+              + " 'member list' when it has ended");
     }
   }
 
-  /** Returns false if no step is left. Retries for {@code --command-timeout} after a failure. */
-  private boolean takeNextStep(Planner planner) throws Failure {
+  /** Retries for {@code --command-timeout} after a failure. */
+  private Progress advanceWithRetries(Planner planner) throws Failure {
     long deadlineNanos = 0;
     for (boolean isFirst = true; ; isFirst = false) {
       try {
-        View view = view();
-        List<Step> steps = planner.steps(view);
-        if (!steps.isEmpty()) {
-          take(steps.getFirst(), view);
-        }
-        return !steps.isEmpty();
+        return advance(planner);
       } catch (Failure failure) {
         if (isFirst) {
           deadlineNanos = System.nanoTime() + client.settings().commandTimeout().toNanos();
@@ -96,6 +111,7 @@ final class MemberSteps {
     return failure.isTemporary()
         || failure.is(EtcdError.NOT_LEADER)
         || failure.is(EtcdError.TRANSFER_TIMED_OUT)
+        || failure.is(EtcdError.BAD_TRANSFEREE)
         || failure.is(EtcdError.NOT_FOR_LEARNER)
         || failure.is(EtcdError.MEMBER_NOT_FOUND)
         || failure.is(EtcdError.MEMBER_EXISTS)
@@ -104,10 +120,41 @@ final class MemberSteps {
         || failure.description().contains(Refusal.LEARNER_NOT_READY.cause());
   }
 
-  private void take(Step step, View view) throws Failure {
+  private Progress advance(Planner planner) throws Failure {
+    View view = view();
+    List<Step> steps = planner.steps(view);
+    if (steps.isEmpty()) {
+      return new Progress.Finished();
+    }
     if (!view.hasLeader()) {
       throw Exit.ERROR.because("the cluster has no leader: run 'conclavectl doctor'");
     }
+    List<Step> repeated = taken.repeatedIn(steps);
+    if (!repeated.isEmpty()) {
+      return new Progress.Undone(undoneAmong(repeated, view));
+    }
+    take(steps.getFirst(), view);
+    taken.add(steps.getFirst());
+    return new Progress.Stepped();
+  }
+
+  /** Fails if all the steps are in effect, and only the view does not show that yet. */
+  private Step undoneAmong(List<Step> repeated, View view) throws Failure {
+    try (Client at = client.at(view.endpoint())) {
+      List<Member> current =
+          at.call(ClusterService.MEMBER_LIST, new MemberListRequest().linearizable(true)).members();
+      return repeated.stream()
+          .filter(step -> TakenSteps.isUndone(step, current))
+          .findFirst()
+          .orElseThrow(
+              () ->
+                  Exit.ERROR.because(
+                      view.endpoint()
+                          + " does not show the last change: run 'conclavectl doctor'"));
+    }
+  }
+
+  private void take(Step step, View view) throws Failure {
     try (Client at = client.at(view.endpoint())) {
       switch (step) {
         case MemberPlan.MoveLeader(Entry to) -> {

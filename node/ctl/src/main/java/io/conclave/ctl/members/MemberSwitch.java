@@ -3,7 +3,6 @@ package io.conclave.ctl.members;
 import io.conclave.ctl.grpc.CallFailure;
 import io.conclave.ctl.grpc.Client;
 import io.conclave.ctl.history.TerminalText;
-import io.conclave.ctl.members.MemberPlan.Entry;
 import io.conclave.ctl.members.MemberPlan.Step;
 import io.conclave.ctl.members.MemberSurvey.View;
 import io.conclave.ctl.process.Console;
@@ -68,7 +67,7 @@ public final class MemberSwitch extends AdminCommand {
     if (!plan.isEmpty()) {
       requireFit(cluster, names);
       show("The plan:");
-      plan.forEach(step -> show("  " + describe(step)));
+      plan.forEach(step -> show("  " + step.describe()));
       if (names.size() < 3) {
         show("The cluster will then stop if one voter fails.");
       }
@@ -93,8 +92,8 @@ public final class MemberSwitch extends AdminCommand {
   private void requireSupport(View view) throws Failure {
     if (!view.hasLeader()) {
       throw Exit.ERROR.because(
-          "the cluster has no leader, so nothing was changed. If its voters are lost for good,"
-              + " follow \"After a disaster\" in docs/operate/two-sites.md");
+          "the cluster has no leader, so nothing was changed. Run 'conclavectl doctor' for the"
+              + " remedy");
     }
     try (Client at = client().at(view.endpoint())) {
       at.call(VotersService.MEMBER_DEMOTE, new MemberDemoteRequest().checkOnly(true));
@@ -120,15 +119,6 @@ public final class MemberSwitch extends AdminCommand {
       }
       Console.pause(CHECK_PAUSE);
     }
-  }
-
-  private static String describe(Step step) {
-    return switch (step) {
-      case MemberPlan.Promote(Entry member) -> "make " + member.title() + " a voter";
-      case MemberPlan.Demote(Entry member) -> "make " + member.title() + " a learner";
-      case MemberPlan.MoveLeader(Entry to) -> "transfer the leadership to " + to.title();
-      default -> throw new IllegalArgumentException("a switch has no step " + step);
-    };
   }
 
   private void confirm() throws Failure {
