@@ -1,7 +1,7 @@
 # The commands that read and write keys, or inspect one member.
 serve_default
-enter readme/start-2 '"key":"/message","value":"hello","modifiedIndex":4,"createdIndex":4'
-enter readme/start-3 '^hello$'
+enter readme/top-2 '"key":"/message","value":"hello","modifiedIndex":4,"createdIndex":4'
+enter readme/top-3 '^hello$'
 
 enter v2/top-1
 enter v2/top-2 '"ttl":60'
@@ -41,14 +41,14 @@ enter history/http-routes-4 '"L2FwcC8="'
 enter history/sizes-by-prefix-1 /app/ 's|\[PREFIX]|/|'
 enter history/sizes-by-prefix-2 total s/registry/app/
 enter troubleshooting/something-is-full-5 /app/
-enter embedding/in-your-pekko-http-server-1 '"value":"hello"' "s|localhost:[0-9]*/etcd|$URL|"
+enter java/embed-it-in-your-program-1 '"value":"hello"' "s|localhost:[0-9]*/etcd|$URL|"
 
 enter quotas/top-1
 enter quotas/top-2 /registry/events/
 enter quotas/top-3
-enter noisy-clients/top-2 127.0.0.1
+enter troubleshooting/find-a-noisy-client-2 127.0.0.1
 conclavectl lease grant 600
-enter noisy-clients/stop-it-1 'revoked 1 lease' 's/$/ --yes/'
+enter troubleshooting/find-a-noisy-client-3 'revoked 1 lease' 's/$/ --yes/'
 
 # A slow disk is a finding of doctor, so these commands may need another attempt.
 await enter monitoring/the-state-of-the-cluster-1 ^Healthy
@@ -72,8 +72,9 @@ enter dump-and-load/top-4
 enter dump-and-load/top-5 /prod/db/port
 enter dump-and-load/top-6
 holds /prod/db/port 5432
-enter performance/dump-and-load-1 '' 's|PREFIX|/prod/|'
-enter performance/dump-and-load-2
+enter dump-and-load/review-in-ci-1
+enter tool-speed/dump-and-load-1 '' 's|PREFIX|/prod/|'
+enter tool-speed/dump-and-load-2
 
 enter applications/configuration-that-follows-changes-1 '^OK$'
 enter applications/configuration-that-follows-changes-7 '^old-host$'
@@ -91,6 +92,9 @@ unset ETCDCTL_API
 stop member TERM
 serve settings/top-1 "s|…|$(alone default)|"
 holds /message hello
+stop member TERM
+background member eval "export $(text_of hosts/ports-1); exec conclave $(alone default)"
+await holds /message hello
 stop member TERM
 serve kubernetes/run-it-1 "s|…|$(alone default) --enable-v2=false|" http://127.0.0.1:2381
 

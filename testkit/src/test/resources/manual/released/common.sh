@@ -46,7 +46,7 @@ serve() {
 
 # serve_default: starts the member of the README.
 serve_default() {
-  serve readme/start-1 "s|#.*|$(alone default)|"
+  serve readme/top-1 "s|\$| $(alone default)|"
 }
 
 # responds STATUS KEY [CURL'S ARGUMENT...]

@@ -26,8 +26,8 @@ stop registry KILL
 enter tls/certificates-7
 await enter troubleshooting/top-1 '^Healthy: 3 of 3'
 await enter recovery/no-majority-agrees-1 'Leadership transferred' "s/ID/$(id_of a)/"
-enter leader/when-the-leadership-stays-2 "^$(id_of b)"
-await enter leader/when-the-leadership-stays-1 'Leadership transferred' "s/ID/$(id_of b)/"
+enter leader/choose-the-leader-yourself-2 "^$(id_of b)"
+await enter leader/choose-the-leader-yourself-3 'Leadership transferred' "s/ID/$(id_of b)/"
 enter tls/from-http-to-https-between-members-1 updated "s/ID/$(id_of a)/"
 
 stop_all
@@ -45,7 +45,7 @@ ETCDCTL_ENDPOINTS=$URL
 openssl rand -hex 32 >etc/conclave/join-secret
 start_joining() {
   background "$1" become cluster/start-a-new-cluster-1 \
-    "${2:-}; $(for_machine "$1"); s/https/http/g; s|var/lib|$1|; s|--enable-v2=false|$(text_of auto-join/top-1)|"
+    "${2:-}; $(for_machine "$1"); s/https/http/g; s|var/lib|$1|; s|--enable-v2=false|$(text_of cluster/members-that-replace-themselves-1)|"
 }
 start_joining 1 's/,b=.*//'
 await curl "$URL/readyz"
@@ -67,3 +67,15 @@ ON_4="s|http://127.0.0.1:2379|$URL|"
 background proxy become proxy/top-1 "$ON_4; s/https/http/g; s/…//"
 await enter proxy/top-2 http://127.0.0.3:2379 "$ON_4"
 holds /kept 1 -u root:R00t
+stop proxy KILL
+
+# A learner at a second site changes places with a, and back.
+URL=http://127.0.0.1:2379
+await enter two-sites/set-up-2 ETCD_NAME 's|https://10.1.0.1|http://127.0.0.4|'
+start_joining 4 "s|--enable-v2=false|$(text_of two-sites/set-up-1)|; s|,c=[^ ]*|&,d=http://127.0.0.4:2380|"
+await curl http://127.0.0.4:2379/health
+await enter two-sites/know-what-a-disaster-would-cost-1 learner
+await enter two-sites/switch-by-plan-1 '' 's/e,f/b,c --yes/'
+await curl http://127.0.0.4:2379/readyz/non_learner
+await enter two-sites/the-lost-site-returns-2 '' 's/$/ --yes/'
+await curl "$URL/readyz/non_learner"

@@ -24,15 +24,15 @@ undoes() {
 undoes history/select-keys-and-changes-2
 undoes history/select-keys-and-changes-1 s/14/REVISION/
 undoes history/select-keys-and-changes-4 "s/13/$good/"
-undoes history/top-4 s/14/REVISION/
+undoes history/top-5 s/14/REVISION/
 undoes recovery/undo-a-mistake-2 s/PREFIX/app/
-undoes undo-sources/top-2 s/1200/REVISION/
-undoes undo-sources/top-3
-enter history/top-3 'bob +delete +/app/shop/db'
+undoes history/undo-from-an-archive-or-a-snapshot-2 s/1200/REVISION/
+undoes history/undo-from-an-archive-or-a-snapshot-3
+enter history/top-4 'bob +delete +/app/shop/db'
 enter recovery/undo-a-mistake-1 'bob +delete +/app/shop/db' s/PREFIX/app/
-enter undo-sources/top-1 'bob +delete +/app/shop/db'
+enter history/undo-from-an-archive-or-a-snapshot-1 'bob +delete +/app/shop/db'
 enter troubleshooting/data-is-wrong-1 'bob +delete +/app/shop/db' s/shop/app/
-enter values/top-1 '\+kept' 's|$| /app/shop/db|'
+enter history/top-4 '\+kept' 's|$| --diff|'
 stop archiver KILL
 
 # The times have dates, so that midnight may lie between them.
@@ -46,18 +46,18 @@ enter history/select-keys-and-changes-3 '1 to revert' "s/14:30 --until 14:35/'$s
 holds /app/shop/db kept
 
 # Each kind of backup restores the key.
-enter backup-reference/back-up-with-conclavectl-1
+enter backup/formats-and-other-ways-1
 mv keys.backup first.backup
-enter backup-reference/back-up-with-conclavectl-3
+enter backup/formats-and-other-ways-3
 mkdir -p var/backups/conclave
-background backups become backup-reference/back-up-with-conclavectl-2
+background backups become backup/formats-and-other-ways-2
 await eval 'ls var/backups/conclave/*.backup'
 stop backups KILL
 stop member TERM
-enter backup-reference/back-up-with-conclavectl-4 '' 's/DIR/default.etcd/; s/COPY/copy/'
-enter backup-reference/restore-in-one-step-3 '' 's/SOURCE/default.etcd/; s/COPY/second-copy/'
+enter backup/formats-and-other-ways-4 '' 's/DIR/default.etcd/; s/COPY/copy/'
+enter backup/formats-and-other-ways-7 '' 's/SOURCE/default.etcd/; s/COPY/second-copy/'
 for source in nightly.db first.backup keys.backup var/backups/conclave/*.backup copy second-copy; do
-  serve backup-reference/restore-in-one-step-1 "s|nightly.db|$source|; s|…|$(alone a)|"
+  serve backup/formats-and-other-ways-5 "s|nightly.db|$source|; s|…|$(alone a)|"
   holds /app/shop/db kept
   stop member KILL
   rm -r var/lib/conclave-new

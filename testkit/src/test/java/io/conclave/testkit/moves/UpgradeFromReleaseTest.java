@@ -93,6 +93,12 @@ final class UpgradeFromReleaseTest {
     upgradeAndGoBack(ReleasedBuild.launcherOf(ReleasedBuild.COMMIT_1_3_0), true);
   }
 
+  @Test
+  @Tag("nightly")
+  void bothWaysBackAlsoLeadToRelease140() throws Exception {
+    upgradeAndGoBack(ReleasedBuild.launcherOf(ReleasedBuild.COMMIT_1_4_0), true);
+  }
+
   /**
    * @param hasOlderFormats whether the release cannot read the formats of this build
    */

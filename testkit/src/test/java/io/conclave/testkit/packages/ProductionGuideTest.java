@@ -56,17 +56,11 @@ final class ProductionGuideTest {
     follow(release);
   }
 
-  /** Up to release 1.4.0, all pages were in one folder. */
-  private static Path find(Path page, Path tree) {
-    Path file = tree.resolve(page);
-    return Files.exists(file) ? file : tree.resolve("docs").resolve(page.getFileName());
-  }
-
   /** Runs the pages of a source tree with this build, and returns the output of each step. */
   private static Map<String, String> follow(Path tree) throws Exception {
     Map<String, String> steps = new HashMap<>();
     for (Path page : PAGES) {
-      for (GuidePage.Step step : new GuidePage(Files.readString(find(page, tree))).steps()) {
+      for (GuidePage.Step step : new GuidePage(Files.readString(tree.resolve(page))).steps()) {
         steps.put(
             step.name(), step.commands().replace("https://s3.example.com", "http://10.0.0.4:9000"));
       }
