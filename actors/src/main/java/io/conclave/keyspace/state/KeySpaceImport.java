@@ -66,6 +66,7 @@ public final class KeySpaceImport {
   private final LongFunction<BitSet> ttls;
   private final TreeEdit tree = new TreeEdit(Directory.EMPTY_ROOT);
   private final List<RevisionChanges.Part> parts = new ArrayList<>();
+  private final List<RevisionGap> gaps = new ArrayList<>();
   private long partsBytes;
   private int nextTtlBit;
   private Optional<TreeEdit> removal = Optional.empty();
@@ -239,13 +240,18 @@ public final class KeySpaceImport {
     quotas = quotas.withLimit(prefix, limitBytes);
   }
 
+  /** Records revisions that a forced start has skipped. Call it for the oldest gap first. */
+  public void addGap(RevisionGap gap) {
+    gaps.add(gap);
+  }
+
   public void setAuth(AuthState changed) {
     auth = changed;
   }
 
   /** Returns what has been imported so far, in constant time. */
   public KeySpace current() {
-    return build(EventHistory.startingAfter(revision, LIMITS), auth, quotas, 0);
+    return build(EventHistory.startingAfter(revision, LIMITS), auth, quotas, List.of(), 0);
   }
 
   /**
@@ -259,7 +265,12 @@ public final class KeySpaceImport {
       return new Outcome.AuthChanged(applied.result());
     }
     KeySpace before =
-        build(EventHistory.startingAfter(revision, LIMITS), AuthState.NONE, PrefixQuotas.NONE, 0);
+        build(
+            EventHistory.startingAfter(revision, LIMITS),
+            AuthState.NONE,
+            PrefixQuotas.NONE,
+            List.of(),
+            0);
     KeySpace.Result result = before.apply(command, Stamp.ZERO);
     ChangeHistory after = result.after().changes();
     leases = result.after().leases();
@@ -396,11 +407,17 @@ public final class KeySpaceImport {
     while (events.newestIndex() < revision) {
       events = events.append(null);
     }
-    return build(events, auth, quotas, wallTime);
+    // Compacted revisions are refused anyway, so their gaps need not raise the command version.
+    List<RevisionGap> open = gaps.stream().filter(gap -> gap.after() > changes.first()).toList();
+    return build(events, auth, quotas, open, wallTime);
   }
 
   private KeySpace build(
-      EventHistory history, AuthState users, PrefixQuotas limits, long wallTime) {
+      EventHistory history,
+      AuthState users,
+      PrefixQuotas limits,
+      List<RevisionGap> skipped,
+      long wallTime) {
     endRevision();
     Directory root = tree.frozenRoot();
     StorageState storage =
@@ -411,6 +428,10 @@ public final class KeySpaceImport {
         users.marks().isUsed() ? CommandVersion.V3_MARKS.number : CommandVersion.ORIGIN.number;
     if (!limits.isEmpty()) {
       version = CommandVersion.PREFIX_QUOTA.number;
+    }
+    for (RevisionGap gap : skipped) {
+      storage = storage.withGap(gap);
+      version = CommandVersion.SKIP_INDEXES.number;
     }
     ClusterState cluster = ClusterState.NONE.withCommandVersion(version).withStorage(storage);
     return new KeySpace(

@@ -10,6 +10,7 @@ import io.conclave.keyspace.TreeOutline;
 import io.conclave.keyspace.key.PrefixQuota;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.KeySpaceImport;
+import io.conclave.keyspace.state.RevisionGap;
 import io.conclave.persistence.backup.ClusterOrigin;
 import java.io.IOException;
 import java.util.Optional;
@@ -17,17 +18,18 @@ import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 
 /**
- * The bucket in which a snapshot file carries what only v2 has, the quotas, and who made each
- * change. etcd ignores the bucket but keeps it, so a later snapshot of that etcd can hold a bucket
- * that is older than its keys.
+ * The bucket in which a snapshot file carries what only v2 has, the quotas, the skipped revisions,
+ * and who made each change. etcd ignores the bucket but keeps it, so a later snapshot of that etcd
+ * can hold a bucket that is older than its keys.
  *
  * <p>This is a stored format. The entry {@code outline/N}, with N as eight big-endian bytes, is the
  * next part of a {@link TreeOutline}, and {@code origins/N} one of the {@link StoredOrigins}. The
  * entry {@code revision} is the revision of the file, and {@code ttls/N} is a part of the {@link
  * StoredTtls}. The entry {@code cluster} is the {@link ClusterOrigin#code}. The entry {@code
  * only-v3} exists if {@link ClusterOrigin#servedOnlyV3} holds. The entry {@code quotas/PREFIX} is
- * the limit of that prefix, in bytes. The entry {@code term} is the Raft term. It is not in the
- * bucket {@code meta}, as with etcd 3.5, because etcd 3.4 would then refuse the file.
+ * the limit of that prefix, in bytes. The entry {@code gaps/BEFORE} is the end of the {@link
+ * RevisionGap} that follows that revision. The entry {@code term} is the Raft term. It is not in
+ * the bucket {@code meta}, as with etcd 3.5, because etcd 3.4 would then refuse the file.
  *
  * @param revision the revision of the file when the bucket was written
  */
@@ -38,6 +40,7 @@ public record ConclaveBucket(KeySpace outline, long revision) {
   private static final Bytes OUTLINE = Bytes.utf8("outline/");
   private static final Bytes ORIGINS = Bytes.utf8("origins/");
   private static final String CLUSTER = "cluster";
+  private static final Bytes GAPS = Bytes.utf8("gaps/");
   private static final String ONLY_V3 = "only-v3";
   private static final Bytes TTLS = Bytes.utf8("ttls/");
   private static final Bytes QUOTAS = Bytes.utf8("quotas/");
@@ -51,6 +54,9 @@ public record ConclaveBucket(KeySpace outline, long revision) {
   public static void write(
       KeySpace tree, long term, ClusterOrigin origin, BiConsumer<Bytes, Bytes> entries) {
     entries.accept(Bytes.utf8(CLUSTER), number(origin.code()));
+    for (RevisionGap gap : tree.storage().gaps()) {
+      entries.accept(GAPS.concat(number(gap.before())), number(gap.after()));
+    }
     if (origin.servedOnlyV3()) {
       entries.accept(Bytes.utf8(ONLY_V3), number(1));
     }
@@ -126,6 +132,22 @@ public record ConclaveBucket(KeySpace outline, long revision) {
               throw new MalformedData("the quota of a prefix is invalid");
             }
             store.setQuota(prefix, limitBytes);
+          }
+        });
+  }
+
+  /** Gives {@code store} the ranges of revisions that were skipped in a database. */
+  static void readGaps(BoltFile database, KeySpaceImport store) throws IOException {
+    database.forEach(
+        NAME,
+        (key, value) -> {
+          if (key.startsWith(GAPS)) {
+            long before = EtcdDatabase.revision(key.slice(GAPS.length(), key.length()));
+            long after = EtcdDatabase.revision(value);
+            if (after <= before) {
+              throw new MalformedData("a range of skipped revisions is invalid");
+            }
+            store.addGap(new RevisionGap(before, after));
           }
         });
   }

@@ -85,6 +85,7 @@ public final class V3Import {
       attachLeases(read.store, EtcdDatabase.readLeases(database), read.warnings::add);
       read.bucket = ConclaveBucket.read(database);
       ConclaveBucket.readQuotas(database, read.store);
+      ConclaveBucket.readGaps(database, read.store);
       read.isFromEtcd = ConclaveBucket.clusterOrigin(database).fromEtcd3();
       read.clusterVersion = database.get("cluster", "clusterVersion").map(Bytes::utf8).orElse("");
       read.term = ConclaveBucket.newestTerm(database);

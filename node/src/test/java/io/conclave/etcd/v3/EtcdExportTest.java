@@ -2,9 +2,11 @@ package io.conclave.etcd.v3;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.base.Bytes;
+import io.conclave.etcd.format.BoltWriter.Bucket;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.KeyOperation;
@@ -15,6 +17,7 @@ import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.key.Ttl;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.KeySpaceBatch;
+import io.conclave.keyspace.state.RevisionGap;
 import io.conclave.persistence.backup.ClusterOrigin;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.Stamp;
@@ -23,6 +26,7 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -33,6 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Exports key spaces, and compares them with what the import makes of the files. */
 class EtcdExportTest {
@@ -152,6 +157,56 @@ class EtcdExportTest {
     assertEquals(restored + 1, back.changes().compacted());
     assertFalse(back.canReadAt(restored));
     assertSameV3(tree, back);
+  }
+
+  @Test
+  void skippedRevisionsStayRefusedAndTheHistoryBeforeThemStays() throws Exception {
+    fill(3);
+    long first = tree.revision();
+    apply(new Command.SkipIndexes(5_000_000_000L));
+    fill(2);
+    long second = tree.revision();
+    apply(new Command.SkipIndexes(200));
+    KeySpace back = roundTrip(roundTrip(tree));
+    assertEquals(
+        List.of(
+            new RevisionGap(first, first + 5_000_000_000L), new RevisionGap(second, second + 200)),
+        back.storage().gaps());
+    assertEquals(second + 200, back.revision());
+    assertFalse(back.canReadAt(first + 1));
+    assertFalse(back.canReadAt(second + 199));
+    assertEquals(3, back.at(first).orElseThrow().keyCount());
+    assertEquals(events(tree, 1), events(back, 1));
+    assertTrue(back.supports(CommandVersion.SKIP_INDEXES), "older formats have no gaps");
+  }
+
+  @Test
+  void aGapEndsOnlyWithTheCompactionOfAllItsRevisions() throws Exception {
+    fill(3);
+    long before = tree.revision();
+    apply(new Command.SkipIndexes(1000));
+    fill(2);
+    apply(new Command.Compact(before + 998));
+    assertFalse(roundTrip(tree).canReadAt(before + 999));
+    apply(new Command.Compact(before + 1001));
+    KeySpace back = roundTrip(tree);
+    assertFalse(back.canReadAt(before + 999));
+    assertFalse(back.supports(CommandVersion.SKIP_INDEXES));
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {-1, 4, 5, Long.MAX_VALUE})
+  void aGapWithAnImpossibleEndIsDamage(long after) throws Exception {
+    fill(3);
+    Map<Bytes, Bytes> own = new HashMap<>();
+    ConclaveBucket.write(tree, 1, ClusterOrigin.NEW, own::put);
+    own.put(Bytes.utf8("gaps/").concat(EtcdExport.number(5)), EtcdExport.number(after));
+    Map<String, Bucket> buckets = Map.of(ConclaveBucket.NAME, Bucket.of(own));
+    try (var export = EtcdExport.plan(tree, 9, LogPosition.ORIGIN, Map.of(), buckets, scratch)) {
+      String message =
+          String.valueOf(assertThrows(IOException.class, () -> imported(export)).getMessage());
+      assertTrue(message.contains("revision"), message);
+    }
   }
 
   /** The keys exceed the heap of the sort, and are deleted in one bulk removal. */

@@ -122,6 +122,17 @@ class ArchiveRestoreTest {
   }
 
   @Test
+  void revisionsThatAForcedStartSkippedStayRefused() throws IOException {
+    long skipped = tree.revision() + 5;
+    apply(new Command.SkipIndexes(1000));
+    writer.begin(new Origin(true, 1, Origin.Cause.GAP, ""), snapshot(), START.plusSeconds(1));
+    add(put("/late", tree.revision() + 1, 0), 0);
+    restore(0, "--keep-revision");
+    assertEquals(tree.revision() + 1, restored().revision());
+    assertFalse(restored().canReadAt(skipped));
+  }
+
+  @Test
   void nothingThatExpiredBecomesPermanentWithoutNotice() throws IOException {
     add(put("/new-ttl", 20, 0).hasTtl(true), 0);
     add(put("/sessions/1", 21, 0), 0);
