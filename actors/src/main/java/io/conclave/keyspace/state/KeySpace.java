@@ -82,8 +82,8 @@ public final class KeySpace implements ClientView {
   public static final int HISTORY_MAX_DEFAULT = 1000;
 
   /**
-   * The amount by which a restore raises the index: about three hours of 10,000 writes a second.
-   * Twenty such jumps fit into a 32-bit number.
+   * The default amount by which a restore raises the index: about three hours of 10,000 writes a
+   * second. Twenty such jumps fit into a 32-bit number.
    */
   public static final long RESTORED_INDEX_JUMP = 100_000_000;
 
@@ -205,13 +205,20 @@ public final class KeySpace implements ClientView {
             auth);
   }
 
-  /**
-   * Returns the initial state of a new cluster that is restored from this one. The index jumps by
-   * {@value #RESTORED_INDEX_JUMP}, past any index that clients can have seen since this state was
-   * saved. The histories are cleared, so a watch from an index of the old cluster gets an error.
-   */
+  /** Restores with a jump of {@value #RESTORED_INDEX_JUMP}. */
   public KeySpace restoredFor(Membership founders) {
-    long jumped = index + RESTORED_INDEX_JUMP;
+    return restoredFor(founders, RESTORED_INDEX_JUMP);
+  }
+
+  /**
+   * Returns the initial state of a new cluster that is restored from this one. The histories are
+   * cleared, so a watch from an index of the old cluster gets an error.
+   *
+   * @param jump the amount by which the index rises. It should pass any index that clients can have
+   *     seen since this state was saved
+   */
+  public KeySpace restoredFor(Membership founders, long jump) {
+    long jumped = index + jump;
     return new KeySpace(
         jumped,
         stamp,

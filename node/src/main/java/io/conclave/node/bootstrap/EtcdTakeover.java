@@ -78,8 +78,7 @@ final class EtcdTakeover {
           EtcdShutdownCheck.continues(backup)
               ? "clients can continue from their last index; the etcd of %s must not be started again"
                   .formatted(directory.root())
-              : "etcd stopped more than an hour ago, so its data is treated as a copy: indexes"
-                  + " jump");
+              : "etcd stopped more than an hour ago, so its data is treated as a copy");
     }
     if (settings.initialCluster().members().size() > 1 && !settings.forceNewCluster()) {
       log.info("the other initial members must start with the same data as " + directory.root());

@@ -108,7 +108,8 @@ final class InPlaceTakeover {
           Optional.empty(),
           better.get().joining(),
           Optional.of(note.following(better.get().note())),
-          imported.origin());
+          imported.origin(),
+          settings.importFlags().jump());
     }
     EtcdTakeover.report(imported, settings, log);
     if (founders.size() > 1) {
@@ -120,6 +121,7 @@ final class InPlaceTakeover {
         own,
         Optional.of(note),
         imported.origin(),
+        settings.importFlags().jump(),
         settings.forceNewCluster()
             && !settings.importFlags().bumpRevision()
             && known.stream().anyMatch(one -> !one.isSelf() && !one.learner()));

@@ -3,7 +3,6 @@ package io.conclave.node.bootstrap;
 import io.conclave.etcd.EtcdDirectory;
 import io.conclave.etcd.EtcdShutdownCheck;
 import io.conclave.etcd.SourceFile;
-import io.conclave.keyspace.state.KeySpace;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.node.directory.DataDirectory;
 import io.conclave.node.directory.DataDirectory.Content;
@@ -39,6 +38,7 @@ import java.util.random.RandomGenerator;
  *     another one, see {@link DataChoice}
  * @param note present if etcd's directory is taken over in place
  * @param origin the origin as far as the data that was read shows it
+ * @param jump the amount by which revisions and indexes rise if the backup is a copy
  * @param leavesVoters whether a forced move leaves out voters, which may have issued later
  *     revisions
  */
@@ -48,6 +48,7 @@ public record Restoring(
     Bootstrap bootstrap,
     Optional<TakeoverNote> note,
     ClusterOrigin origin,
+    long jump,
     boolean leavesVoters) {
 
   /** Describes a start that leaves no voter of etcd out. */
@@ -56,8 +57,9 @@ public record Restoring(
       Optional<Backup> backup,
       Bootstrap bootstrap,
       Optional<TakeoverNote> note,
-      ClusterOrigin origin) {
-    this(file, backup, bootstrap, note, origin, false);
+      ClusterOrigin origin,
+      long jump) {
+    this(file, backup, bootstrap, note, origin, jump, false);
   }
 
   /**
@@ -80,13 +82,6 @@ public record Restoring(
       throws StartRefused {
     Optional<Path> given = settings.restoreFrom();
     ImportFlags flags = settings.importFlags();
-    if (content != Content.MEMBER
-        && flags.distance().orElse(0) > 0
-        && (content != Content.NOTHING || given.isPresent())) {
-      throw StartRefused.because(
-          "--bump-revision takes a number only for a forced start on a member's data: leave the"
-              + " number out, or use 'etcdutl snapshot restore --bump-revision N'");
-    }
     if (content == Content.ETCD) {
       return Optional.of(inPlace(settings, loopbackObstacle, log));
     }
@@ -172,10 +167,12 @@ public record Restoring(
     } catch (IOException e) {
       throw StartRefused.because("the backup can't be used: %s", StartRefused.problemOf(e));
     }
-    boolean continues =
-        EtcdShutdownCheck.continues(given) && !settings.importFlags().bumpRevision();
-    // Founders that disagree on whether the indexes continue must not form one cluster.
-    String token = settings.clusterToken() + (continues ? "/continued/" : "/restored/");
+    ImportFlags flags = settings.importFlags();
+    boolean continues = EtcdShutdownCheck.continues(given) && !flags.bumpRevision();
+    // Founders that disagree on the first index must not form one cluster.
+    String token =
+        settings.clusterToken()
+            + (continues ? "/continued/" : "/restored" + flags.jumpSuffix() + "/");
     Function<Backup, Bootstrap> founding =
         one -> Bootstrap.of(founders, settings.name(), token + one.mark());
     List<List<MemberUrl>> others = new ArrayList<>(founders.values());
@@ -197,7 +194,8 @@ public record Restoring(
     if (given.keepsRevisions() && !settings.forceNewCluster()) {
       Joining.refuseOtherData(settings, bootstrap, log);
     }
-    return new Restoring(file, Optional.of(backup), bootstrap, Optional.empty(), given.origin());
+    return new Restoring(
+        file, Optional.of(backup), bootstrap, Optional.empty(), given.origin(), flags.jump());
   }
 
   private static Backup ofDirectory(Path source, NodeSettings settings, StartupLog log)
@@ -267,12 +265,20 @@ public record Restoring(
 
   private void restore(Backup data, DataDirectory directory, StartupLog log) throws IOException {
     data.restore(
-        bootstrap.founders().orElseThrow(), directory.member(), directory.journal(), log::info);
+        bootstrap.founders().orElseThrow(),
+        jump,
+        directory.member(),
+        directory.journal(),
+        log::info);
     log.warn("restored %s from %s".formatted(data.summary(), file));
     if (data.keepsRevisions()) {
       log.info("revisions continue at %d, with etcd's history".formatted(data.tree().revision()));
+    } else if (data.endedCluster().isEmpty() && jump > 0) {
+      log.info(
+          "indexes and revisions jump by %d, to %d".formatted(jump, data.tree().index() + jump));
     } else if (data.endedCluster().isEmpty()) {
-      log.info("indexes and revisions jump by " + KeySpace.RESTORED_INDEX_JUMP);
+      log.warn(
+          "--bump-revision=0 turns the jump off, so revisions can repeat: restart all clients");
     }
   }
 }

@@ -70,7 +70,7 @@ public final class CommandLine {
           "'"
               + word
               + "' is not a valid flag"
-              + (isBump ? ": --bump-revision takes no number" : ""));
+              + (isBump ? ": --bump-revision takes only a number in decimal digits" : ""));
     }
     if (new FlagValues(flags.values()).isOn(Flag.VERSION)) {
       return version(flags.values(), environment);

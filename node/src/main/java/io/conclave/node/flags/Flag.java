@@ -316,9 +316,9 @@ public enum Flag {
       OBEYED,
       FlagKind.BOOLEAN_OR_NUMBER,
       "false",
-      "Continues at a much higher revision after an import. Use it if clients have seen"
-          + " newer data than the imported data. With --force-new-cluster, a number sets the"
-          + " distance of the jump, and 0 turns it off."),
+      "Continues at a much higher revision after an import or a restore. Use it if clients have"
+          + " seen newer data than the imported data. A number sets the distance of the jump, also"
+          + " for --force-new-cluster, and 0 turns it off."),
   AUTO_JOIN(
       Section.CLUSTERING,
       OBEYED,

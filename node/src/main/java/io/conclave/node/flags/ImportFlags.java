@@ -1,5 +1,6 @@
 package io.conclave.node.flags;
 
+import io.conclave.keyspace.state.KeySpace;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -48,6 +49,19 @@ public record ImportFlags(
     return flags;
   }
 
+  /** Returns the amount by which revisions and indexes rise if the data is treated as a copy. */
+  public long jump() {
+    return distance.orElse(KeySpace.RESTORED_INDEX_JUMP);
+  }
+
+  /**
+   * Returns the suffix that tells this jump from the default one. Founders derive their ids from
+   * it, because they must all begin at the same revision.
+   */
+  public String jumpSuffix() {
+    return jump() == KeySpace.RESTORED_INDEX_JUMP ? "" : "=" + jump();
+  }
+
   /** Returns the flags that are set, as on a command line; empty if there are none. */
   public String text() {
     List<String> words = new ArrayList<>();
@@ -59,7 +73,7 @@ public record ImportFlags(
     }
     onConflict.ifPresent(store -> words.add("--on-conflict=" + store));
     if (bumpRevision) {
-      words.add("--bump-revision");
+      words.add("--bump-revision" + jumpSuffix());
     }
     return String.join(" ", words);
   }

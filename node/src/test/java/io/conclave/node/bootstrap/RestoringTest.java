@@ -10,7 +10,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.etcd.EtcdData;
 import io.conclave.etcd.Samples;
+import io.conclave.etcd.v3.EtcdExport;
+import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.state.KeySpace;
+import io.conclave.keyspace.state.RevisionGap;
 import io.conclave.node.directory.DataDirectory;
 import io.conclave.node.directory.DataDirectory.Content;
 import io.conclave.node.directory.DataLayout;
@@ -20,22 +23,28 @@ import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.node.log.CapturedLog;
 import io.conclave.persistence.backup.Backup;
+import io.conclave.persistence.backup.ClusterOrigin;
 import io.conclave.raft.core.LogPosition;
+import io.conclave.raft.core.MemberId;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The first start from a snapshot file and from a directory, both written by a real etcd 3.4. */
 final class RestoringTest {
@@ -70,6 +79,88 @@ final class RestoringTest {
   void revisionsJumpOnRequest() throws Exception {
     KeySpace tree = start("--restore-from=" + snapshot, "--bump-revision");
     assertTrue(tree.revision() >= REVISION + KeySpace.RESTORED_INDEX_JUMP);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "snapshot, false, 0",
+    "snapshot, 0, 0",
+    "snapshot, 1, 100000000",
+    "snapshot, 2, 2",
+    "snapshot, 5000000000, 5000000000",
+    "copy, false, 100000000",
+    "copy, true, 100000000",
+    "copy, 1, 100000000",
+    "copy, 0, 0",
+    "copy, 1000, 1000",
+    "copy, 999999999999999, 999999999999999"
+  })
+  void aNumberSetsTheJump(String source, String value, long jump) throws Exception {
+    boolean isCopy = source.equals("copy");
+    KeySpace tree =
+        start("--restore-from=" + (isCopy ? copy() : snapshot), "--bump-revision=" + value);
+    assertEquals(REVISION + jump, tree.revision());
+    assertEquals(62, tree.keyCount());
+    assertEquals(!isCopy && jump == 0, tree.canReadAt(tree.revision() - 1));
+    assertLogged(
+        jump > 0
+            ? "jump by " + jump + ","
+            : isCopy ? "revisions can repeat" : "revisions continue");
+  }
+
+  @Test
+  void aMoveInPlaceObeysTheNumberAndTellsItsPeers() throws Exception {
+    data = home.resolve("keys");
+    long index = begin().backup().orElseThrow().tree().index();
+    assertEquals("--bump-revision", begin("--bump-revision").note().orElseThrow().options());
+    assertEquals(
+        "--bump-revision=700", begin("--bump-revision=700").note().orElseThrow().options());
+    assertEquals(index + 700, start("--bump-revision", "700").revision());
+  }
+
+  @Test
+  void onlyFoundersWithTheSameJumpGetTheSameIds() throws Exception {
+    for (Path file : List.of(snapshot, copy())) {
+      String source = "--restore-from=" + file;
+      Set<MemberId> ids = new HashSet<>();
+      for (String value : List.of("0", "true", "500", "501")) {
+        Bootstrap one = begin(source, "--bump-revision=" + value).bootstrap();
+        assertEquals(one, begin(source, "--bump-revision=" + value).bootstrap());
+        assertTrue(ids.add(one.self()), value);
+      }
+      assertEquals(
+          begin(source, "--bump-revision").bootstrap(),
+          begin(source, "--bump-revision=100000000").bootstrap());
+    }
+  }
+
+  @Test
+  void aNumberThatIsLeftInPlaceHasNoFurtherEffect() throws Exception {
+    String[] flags = {"--restore-from=" + copy(), "--bump-revision=500"};
+    start(flags);
+    assertEquals(Optional.empty(), Restoring.begin(settings(flags), Content.MEMBER, log.log()));
+    assertLogged("--bump-revision has no effect");
+  }
+
+  @Test
+  void skippedRevisionsOfASnapshotFileReachTheNewMember() throws Exception {
+    KeySpace before = begin("--restore-from=" + snapshot).backup().orElseThrow().tree();
+    KeySpace forced = before.apply(new Command.SkipIndexes(1000), before.stamp()).after();
+    Path file = home.resolve("forced.db");
+    try (var export = EtcdExport.of(forced, new LogPosition(2, 9), ClusterOrigin.NEW, home);
+        var out = Files.newOutputStream(file)) {
+      export.writeTo(out);
+    }
+    assertEquals(
+        List.of(new RevisionGap(REVISION, REVISION + 1000)),
+        start("--restore-from=" + file).storage().gaps());
+  }
+
+  /** Returns a backup like that of a running cluster. */
+  private Path copy() throws Exception {
+    Path file = home.resolve("copy");
+    begin("--restore-from=" + snapshot).backup().orElseThrow().asCopy().write(file);
+    return file;
   }
 
   @Test
@@ -117,6 +208,8 @@ final class RestoringTest {
   @Test
   void importFlagsThatCannotBeObeyedAreRefused() throws Exception {
     assertRefused("needs data to import", "--bump-revision");
+    assertRefused("needs data to import", "--bump-revision=500");
+    assertRefused("only a number in decimal digits", "--bump-revision", "1e9");
     assertRefused("needs data to import", "--on-conflict=v3");
     assertRefused("choose one", "--on-conflict=v3", "--drop-v3-data");
     assertRefused("leave the flag out", "--restore-from=" + snapshot, "--drop-v3-data");

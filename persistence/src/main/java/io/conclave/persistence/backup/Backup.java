@@ -332,19 +332,21 @@ public record Backup(
    * Installs this backup as the initial snapshot of one founder of a new cluster.
    *
    * @param founders the new cluster's membership; it must be the same on every founder
+   * @param jump the amount by which the index of a copy rises; it must be the same on every founder
    * @param member the {@code member} subdirectory of the founder's data directory, without
    *     snapshots
    * @param journal the founder's journal directory, which must hold no events
    * @param progress receives a line every few seconds
    */
-  public void restore(Membership founders, Path member, Path journal, Consumer<String> progress)
+  public void restore(
+      Membership founders, long jump, Path member, Path journal, Consumer<String> progress)
       throws IOException {
     if (JournalFileCheck.read(journal, SegmentReader.EventVisitor.NONE).last() > 0) {
       throw new IOException(journal + " holds the journal of another member");
     }
     Path snapshots = DataFile.SNAPSHOTS.in(member);
     KeySpace restored =
-        endedCluster.isPresent() ? tree.continuedFor(founders) : tree.restoredFor(founders);
+        endedCluster.isPresent() ? tree.continuedFor(founders) : tree.restoredFor(founders, jump);
     SnapshotHandle handle =
         handle(
             restored,
