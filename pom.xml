@@ -61,6 +61,8 @@
     <asm.version>9.10</asm.version>
     <errorprone.version>2.53.0</errorprone.version>
     <nullaway.version>0.14.4</nullaway.version>
+    <pitest.version>1.30.2</pitest.version>
+    <pitest.junit.version>1.2.3</pitest.junit.version>
     <jspecify.version>1.0.1</jspecify.version>
     <google.java.format.version>1.37.0</google.java.format.version>
     <!-- check fails on a file that differs, write puts it right -->

@@ -163,5 +163,25 @@
         </plugins>
       </build>
     </profile>
+    <!-- .ci/mutate takes the class path of PIT from this profile. -->
+    <profile>
+      <id>mutate</id>
+      <dependencies>
+        <dependency>
+          <groupId>org.pitest</groupId>
+          <artifactId>pitest-command-line</artifactId>
+          <version>${pitest.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>org.pitest</groupId>
+          <artifactId>pitest-junit5-plugin</artifactId>
+          <version>${pitest.junit.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>org.junit.platform</groupId>
+          <artifactId>junit-platform-launcher</artifactId>
+        </dependency>
+      </dependencies>
+    </profile>
   </profiles>
 </project>
