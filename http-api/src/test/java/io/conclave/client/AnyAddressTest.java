@@ -1,14 +1,20 @@
 package io.conclave.client;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.conclave.waiting.Deadline;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketException;
+import java.time.Duration;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -47,6 +53,28 @@ final class AnyAddressTest {
 
   @Test
   void closingTheFirstSocketEndsTheWait() throws IOException {
+    InetAddress address = addresses()[0];
+    InetAddress[] all = {address, address};
+    var unconnected = new Socket();
+    try (var silent = new ServerSocket(0, 1, address);
+        var first = new Socket(address, silent.getLocalPort());
+        var second = new Socket(address, first.getPort())) {
+      var connecting =
+          new FutureTask<>(() -> AnyAddress.connect(unconnected, all, second.getPort(), 0));
+      Thread thread = Thread.ofPlatform().daemon().start(connecting);
+      Deadline.after(Duration.ofMinutes(1))
+          .await("the wait for an address", () -> thread.getState() == Thread.State.TIMED_WAITING);
+      unconnected.close();
+      var failure =
+          assertThrows(ExecutionException.class, () -> connecting.get(1, TimeUnit.MINUTES));
+      assertEquals(
+          "Socket closed",
+          assertInstanceOf(SocketException.class, failure.getCause()).getMessage());
+    }
+  }
+
+  @Test
+  void aSocketThatIsAlreadyClosedIsRefused() throws IOException {
     var closed = new Socket();
     closed.close();
     assertEquals(
