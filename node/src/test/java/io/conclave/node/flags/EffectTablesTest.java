@@ -26,9 +26,20 @@ final class EffectTablesTest {
   private static final List<Path> SOURCES = new ArrayList<>();
   private static final String NIGHTLY = "@Tag(\"nightly\")";
 
-  /** {@code ProcessCluster} gives these flags to the members that it starts. */
-  private static final List<String> SET_BY_HELPERS =
-      List.of("initial-cluster", "initial-cluster-state");
+  /** These helpers give the flags to the members that they start. */
+  private static final Map<String, String> SET_BY_HELPERS =
+      Map.of(
+          "--initial-cluster", "ProcessCluster",
+          "--initial-cluster-state", "ProcessCluster",
+          "--listen-client-urls", "FlaggedMember",
+          "--listen-peer-urls", "FlaggedMember",
+          "--advertise-client-urls", "FlaggedMember",
+          "--initial-advertise-peer-urls", "FlaggedMember");
+
+  /** Matches a text block or a string in group 1, and else a comment or a character. */
+  private static final Pattern LITERAL =
+      Pattern.compile(
+          "(?s)(\"{3}.*?\"{3}|\"(?:[^\"\\\\]++|\\\\.)*+\")|//[^\\n]*|/\\*.*?\\*/|'\\\\?.'");
 
   @BeforeAll
   static void findSources() throws IOException {
@@ -43,8 +54,11 @@ final class EffectTablesTest {
   @Test
   void everyObeyedFlagNamesATest() throws Exception {
     for (var row : read("flags.txt", obeyedFlags()).entrySet()) {
-      // The tests of TLS derive the flags for peers and for files from a common stem.
-      assertSets(row.getValue(), row.getKey().replaceAll("^--(peer-)?|-file$", ""));
+      String source = sourceOf(row.getValue());
+      String helper = SET_BY_HELPERS.get(row.getKey());
+      assertTrue(
+          setsFlag(source, row.getKey()) || (helper != null && source.contains(helper)),
+          row.getValue() + " never sets " + row.getKey());
     }
   }
 
@@ -52,9 +66,45 @@ final class EffectTablesTest {
   void everySettingNamesATestOrAnObeyedFlag() throws IOException {
     for (var row : read("settings.txt", settings()).entrySet()) {
       if (!obeyedFlags().contains(row.getValue())) {
-        assertSets(row.getValue(), row.getKey().substring(row.getKey().lastIndexOf('.') + 1));
+        assertTrue(
+            setsSetting(sourceOf(row.getValue()), row.getKey()),
+            row.getValue() + " never sets " + row.getKey());
       }
     }
+  }
+
+  @Test
+  void onlyAWholeNameInAStringCountsAsSet() {
+    assertTrue(setsFlag("start('\"', \"--ca-file=a\");", "--ca-file"));
+    assertTrue(setsFlag("put(\"ETCD_CA_FILE\", a);", "--ca-file"));
+    assertFalse(setsFlag("start(\"--peer-ca-file=a\", \"ca\");", "--ca-file"));
+    assertFalse(setsFlag("start(\"--ca-file=a\");", "--peer-ca-file"));
+    assertFalse(setsFlag("start(\"--proxy-dial-timeout=1\");", "--proxy"));
+    assertFalse(setsFlag("start(); // without \"--ca-file\"", "--ca-file"));
+
+    assertTrue(setsSetting("start(\"restarts { max = 2 }\");", "conclave.raft.restarts.max"));
+    assertFalse(setsSetting("start(\"backoff-max = 2\");", "conclave.raft.restarts.max"));
+    assertFalse(setsSetting("int max = 2;", "conclave.raft.restarts.max"));
+  }
+
+  private static boolean setsFlag(String source, String flag) {
+    String name = flag.substring(2);
+    String variable = "ETCD_" + name.toUpperCase(Locale.ROOT).replace('-', '_');
+    return hasString(source, "(--?" + name + "|" + variable + ")(?![\\w-])");
+  }
+
+  /** Looks for the last part of the path, because the others may be written as nested objects. */
+  private static boolean setsSetting(String source, String path) {
+    return hasString(source, path.substring(path.lastIndexOf('.') + 1) + " *=");
+  }
+
+  /** Whether a string in the source has a word that begins with a match of the expression. */
+  private static boolean hasString(String source, String expression) {
+    Pattern word = Pattern.compile("(?<![\\w-])" + expression);
+    return LITERAL
+        .matcher(source)
+        .results()
+        .anyMatch(literal -> literal.group(1) != null && word.matcher(literal.group(1)).find());
   }
 
   /** Returns the settings of the manual, whose tables {@code SettingsPageTest} keeps complete. */
@@ -94,8 +144,8 @@ final class EffectTablesTest {
     return rows;
   }
 
-  /** Searches the sources, because no module has all tests on its class path. */
-  private static void assertSets(String test, String name) throws IOException {
+  /** Returns the source of a test's class. No module has all tests on its class path. */
+  private static String sourceOf(String test) throws IOException {
     assertTrue(test.matches("\\w+Test#\\w+"), test + " is not of the form SomeTest#method");
     String[] parts = test.split("#", -1);
     Pattern declaration =
@@ -107,14 +157,10 @@ final class EffectTablesTest {
           assertFalse(
               method.group(1).contains(NIGHTLY) || source.contains("\n" + NIGHTLY),
               test + " does not run in CI");
-          assertTrue(
-              SET_BY_HELPERS.contains(name)
-                  || source.toLowerCase(Locale.ROOT).replace('_', '-').contains(name),
-              parts[0] + " never sets " + name);
-          return;
+          return source;
         }
       }
     }
-    fail(test + " is named in " + TABLES + ", but there is no such test");
+    return fail(test + " is named in " + TABLES + ", but there is no such test");
   }
 }

@@ -67,7 +67,8 @@ final class TlsFlagEffectsTest {
 
   @Test
   void theOldCaFlagsDemandCertificates() throws Exception {
-    try (var member = secured(List.of(file("ca", "ca.crt"), file("peer-ca", "ca.crt")))) {
+    try (var member =
+        secured(List.of(file("--ca-file", "ca.crt"), file("--peer-ca-file", "ca.crt")))) {
       assertAdmits(member.client, "other", ANONYMOUS, "foreign/member");
       assertAdmits(member.peer, "other", ANONYMOUS, "foreign/member");
     }
@@ -76,11 +77,11 @@ final class TlsFlagEffectsTest {
   @Test
   @Tag("gate")
   void eachRevocationListAppliesToItsOwnSide() throws Exception {
-    try (var member = trusting(file("peer-crl", "revoked.crl"))) {
+    try (var member = trusting(file("--peer-crl-file", "revoked.crl"))) {
       assertAdmits(member.peer, "other", "lost");
       assertAdmits(member.client, "lost");
     }
-    try (var member = trusting(file("client-crl", "revoked.crl"))) {
+    try (var member = trusting(file("--client-crl-file", "revoked.crl"))) {
       assertAdmits(member.client, "other", "lost");
       assertAdmits(member.peer, "lost");
     }
@@ -158,8 +159,8 @@ final class TlsFlagEffectsTest {
     try (var peer = new CertificateRecorder(files);
         var member = new FlaggedMember(home, "https")) {
       List<String> flags = new ArrayList<>(files.flags());
-      flags.add(file("peer-client-cert", "other.crt"));
-      flags.add(file("peer-client-key", "other.key"));
+      flags.add(file("--peer-client-cert-file", "other.crt"));
+      flags.add(file("--peer-client-key-file", "other.key"));
       flags.add("--initial-cluster=default=" + member.peer + ",second=" + peer.url());
       member.launch(flags.toArray(String[]::new));
       assertEquals("CN=other", peer.awaitSubject());
@@ -170,17 +171,19 @@ final class TlsFlagEffectsTest {
   private static FlaggedMember trusting(String... more) throws Exception {
     Stream<String> trust =
         Stream.of(
-            "--conventions=etcd3", file("trusted-ca", "ca.crt"), file("peer-trusted-ca", "ca.crt"));
+            "--conventions=etcd3",
+            file("--trusted-ca-file", "ca.crt"),
+            file("--peer-trusted-ca-file", "ca.crt"));
     return secured(Stream.concat(trust, Stream.of(more)).toList());
   }
 
   private static FlaggedMember secured(List<String> more) throws Exception {
     Stream<String> own =
         Stream.of(
-            file("cert", "member.crt"),
-            file("key", "member.key"),
-            file("peer-cert", "member.crt"),
-            file("peer-key", "member.key"));
+            file("--cert-file", "member.crt"),
+            file("--key-file", "member.key"),
+            file("--peer-cert-file", "member.crt"),
+            file("--peer-key-file", "member.key"));
     return new FlaggedMember(home, "https")
         .start(Stream.concat(own, more.stream()).toArray(String[]::new));
   }
@@ -191,7 +194,7 @@ final class TlsFlagEffectsTest {
   }
 
   private static String file(String flag, String name) {
-    return "--" + flag + "-file=" + files.file(name);
+    return flag + "=" + files.file(name);
   }
 
   private static void assertAdmits(URI url, String admitted, String... refused) throws Exception {
