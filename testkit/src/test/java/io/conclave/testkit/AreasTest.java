@@ -30,6 +30,25 @@ final class AreasTest {
     }
   }
 
+  /** A contributor looks up the package of a change to find the area to run. */
+  @Test
+  void eachPackageOfTheProductIsInAnArea() throws IOException {
+    List<String> packages = areas().stream().flatMap(area -> area.stream().skip(1)).toList();
+    for (String module :
+        List.of("actors", "persistence", "http-api", "node", "node/ctl", "testkit/junit")) {
+      try (Stream<Path> children =
+          Files.list(ROOT.resolve(module).resolve("src/main/java/io/conclave"))) {
+        assertEquals(
+            List.of(),
+            children
+                .map(child -> child.getFileName().toString())
+                .filter(name -> !packages.contains(name))
+                .toList(),
+            "the packages of " + module + " that .ci/areas.txt lacks");
+      }
+    }
+  }
+
   @Test
   void theWorkflowsRunEachArea() throws IOException {
     List<String> names = areas().stream().map(List::getFirst).toList();
