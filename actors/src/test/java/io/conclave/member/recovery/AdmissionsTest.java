@@ -150,6 +150,67 @@ final class AdmissionsTest {
   }
 
   @Test
+  void aVoterSettlesFromItsOwnStart() {
+    nowMillis = 100_000;
+    var restarted = new Admissions(Map.of(), new Peers(), nowMillis - 4_999);
+    assertFalse(restarted.round(facts(2)).getFirst().consents());
+    nowMillis++;
+    assertTrue(restarted.round(facts(2)).getFirst().consents());
+  }
+
+  @Test
+  void aMemberThatWasAddedLaterIsReplacedToo() {
+    var added = new MemberId(4);
+    membership = Membership.of(List.of(voter(1), voter(2), voter(4)));
+    process = process("m4", 4, 40);
+    rounds();
+    assertEquals(
+        List.of(
+            new Change.Remove(added),
+            new Change.Add(Membership.Member.named(process.ticket(), "m4", urls(4)))),
+        proposed);
+  }
+
+  @Test
+  void aProcessIsRefusedIfItsMemberHasMovedToOtherUrls() {
+    membership =
+        Membership.of(
+            List.of(voter(1), voter(2), new Membership.Member(OLD, "m3", urls(4), false)));
+    assertObjection("has this name or a part of these URLs");
+  }
+
+  @Test
+  void aReplacementDelaysNoOtherMember() {
+    membership = Membership.of(List.of(voter(1), voter(2), voter(3), voter(4), voter(5)));
+    reachable.add(new MemberId(5));
+    rounds();
+    assertTrue(membership.isLearner(process.ticket()));
+    process = process("m4", 4, 40);
+    rounds();
+    assertTrue(membership.isLearner(process.ticket()));
+  }
+
+  @Test
+  void aReplacementCountsForAnHour() {
+    nowMillis = 10_000_000;
+    rounds();
+    process = process("m3", 3, 31);
+    assertObjection("replacement 2 of this member");
+    nowMillis += 3_600_001;
+    rounds();
+    process = process("m3", 3, 32);
+    assertObjection("by 10 s");
+  }
+
+  @Test
+  void aBareQuorumRemembersThatAnOperatorRemovedAMember() {
+    isProven = false;
+    rounds();
+    membership = membership.after(new Change.Remove(OLD));
+    assertEquals(List.of(), leader.declared());
+  }
+
+  @Test
   void aStandbyStaysOne() {
     membership =
         Membership.of(List.of(voter(1), voter(2), Membership.Member.standby(OLD, urls(3))));

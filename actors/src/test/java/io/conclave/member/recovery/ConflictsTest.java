@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class ConflictsTest {
@@ -86,6 +87,60 @@ class ConflictsTest {
     }
     assertEquals(List.of(Conflict.UNREADABLE), conflicts.reported());
     assertEquals(32, conflicts.all().size());
+  }
+
+  @Test
+  void aNewConflictDisplacesOnlyTheOldestSettledRecord() {
+    List<Conflict> stored =
+        IntStream.rangeClosed(1, 32).mapToObj(member -> missing(member, 8).settled()).toList();
+    var conflicts = new Conflicts(stored, log(1, 1));
+    conflicts.merge(missing(33, 8));
+    assertEquals(List.of(missing(33, 8)), conflicts.open());
+    assertEquals(stored.subList(1, 32), conflicts.all().subList(0, 31));
+  }
+
+  @Test
+  void openConflictsAreLimitedToo() {
+    List<Conflict> stored =
+        IntStream.rangeClosed(1, 32).mapToObj(member -> missing(member, 8)).toList();
+    var conflicts = new Conflicts(stored, log(1, 1));
+    assertFalse(conflicts.merge(missing(33, 8)).isSettled());
+    assertEquals(stored, conflicts.all());
+  }
+
+  @Test
+  void aConflictIsReportedAfterThreeTicksEvenIfItsWritesGrow() {
+    var conflicts = new Conflicts(List.of(), log(1, 1));
+    for (int tick = 0; tick < 3; tick++) {
+      conflicts.merge(missing(1, 8 + tick));
+      assertEquals(List.of(), conflicts.reported());
+      conflicts.tick();
+    }
+    assertEquals(List.of(missing(1, 10)), conflicts.reported());
+  }
+
+  @Test
+  void laterWritesOfASettledDirectoryAreInquiredAgain() {
+    var conflicts = new Conflicts(List.of(missing(1, 8).settled()), log(1, 1));
+    conflicts.merge(missing(1, 9));
+    assertEquals(List.of(missing(1, 9)), conflicts.open());
+    assertEquals(List.of(), conflicts.reported());
+  }
+
+  @Test
+  void aTickSettlesOnlyTheConflictsWhoseWritesHaveArrived() {
+    Ancestry log = log(1, 1, 1);
+    Conflict arriving = conflict(1, new Mark(1, OFFSET, 2, 2));
+    var conflicts = new Conflicts(List.of(arriving, missing(2, 8)), log);
+    log.applied(2);
+    conflicts.tick();
+    assertEquals(List.of(missing(2, 8)), conflicts.open());
+    assertEquals(List.of(missing(2, 8), arriving.settled()), conflicts.all());
+  }
+
+  /** Returns a conflict about writes of a leader that no log of these tests has. */
+  private static Conflict missing(int member, long index) {
+    return conflict(member, new Mark(5, OFFSET, index, index));
   }
 
   @Test
