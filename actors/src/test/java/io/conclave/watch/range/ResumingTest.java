@@ -18,11 +18,13 @@ import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.raft.core.Stamp;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -50,9 +52,17 @@ final class ResumingTest {
   }
 
   private void put(String key) {
-    apply(
-        new Command.Operate(
-            new KeyOperation.Put(Bytes.utf8(key), Bytes.utf8("v"), false, false, false)));
+    put(key, Bytes.utf8("v"));
+  }
+
+  private void put(String key, Bytes value) {
+    apply(new Command.Operate(new KeyOperation.Put(Bytes.utf8(key), value, false, false, false)));
+  }
+
+  private void putBusyKeys(int count) {
+    for (int i = 0; i < count; i++) {
+      put("/busy/" + i % 500);
+    }
   }
 
   private static KeyRange below(String prefix) {
@@ -162,6 +172,46 @@ final class ResumingTest {
               assertEquals(expected, received);
             });
     assertTrue(index.bytes() < indexBytes + 2_000, index.bytes() + " bytes");
+  }
+
+  /** The keys of a bulk removal are not in the blob of its page, and so not in the index. */
+  @Test
+  void everyResumedWatchGetsTheEventsOfABulkDelete() {
+    Bytes value = Bytes.utf8("v".repeat(5_000));
+    List<String> names = IntStream.range(0, 1_000).mapToObj(i -> "/bulk/" + i).sorted().toList();
+    names.forEach(name -> put(name, value));
+    long before = tree.revision() + 1;
+    putBusyKeys(6_000);
+    apply(new Command.Operate(new KeyOperation.DeleteRange(below("/bulk/"), false)));
+    long deleted = tree.revision();
+    putBusyKeys(6_000);
+
+    List<String> events = names.stream().map(name -> deleted + "-" + name).toList();
+    Map<Resumed, List<String>> expected =
+        Map.of(
+            new Resumed(below("/bulk/"), before),
+            events,
+            new Resumed(below("/bulk/"), deleted),
+            events,
+            new Resumed(below("/bulk/"), deleted + 1),
+            List.of(),
+            new Resumed(KeyRange.of(Bytes.utf8("/bulk/0")), before),
+            events.subList(0, 1));
+    List<Resumed> all =
+        expected.keySet().stream()
+            .sorted(
+                Comparator.comparingLong(Resumed::from).thenComparing(watch -> watch.keys.key()))
+            .toList();
+    var index = new ChangeIndex(16 << 20);
+    // The index learns the keys of pages first, and their rows and runs from later watches.
+    for (int round = 0; round < 4; round++) {
+      for (Resumed watch : all) {
+        assertEquals(
+            expected.get(watch),
+            resume(List.of(watch), 1, index).get(watch),
+            watch + " in round " + round);
+      }
+    }
   }
 
   @Test
