@@ -108,8 +108,8 @@ public final class Joining {
           joining.client.members(List.of(url)).filter(one -> one.member(own.self()).isEmpty());
       String problem =
           ("the member at %s was not started from the same data: stop the members of the old"
-               + " cluster, and give all new ones the same --restore-from, --bump-revision and"
-               + " --initial-cluster, and an empty --data-dir")
+                  + " cluster, and give all new ones the same --restore-from, --bump-revision and"
+                  + " --initial-cluster, and an empty --data-dir")
               .formatted(url);
       if (other.filter(RemoteCluster::hasFormed).isPresent()) {
         throw StartRefused.because("%s", problem);
