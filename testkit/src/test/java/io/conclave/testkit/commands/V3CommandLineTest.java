@@ -340,6 +340,29 @@ class V3CommandLineTest {
   }
 
   @Test
+  void endSessionsRevokesTheLeasesOfLocksAndThoseWithoutKeys() throws Exception {
+    try (var store = ConclaveCluster.builder().start()) {
+      String at = "ETCDCTL_ENDPOINTS=" + store.member(0).clientEndpoint();
+      String keyless = run("lease grant 900", at).out().split(" ", -1)[1];
+      String holder = run("lease grant 900", at).out().split(" ", -1)[1];
+      String service = run("lease grant 900", at).out().split(" ", -1)[1];
+      run("lease keep-alive --once " + keyless, at);
+      for (int number = 0; number < 5; number++) {
+        run("put /a/" + number + " v --lease " + holder, at);
+        run("put /services/" + number + " v --lease " + service, at);
+      }
+      run("put /jobs/%x v --lease %s".formatted(Long.parseLong(holder, 16), holder), at);
+
+      assertEquals(1, run("lease end-sessions", at).status());
+      String shown = run("lease end-sessions --dry-run --yes", at).out();
+      assertTrue(shown.contains("6 keys, in the lock /jobs/\n"), shown);
+      assertTrue(shown.endsWith("found 2 sessions, and left 1 with other keys alone\n"), shown);
+      assertTrue(run("lease end-sessions --yes", at).out().endsWith("revoked 2 leases\n"));
+      assertEquals(printed("found 1 leases\n" + service + "\n"), run("lease list", at));
+    }
+  }
+
+  @Test
   void pruneSparesALeaseThatGetsAKeyAfterItWasShown() throws Exception {
     try (var store = ConclaveCluster.builder().start();
         var answer = new PipedOutputStream()) {

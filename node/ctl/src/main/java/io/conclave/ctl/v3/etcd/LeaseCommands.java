@@ -36,7 +36,8 @@ import picocli.CommandLine.Parameters;
       LeaseCommands.TimeToLive.class,
       LeaseCommands.All.class,
       LeaseCommands.KeepAlive.class,
-      LeasePrune.class
+      LeasePrune.class,
+      LeaseEndSessions.class
     })
 public final class LeaseCommands {
   private static long id(List<String> arguments, String ifMissing) throws Failure {

@@ -1,21 +1,14 @@
 package io.conclave.ctl.v3.etcd;
 
-import io.conclave.ctl.grpc.CallFailure;
 import io.conclave.ctl.history.TerminalText;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.v3.command.Exit;
 import io.conclave.ctl.v3.command.Printer;
-import io.conclave.ctl.v3.command.V3Command;
-import io.conclave.net.grpc.BrowseLeasesRequest;
-import io.conclave.net.grpc.BrowseService;
 import io.conclave.net.grpc.BrowsedLease;
 import io.conclave.net.grpc.CleanupService;
 import io.conclave.net.grpc.LeasePruneRequest;
 import io.conclave.net.grpc.PrunedLease;
-import io.conclave.net.grpc.Status.Code;
-import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -27,17 +20,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "prune",
     description = "show the leases that have no keys and are not renewed, and revoke them")
-final class LeasePrune extends V3Command {
-  private static final int BATCH = 1_000;
-
-  @Option(names = "--dry-run", description = "only show the leases")
-  boolean dryRun;
-
-  @Option(
-      names = {"--yes", "-y"},
-      description = "revoke them without asking")
-  boolean yes;
-
+final class LeasePrune extends LeaseSweep {
   @Option(
       names = "--older-than",
       paramLabel = "TIME",
@@ -45,31 +28,25 @@ final class LeasePrune extends V3Command {
   @Nullable Duration olderThan;
 
   @Override
-  public void run() throws Failure {
-    Printer printer = printer();
-    if (printer.format() != Printer.Format.SIMPLE) {
-      throw printer.unsupported();
-    }
+  String name() {
+    return "lease prune";
+  }
+
+  @Override
+  void sweep(Printer printer) throws Failure {
     if (olderThan != null && olderThan.isNegative()) {
       throw Exit.BAD_ARGUMENTS.because("--older-than must not be negative");
     }
-    try {
-      Set<Long> unused = show(printer);
-      if (!dryRun && !unused.isEmpty()) {
-        confirm();
-        // A client may have renewed a lease while the user read the list.
-        List<PrunedLease> still =
-            withoutKeys().stream()
-                .filter(lease -> unused.contains(lease.id()) && isIdle(lease))
-                .map(lease -> new PrunedLease().id(lease.id()))
-                .toList();
-        revoke(still, unused.size(), printer);
-      }
-    } catch (CallFailure failure) {
-      throw failure.code() == Code.UNIMPLEMENTED
-          ? Exit.BAD_FEATURE.because(
-              "lease prune needs a Conclave later than 1.2.0: use 'lease revoke' with this server")
-          : failure;
+    Set<Long> unused = show(printer);
+    if (!dryRun && !unused.isEmpty()) {
+      confirm("Revoke them, even if a client may still want to use one?");
+      // A client may have renewed a lease while the user read the list.
+      List<PrunedLease> still =
+          withoutKeys().stream()
+              .filter(lease -> unused.contains(lease.id()) && isIdle(lease))
+              .map(lease -> new PrunedLease().id(lease.id()))
+              .toList();
+      revoke(still, unused.size(), printer);
     }
   }
 
@@ -106,26 +83,7 @@ final class LeasePrune extends V3Command {
   }
 
   private List<BrowsedLease> withoutKeys() throws Failure {
-    List<BrowsedLease> unused = new ArrayList<>();
-    long from = 0;
-    do {
-      var page =
-          client()
-              .call(BrowseService.BROWSE_LEASES, new BrowseLeasesRequest().from(from).limit(BATCH));
-      page.leases().stream().filter(lease -> lease.keyCount() == 0).forEach(unused::add);
-      from = page.next();
-    } while (from != 0);
-    return unused;
-  }
-
-  private void confirm() throws Failure {
-    try {
-      if (!yes && !console().confirms("Revoke them, even if a client may still want to use one?")) {
-        throw Exit.ERROR.because("no lease was revoked: answer y, or add --yes");
-      }
-    } catch (IOException broken) {
-      throw Exit.IO.because("cannot read the answer (" + broken.getMessage() + "): add --yes");
-    }
+    return leases().stream().filter(lease -> lease.keyCount() == 0).toList();
   }
 
   private void revoke(List<PrunedLease> leases, int shown, Printer printer) throws Failure {
