@@ -167,6 +167,16 @@ public final class MemberAccess {
     session.send(new Request.FoundConflict(conflict));
   }
 
+  /** See {@link Request.FoundRival}. */
+  public void foundRival(String address) {
+    session.send(new Request.FoundRival(address));
+  }
+
+  /** See {@link Request.Abandoned}. */
+  public void abandoned() {
+    session.send(new Request.Abandoned());
+  }
+
   /** See {@link Request.GiveUp}. */
   public CompletionStage<Optional<List<Conflict>>> giveUp(Predicate<Conflict> chosen) {
     var ended = new CompletableFuture<Optional<List<Conflict>>>();

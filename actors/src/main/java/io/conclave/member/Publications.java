@@ -40,6 +40,8 @@ import java.util.concurrent.ConcurrentHashMap;
  * @param stall why this member makes no progress, if one of its disks is the cause
  * @param waits the states in which this member waits for an operator or a peer; thread-safe
  * @param conflicts the open and settled conflicts with other data directories
+ * @param unwrittenSinceMillis the time of the last forced start while no client has written since,
+ *     and otherwise 0
  * @param awaitsPromotion whether this member has been added, and has not caught up because it has
  *     no vote yet
  * @param replication replication statistics
@@ -63,6 +65,7 @@ public record Publications(
     Published<Optional<Stall>> stall,
     Set<Wait> waits,
     Published<List<Conflict>> conflicts,
+    Published<Long> unwrittenSinceMillis,
     Published<Boolean> awaitsPromotion,
     ReplicationStats replication,
     CompletableFuture<Void> caughtUp,
@@ -86,6 +89,7 @@ public record Publications(
         new Published<>(Optional.empty()),
         ConcurrentHashMap.newKeySet(),
         new Published<>(List.of()),
+        new Published<>(0L),
         new Published<>(false),
         new ReplicationStats(),
         new CompletableFuture<>(),

@@ -92,6 +92,7 @@ final class RaftMember implements MemberPort {
   private boolean flushQueued;
   private long journalSyncs;
   private Fitness.Departure loggedDeparture = Fitness.Departure.NONE;
+  private long loggedJump;
 
   /** The commit index at which the member was asked to stop. */
   private OptionalLong stopIndex = OptionalLong.empty();
@@ -191,7 +192,7 @@ final class RaftMember implements MemberPort {
         countIfLate(now - tickedNanos);
         tickedNanos = now;
         loop.tick();
-        view.publishFitness(loop);
+        view.ticked(loop);
         setup.published().now().set(loop.now());
       }
       case MemberCommand.RequestsQueued() -> session.takeAll(loop::take);
@@ -397,6 +398,16 @@ final class RaftMember implements MemberPort {
   @Override
   public long deliveriesTo(MemberId peer) {
     return environment.metrics().peers.linkTo(peer.toString()).deliveries();
+  }
+
+  @Override
+  public void jumpsPast(long index) {
+    if (index != loggedJump) {
+      loggedJump = index;
+      LOG.atWarn()
+          .addKeyValue("past", index)
+          .log("the revision jumps beyond that of a side that yields, so its clients list again");
+    }
   }
 
   @Override

@@ -86,7 +86,7 @@ sealed interface RecoveryOutcome {
     if (plan.event().isPresent()) {
       logForcedCluster(membership, run.tree(), self);
     }
-    logConsequences(plan, setup.founding().forcing());
+    logConsequences(plan, setup.founding().forcing(), membership.isStandby(self));
     if (plan.event().isEmpty()) {
       return run;
     }
@@ -110,7 +110,8 @@ sealed interface RecoveryOutcome {
         .log("forced a new cluster with this member as its only member");
   }
 
-  private static void logConsequences(ForcedStart.Plan plan, ForcedStart.Options options) {
+  private static void logConsequences(
+      ForcedStart.Plan plan, ForcedStart.Options options, boolean wasStandby) {
     var log = LoggerFactory.getLogger(RecoveryOutcome.class);
     if (plan.distance() > 0) {
       log.atWarn()
@@ -125,7 +126,16 @@ sealed interface RecoveryOutcome {
     if (!plan.expected().isEmpty()) {
       log.atWarn()
           .addKeyValue("members", String.join(",", plan.expected()))
-          .log("the former learners will join as voters, and the former voters as learners");
+          .log(
+              wasStandby
+                  ? "the former learners will join as voters, and the former voters as learners"
+                  : "the learners will join again as learners");
+    }
+    if (plan.distance() > 0 || plan.mayRepeat()) {
+      log.warn(
+          "leases stay valid, but a lost write may have taken or released a lock, so a lock or an"
+              + " election can have two holders: end their sessions with 'conclavectl lease"
+              + " end-sessions'");
     }
   }
 

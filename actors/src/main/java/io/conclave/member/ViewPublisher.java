@@ -81,9 +81,11 @@ final class ViewPublisher {
   }
 
   /**
-   * Publishes the fitness of the members after a tick, and logs the peers that have become stuck.
+   * Publishes what a tick updates, such as the fitness of the members, and logs the peers that have
+   * become stuck.
    */
-  void publishFitness(MemberLoop loop) {
+  void ticked(MemberLoop loop) {
+    setup.published().unwrittenSinceMillis().set(loop.unwrittenSinceMillis());
     FitnessTable before = setup.published().fitness().get();
     FitnessTable now = loop.fitness();
     setup.published().fitness().set(now);

@@ -172,8 +172,8 @@ public sealed interface Command {
 
   /**
    * Raises the store index by {@code distance}, past the indexes that lost members may have issued.
-   * Only a forced start writes it, and removes those members with it. So it needs nobody's upgrade,
-   * and raises the command version itself.
+   * A forced start removes those members with it, so it needs nobody's upgrade, and raises the
+   * command version itself. A leader proposes it when a forced side yields, if that version allows.
    */
   record SkipIndexes(long distance) implements Command {}
 

@@ -10,6 +10,7 @@ import io.conclave.member.agreement.AgreementCheck;
 import io.conclave.member.peer.BulkIntake;
 import io.conclave.member.peer.Fitness;
 import io.conclave.member.peer.Introduction;
+import io.conclave.member.peer.Lineage;
 import io.conclave.member.peer.PeerDirectory;
 import io.conclave.member.peer.PeerEnvelope;
 import io.conclave.member.peer.PeerHandshakes;
@@ -23,6 +24,8 @@ import io.conclave.member.recovery.Ancestry;
 import io.conclave.member.recovery.ClientWrites;
 import io.conclave.member.recovery.Conflict;
 import io.conclave.member.recovery.Conflicts;
+import io.conclave.member.recovery.Takeover;
+import io.conclave.member.recovery.TakeoverTracker;
 import io.conclave.member.recovery.Wait;
 import io.conclave.raft.core.Effect;
 import io.conclave.raft.core.Input;
@@ -81,6 +84,7 @@ public final class MemberLoop {
   private final Succession succession;
   private final ClientWrites writes;
   private final Ancestry ancestry;
+  private final TakeoverTracker takeovers;
   private final PeerHandshakes handshakes;
   private final BulkIntake bulk = new BulkIntake();
   private final Interval heartbeats;
@@ -198,10 +202,12 @@ public final class MemberLoop {
                 - ageMillis(core.now(), clock.wallMillis()) * LeaseTiming.NANOS_PER_MILLI);
     this.succession = new Succession(core, monitor, delays, electionTicks);
     core.preferAsSuccessors(succession::isBest);
+    this.ancestry = new Ancestry(start.pins().ancestry(), start.log());
+    Lineage lineage = start.pins().lineage();
+    this.takeovers = new TakeoverTracker(lineage.takeover(), ancestry);
     this.writes =
         new ClientWrites(
-            start.log(), start.tree(), start.restoreFlags(), start.pins().lineage().covered());
-    this.ancestry = new Ancestry(start.pins().ancestry(), start.log());
+            start.log(), start.tree(), start.restoreFlags(), lineage.covered(), takeovers);
     this.agreement =
         new AgreementCheck(
             core,
@@ -224,6 +230,7 @@ public final class MemberLoop {
             introduction,
             writes,
             ancestry,
+            takeovers,
             handshakeEffects,
             this::probePeer);
     this.heartbeats =
@@ -249,6 +256,12 @@ public final class MemberLoop {
       case Request.PeerSilent(MemberId peer) -> probePeer(peer);
       case Request.ConnectionLost() -> connectionLost();
       case Request.FoundConflict(Conflict conflict) -> handshakes.found(conflict);
+      case Request.FoundRival(String address) -> handshakes.foundRival(address);
+      case Request.Abandoned() -> {
+        if (core.membership().member(core.self()).isEmpty()) {
+          port.removed();
+        }
+      }
       case Request.GiveUp choice ->
           choice.ended().accept(Optional.of(handshakes.giveUp(choice.chosen())));
       case Request.Campaign() -> campaign();
@@ -442,6 +455,7 @@ public final class MemberLoop {
     step(new Input.StoreSize(sizeBytes + applied.tree().storedBytes()));
     step(new Input.SnapshotSaved(snapshots.ended(), sizeBytes));
     writes.coveredUpTo(core.snapshotIndex()).ifPresent(handshakes::record);
+    takeovers.snapshotSaved(core.snapshotIndex());
   }
 
   /** Reports that {@link MemberPort#save} has failed. */
@@ -547,9 +561,17 @@ public final class MemberLoop {
       alarms.tick(inForce, agreement.reportsDispute());
       handshakes.tick(core.leader());
     }
+    if (leads()) {
+      own.jumpPast(handshakes.indexToPass(), applied, now).ifPresent(this::jump);
+    }
     if (heartbeats.isOver(now)) {
       onHeartbeatInterval();
     }
+  }
+
+  private void jump(Request.Propose proposal) {
+    port.jumpsPast(handshakes.indexToPass());
+    requests.propose(proposal, applied.tree());
   }
 
   /** Proposes a compaction of the history if one is due. */
@@ -681,8 +703,8 @@ public final class MemberLoop {
     switch (effect) {
       case Effect.Persist(JournalEvent event) -> {
         delays.writeBegan(clock.nanos());
-        writes.persisting(event);
         ancestry.persisting(event);
+        writes.persisting(event);
         port.append(event);
       }
       case Effect.Send(MemberId to, RaftMessage message) -> port.send(to, message);
@@ -774,6 +796,15 @@ public final class MemberLoop {
   /** Returns the conflicts with other data directories, which callers must only read. */
   public Conflicts conflicts() {
     return handshakes.conflicts();
+  }
+
+  /** Returns since when this side has served without a write after a forced start, or 0. */
+  public long unwrittenSinceMillis() {
+    return takeovers
+        .current()
+        .filter(last -> !last.isWritten())
+        .map(Takeover::sinceMillis)
+        .orElse(0L);
   }
 
   /** Cluster time as far as this member knows. */

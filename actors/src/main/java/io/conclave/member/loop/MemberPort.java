@@ -136,6 +136,9 @@ public interface MemberPort {
   /** Observes that this leader has decided to leave. */
   default void handsOver(HandOver decision) {}
 
+  /** Observes that this leader proposes a jump past the store index of a side that yields. */
+  default void jumpsPast(long index) {}
+
   /** Observes a compaction that this member is about to propose. */
   void compacting(CompactionPolicy.Due due);
 

@@ -4,11 +4,14 @@ import io.conclave.keyspace.CommandCodec;
 import io.conclave.keyspace.Proposer;
 import io.conclave.keyspace.VersionPolicy;
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.state.KeySpace;
+import io.conclave.member.recovery.TakeoverRules;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.ProposalTracker.Failure;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * Creates the proposals that a member makes by itself. At each start it publishes its name and
@@ -26,6 +29,7 @@ final class OwnProposals {
   private Pending introduction = Pending.NONE;
   private Pending sync = Pending.NONE;
   private Pending compaction = Pending.NONE;
+  private Pending jump = Pending.NONE;
   private boolean published;
 
   /**
@@ -122,6 +126,22 @@ final class OwnProposals {
   Request.Propose compact(long revision, long nowNanos) {
     compaction = new Pending();
     return propose(new Command.AutoCompact(revision), compaction, nowNanos);
+  }
+
+  /**
+   * Returns the proposal of a jump past the store index of a side that yields, if one is needed and
+   * none is pending. Call it only on the leader.
+   */
+  Optional<Request.Propose> jumpPast(long passed, MemberLoop.Applied now, long nowNanos) {
+    OptionalLong distance = TakeoverRules.jumpPast(passed, now.tree().index());
+    if (distance.isEmpty()
+        || jump.isUnderWay(now)
+        || !isIntroduced(now.tree())
+        || !now.tree().supports(CommandVersion.SKIP_INDEXES)) {
+      return Optional.empty();
+    }
+    jump = new Pending();
+    return Optional.of(propose(new Command.SkipIndexes(distance.getAsLong()), jump, nowNanos));
   }
 
   private Request.Propose propose(Command command, Pending pending, long nowNanos) {

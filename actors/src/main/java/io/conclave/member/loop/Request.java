@@ -110,6 +110,12 @@ public sealed interface Request {
   /** A refused member with these writes waits to join again. */
   record FoundConflict(Conflict conflict) implements Request {}
 
+  /** A member that has removed this one runs at this peer address. */
+  record FoundRival(String address) implements Request {}
+
+  /** No leader has an entry for this member. It ends if it is still waiting for its log. */
+  record Abandoned() implements Request {}
+
   /**
    * The operator gives up the writes of the chosen open conflicts.
    *

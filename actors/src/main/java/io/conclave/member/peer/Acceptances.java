@@ -61,12 +61,7 @@ final class Acceptances {
   }
 
   void endAgreement(MemberId peer) {
-    agreedAt.replace(peer, NEVER);
-  }
-
-  /** Whether this process has agreed with {@code peer} at any time. */
-  boolean hasWorkedWith(MemberId peer) {
-    return agreedAt.containsKey(peer);
+    agreedAt.remove(peer);
   }
 
   boolean hasQuorum() {

@@ -65,10 +65,9 @@ record Dispute(
         objector, State.OPEN, refusal.why(), refusal.text(), refusal.data(), contact, now);
   }
 
-  /** Returns the dispute with a member of the majority that has overruled this member. */
-  static Dispute lostTo(MemberId peer, long now) {
-    return new Dispute(
-        peer, State.LOST, IdentityRefusal.OTHER_DATA_DIR, "", Optional.empty(), Contact.NONE, now);
+  /** Returns the dispute with a member of the side that has overruled this member. */
+  static Dispute lostTo(MemberId peer, IdentityRefusal why, long now) {
+    return new Dispute(peer, State.LOST, why, "", Optional.empty(), Contact.NONE, now);
   }
 
   /** Takes the facts of a later refusal, and keeps what was decided. */

@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -40,6 +41,9 @@ final class Disputes {
   private final Supplier<Evidence> own;
   private final Acceptances peers;
   private final Map<MemberId, Dispute> byObjector = new TreeMap<>();
+
+  /** The objectors to whose removal an earlier start has yielded, while they are members. */
+  private final Set<MemberId> finalRemovals = new TreeSet<>();
 
   /** What each trusted peer has reported about its own disputes. */
   private final Map<MemberId, Report> reports = new TreeMap<>();
@@ -66,12 +70,17 @@ final class Disputes {
     this.peers = peers;
     this.own = own;
     stored.forEach((objector, why) -> byObjector.put(objector, Dispute.stored(objector, why)));
+    byObjector.values().stream()
+        .filter(Dispute::isStoredRemoval)
+        .forEach(dispute -> finalRemovals.add(dispute.objector()));
   }
 
   void configured(Membership inForce) {
     boolean isStart = peers.membership().members().isEmpty();
     peers.configured(inForce);
-    if (isStart && isOnlyVoter() && !isUndisputed()) {
+    if (isStart && byObjector.values().stream().anyMatch(this::isStoredYield)) {
+      yieldTo(List.copyOf(byObjector.keySet()));
+    } else if (isStart && isOnlyVoter() && !isUndisputed()) {
       // It would elect itself without a message, so abstaining does not keep it from serving.
       loseTo(List.copyOf(byObjector.keySet()), Stop::secondCluster);
     }
@@ -79,15 +88,22 @@ final class Disputes {
     inForce.removed().forEach(this::removed);
   }
 
+  /** Only {@link #yieldTo} stores a removal by a member that this one has removed. */
+  private boolean isStoredYield(Dispute dispute) {
+    return dispute.isStoredRemoval() && peers.membership().isRemoved(dispute.objector());
+  }
+
   void removed(MemberId member) {
     peers.endAgreement(member);
     reports.remove(member);
+    finalRemovals.remove(member);
     end(dispute -> dispute.objector().equals(member));
   }
 
   /** Records that {@code peer} and this member accept each other. */
   void agreed(MemberId peer) {
     peers.agreed(peer);
+    finalRemovals.remove(peer);
     end(dispute -> dispute.objector().equals(peer));
   }
 
@@ -98,6 +114,8 @@ final class Disputes {
       // A member of another cluster has another id, so its successor cannot withdraw its refusal.
       end(dispute -> !dispute.why().endsProcess() && !objectorRuns(dispute));
     }
+    // A takeover that no longer runs cannot be revoked, and must not keep this member from voting.
+    end(dispute -> dispute.contact().contest().isPresent() && !objectorRuns(dispute));
     checkInvariants();
   }
 
@@ -134,13 +152,13 @@ final class Disputes {
    * Stops this member for a majority that it has removed, if it was forced and has accepted no
    * write since, or if that majority has taken the place of its own quorum.
    */
-  void removalOverruledBy(MemberId peer, Boot boot) {
+  void removalOverruledBy(MemberId peer, Boot boot, boolean mayYield) {
     List<MemberId> opposing = peers.runningRefused().toList();
     if (!peers.refuses(peer, boot)) {
       return;
     }
-    if (own.get().data().lastChange() == Holdings.LastChange.FORCED_START) {
-      loseTo(List.of(peer), Stop::secondCluster);
+    if (own.get().data().lastChange() == Holdings.LastChange.FORCED_START && mayYield) {
+      yieldTo(List.of(peer));
     } else if (peers.lacksQuorum() && opposing.size() >= peers.membership().quorum()) {
       loseTo(opposing, Stop::overruled);
     }
@@ -158,7 +176,7 @@ final class Disputes {
 
   /**
    * Of two sides that have removed each other, the one continues that has an entry for this
-   * address.
+   * address. That rule holds where the {@link Rivals} cannot compare the sides.
    */
   void removedTooBy(MemberId peer, Boot boot) {
     if (peers.refuses(peer, boot) && peers.membership().isRemoved(peer)) {
@@ -219,9 +237,18 @@ final class Disputes {
     stopAt = Math.min(stopAt, peers.now() + (listens ? LISTENING_TICKS : 0));
   }
 
+  /** Stops this member, also at later starts, because the side of {@code winners} continues. */
+  void yieldTo(List<MemberId> winners) {
+    loseTo(winners, IdentityRefusal.REMOVED, Stop.yielded(winners));
+  }
+
   private void loseTo(List<MemberId> majority, Function<List<MemberId>, Stop> reason) {
-    majority.forEach(peer -> byObjector.put(peer, Dispute.lostTo(peer, peers.now())));
-    stop = Optional.of(reason.apply(majority));
+    loseTo(majority, IdentityRefusal.OTHER_DATA_DIR, reason.apply(majority));
+  }
+
+  private void loseTo(List<MemberId> majority, IdentityRefusal stored, Stop reason) {
+    majority.forEach(peer -> byObjector.put(peer, Dispute.lostTo(peer, stored, peers.now())));
+    stop = Optional.of(reason);
     stopAt = peers.now();
   }
 
@@ -273,10 +300,15 @@ final class Disputes {
                     isBehind(dispute) && (objectorRuns(dispute) || dispute.isStoredRemoval()));
   }
 
+  /** Whether a majority continues without {@code objector}. */
+  boolean overrules(MemberId objector) {
+    Dispute dispute = byObjector.get(objector);
+    return dispute != null && dispute.state() == State.OVERRULED;
+  }
+
   /** Whether a majority continues without {@code objector}, which has writes of clients. */
   boolean overrulesWritesOf(MemberId objector) {
-    Dispute dispute = byObjector.get(objector);
-    return dispute != null && dispute.state() == State.OVERRULED && dispute.objectorHasWrites();
+    return overrules(objector) && byObjector.get(objector).objectorHasWrites();
   }
 
   /**
@@ -291,6 +323,11 @@ final class Disputes {
                 && !dispute.isWithUnusedImport()
                 && peers.membership().members().values().stream()
                     .anyMatch(member -> PeerAddress.isIn(member.peerUrls(), address))));
+  }
+
+  /** Whether this member has accepted its removal, which it then cannot contest. */
+  boolean isRemovedForGood() {
+    return !finalRemovals.isEmpty();
   }
 
   /** Whether no refusal concerns this member, which is cheap to find out. */
@@ -397,6 +434,7 @@ final class Disputes {
   private Stream<MemberId> runningStrangers() {
     return byObjector.values().stream()
         .filter(dispute -> isStranger(dispute) && objectorRuns(dispute))
+        .filter(dispute -> dispute.contact().contest().isEmpty()) // it may have replaced a learner
         .map(Dispute::objector);
   }
 

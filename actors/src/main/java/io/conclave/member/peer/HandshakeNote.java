@@ -1,6 +1,8 @@
 package io.conclave.member.peer;
 
 import io.conclave.member.recovery.Conflict;
+import io.conclave.member.recovery.Standing;
+import io.conclave.member.recovery.Takeover;
 import io.conclave.raft.core.MemberId;
 
 /**
@@ -26,6 +28,18 @@ public sealed interface HandshakeNote {
 
   /** The objector has removed the sender, whose working quorum has removed the objector too. */
   record RemovedToo(MemberId objector) implements HandshakeNote {}
+
+  /** The sender has the receiver among its members, and their side stems from this takeover. */
+  record Follows(Takeover takeover) implements HandshakeNote {}
+
+  /**
+   * A forced start separates two sides, of which one must yield.
+   *
+   * @param sender the side that has met the other. A member that yields passes the note on
+   * @param isMutual whether each side has removed the other. Otherwise {@code sender} has found a
+   *     quorum against its removal
+   */
+  record Rivalry(Standing sender, Standing addressee, boolean isMutual) implements HandshakeNote {}
 
   /** The sender's directory has had these starts. */
   record Starts(Lineage lineage) implements HandshakeNote {}

@@ -1,9 +1,13 @@
 package io.conclave.member.peer;
 
+import static java.util.function.Predicate.not;
+
 import io.conclave.base.BinaryReader;
 import io.conclave.base.BinaryWriter;
 import io.conclave.base.Bytes;
 import io.conclave.member.recovery.ClientWrites;
+import io.conclave.member.recovery.NewestWrite;
+import io.conclave.member.recovery.Takeover;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -14,9 +18,15 @@ import java.util.Optional;
  * Starts may be missing, for example those of release 1.1.0.
  *
  * @param covered what the directory knew about its writes when a snapshot replaced their entries
+ * @param takeover the last forced start of the directory's side
  */
-public record Lineage(List<Start> starts, Optional<ClientWrites.Covered> covered) {
+public record Lineage(
+    List<Start> starts, Optional<ClientWrites.Covered> covered, Optional<Takeover> takeover) {
   public static final Lineage NONE = new Lineage(List.of());
+
+  /** Precedes a takeover in place of a missing {@code covered}. No snapshot has its index. */
+  private static final ClientWrites.Covered NOT_COVERED =
+      new ClientWrites.Covered(Long.MAX_VALUE, NewestWrite.NONE, false);
 
   private static final int STARTS_MAX = 64;
   private static final int START_BYTES_MIN = 11;
@@ -26,6 +36,10 @@ public record Lineage(List<Start> starts, Optional<ClientWrites.Covered> covered
 
   public Lineage {
     starts = List.copyOf(starts.subList(Math.max(0, starts.size() - STARTS_MAX), starts.size()));
+  }
+
+  public Lineage(List<Start> starts, Optional<ClientWrites.Covered> covered) {
+    this(starts, covered, Optional.empty());
   }
 
   public Lineage(List<Start> starts) {
@@ -38,7 +52,7 @@ public record Lineage(List<Start> starts, Optional<ClientWrites.Covered> covered
     boolean isOfEarlierMember =
         longer.removeIf(earlier -> earlier.boot.counter() >= start.boot.counter());
     longer.add(start);
-    return new Lineage(longer, isOfEarlierMember ? Optional.empty() : covered);
+    return isOfEarlierMember ? new Lineage(longer) : new Lineage(longer, covered, takeover);
   }
 
   /** Whether the directory has parted from the one that {@code pin} describes. */
@@ -64,7 +78,8 @@ public record Lineage(List<Start> starts, Optional<ClientWrites.Covered> covered
       PeerEnvelopeCodec.write(out, start.boot);
       PeerEnvelopeCodec.write(out, start.recovered);
     }
-    covered.ifPresent(writes -> writes.write(out));
+    covered.or(() -> takeover.map(unused -> NOT_COVERED)).ifPresent(writes -> writes.write(out));
+    takeover.ifPresent(last -> last.write(out));
     return out.finish();
   }
 
@@ -75,6 +90,9 @@ public record Lineage(List<Start> starts, Optional<ClientWrites.Covered> covered
         reader.readList(
             START_BYTES_MIN,
             in -> new Start(PeerEnvelopeCodec.readBoot(in), PeerEnvelopeCodec.readKnown(in))),
-        reader.remaining() > 0 ? Optional.of(ClientWrites.Covered.read(reader)) : Optional.empty());
+        reader.remaining() > 0
+            ? Optional.of(ClientWrites.Covered.read(reader)).filter(not(NOT_COVERED::equals))
+            : Optional.empty(),
+        reader.remaining() > 0 ? Optional.of(Takeover.read(reader)) : Optional.empty());
   }
 }

@@ -10,6 +10,8 @@ import io.conclave.member.recovery.Conflict;
 import io.conclave.member.recovery.Conflicts;
 import io.conclave.member.recovery.DirectoryRules.Contact;
 import io.conclave.member.recovery.DirectoryRules.Evidence;
+import io.conclave.member.recovery.Takeover;
+import io.conclave.member.recovery.TakeoverTracker;
 import io.conclave.member.recovery.Wait;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
@@ -25,6 +27,7 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Runs the handshakes with other members: which peers to greet, which boot of each to trust, and
@@ -44,6 +47,8 @@ public final class PeerHandshakes {
   private final Acceptances acceptances;
   private final Disputes disputes;
   private final Ancestry ancestry;
+  private final TakeoverTracker takeovers;
+  private final Rivals rivals;
   private final Conflicts conflicts;
   private final ConflictExchange exchange;
   private final Effects effects;
@@ -135,6 +140,7 @@ public final class PeerHandshakes {
       Introduction introduction,
       Supplier<Evidence> own,
       Ancestry ancestry,
+      TakeoverTracker takeovers,
       Effects effects,
       Consumer<MemberId> onTrusted) {
     this.own = own;
@@ -147,6 +153,9 @@ public final class PeerHandshakes {
     this.disputes =
         new Disputes(directory.origin().member(), acceptances, recovered.refusals(), own);
     this.ancestry = ancestry;
+    this.takeovers = takeovers;
+    this.rivals =
+        new Rivals(directory.origin().member(), acceptances, disputes, own, ancestry, takeovers);
     this.conflicts = new Conflicts(recovered.conflicts(), ancestry);
     this.exchange = new ConflictExchange(conflicts, acceptances, disputes, this::sendToAll);
     var start = new Lineage.Start(directory.origin().boot(), introduction.recovered());
@@ -178,6 +187,11 @@ public final class PeerHandshakes {
           introduced(envelope, theirs);
         }
       }
+      case PeerMessage.Note(HandshakeNote.Follows(Takeover takeover)) -> {
+        if (envelope.receiver().equals(directory.origin().boot())) {
+          takeovers.merge(takeover);
+        }
+      }
       case PeerMessage.Note(HandshakeNote note) -> noted(envelope.origin(), note);
       case Refused refused -> {
         contact.ifPresent(PeerContact::responded);
@@ -193,6 +207,9 @@ public final class PeerHandshakes {
     }
     Origin origin = envelope.origin();
     exchange.greetedBy(origin, theirs.address());
+    if (!contacts.containsKey(origin.member())) {
+      rivals.seenAt(theirs.address());
+    }
     learnDurable();
     switch (identity.greeted(origin, theirs, removed)) {
       case Verdict.Ignored() -> {}
@@ -200,7 +217,12 @@ public final class PeerHandshakes {
         effects.refused(origin.member(), why, text);
         Refused response =
             new Refused(
-                origin.incarnation(), origin.boot(), why, text, Optional.of(own.get().data()));
+                origin.incarnation(),
+                origin.boot(),
+                why,
+                text,
+                Optional.of(own.get().data()),
+                why == IdentityRefusal.REMOVED ? Optional.of(rivals.standing()) : Optional.empty());
         boolean confirmed = why.endsProcess() && acceptances.refuse(origin.member(), origin.boot());
         effects.send(theirs.address(), confirmed ? origin.boot() : Boot.NONE, response);
         newestWrite().ifPresent(note -> send(theirs.address(), note));
@@ -223,13 +245,16 @@ public final class PeerHandshakes {
       return;
     }
     effects.refusedBy(origin.member(), refused.why(), refused.text());
+    if (refused.standing().filter(theirs -> rivals.removedBy(theirs, removed)).isPresent()) {
+      return;
+    }
     if (refused.why() == IdentityRefusal.REMOVED
         && removed.contains(origin.member())
         && acceptances.hasQuorum()) {
       sendToAll(new HandshakeNote.RemovedToo(origin.member()));
     }
-    Dispute dispute =
-        Dispute.opened(origin.member(), refused, contactWith(origin), acceptances.now());
+    Contact contact = contactWith(origin, refused);
+    Dispute dispute = Dispute.opened(origin.member(), refused, contact, acceptances.now());
     boolean sameCluster = origin.clusterId() == directory.origin().clusterId();
     if ((sameCluster && refused.why().endsProcess()) || disputes.heeds(dispute)) {
       boolean confirmed = envelope.receiver().equals(refused.boot());
@@ -239,7 +264,7 @@ public final class PeerHandshakes {
     }
   }
 
-  private Contact contactWith(Origin objector) {
+  private Contact contactWith(Origin objector, Refused refused) {
     long sharedIndex =
         identity
             .pins()
@@ -249,9 +274,9 @@ public final class PeerHandshakes {
             .orElse(0L);
     return new Contact(
         isPinned(objector.member(), objector.boot()),
-        sharedIndex > 0,
+        sharedIndex > 0 || refused.standing().filter(rivals::hasPartedFrom).isPresent(),
         identity.pins().lineage().startedBetween(sharedIndex, own.get().newest().index()),
-        acceptances.hasWorkedWith(objector.member()) && acceptances.hasQuorum());
+        rivals.contest(refused));
   }
 
   private void noted(Origin sender, HandshakeNote note) {
@@ -268,7 +293,14 @@ public final class PeerHandshakes {
         }
       }
       case HandshakeNote.RemovalOverruled(MemberId objector) when objector.equals(self) ->
-          disputes.removalOverruledBy(peer, sender.boot());
+          disputes.removalOverruledBy(peer, sender.boot(), rivals.mayYield());
+      case HandshakeNote.Rivalry rivalry
+          when sender.clusterId() == directory.origin().clusterId() -> {
+        rivals.received(rivalry);
+        if (disputes.stop().isPresent()) {
+          sendRivalries(); // the rest of this side must yield before it accepts a write
+        }
+      }
       case HandshakeNote.RemovedToo(MemberId objector) when objector.equals(self) ->
           disputes.removedTooBy(peer, sender.boot());
       case HandshakeNote.RefusedToo(MemberId objector) when isTrusted ->
@@ -286,8 +318,8 @@ public final class PeerHandshakes {
 
   private Optional<HandshakeNote> newestWrite() {
     Origin self = directory.origin();
-    return ancestry
-        .markOf(own.get().data())
+    return own.get()
+        .mark(ancestry)
         .map(
             mark ->
                 Conflict.open(
@@ -296,13 +328,39 @@ public final class PeerHandshakes {
   }
 
   private void sendNotes() {
-    disputes.notes().forEach(this::sendToAll);
+    for (HandshakeNote note : disputes.notes()) {
+      if (!(note instanceof HandshakeNote.RemovalOverruled(MemberId objector)
+          && rivals.has(objector))) {
+        sendToAll(note);
+      }
+    }
+    sendRivalries();
+  }
+
+  private void sendRivalries() {
+    for (HandshakeNote note : rivals.notes()) {
+      Stream.concat(addresses(), rivals.addresses().stream())
+          .distinct()
+          .forEach(address -> send(address, note));
+    }
+  }
+
+  /** Tells the takeover to one boot, because a member of another side may have its address. */
+  private void sendTakeover(MemberId member, Takeover takeover) {
+    var note = new PeerMessage.Note(new HandshakeNote.Follows(takeover));
+    List<String> addresses =
+        contacts.containsKey(member) ? List.copyOf(contacts.get(member).addresses()) : List.of();
+    directory
+        .peer(member)
+        .ifPresent(peer -> addresses.forEach(address -> effects.send(address, peer.boot(), note)));
   }
 
   private void sendToAll(HandshakeNote note) {
-    contacts.values().stream()
-        .flatMap(contact -> contact.addresses().stream())
-        .forEach(address -> send(address, note));
+    addresses().forEach(address -> send(address, note));
+  }
+
+  private Stream<String> addresses() {
+    return contacts.values().stream().flatMap(contact -> contact.addresses().stream());
   }
 
   /** Precedes an introduction to a peer that may not have seen this member's earlier starts. */
@@ -335,6 +393,19 @@ public final class PeerHandshakes {
   public void found(Conflict conflict) {
     exchange.found(conflict);
     saveThenRespond();
+  }
+
+  /** Greets a member that has removed this one, and for whose address this one has no entry. */
+  public void foundRival(String address) {
+    if (addresses().noneMatch(address::equals)) {
+      rivals.seenAt(address);
+      effects.send(address, Boot.NONE, new Greeting(introduction));
+    }
+  }
+
+  /** Returns the highest store index of a side that yields to this one, or 0. */
+  public long indexToPass() {
+    return rivals.indexToPass();
   }
 
   /** Settles the chosen open conflicts for the operator, and returns them. */
@@ -491,7 +562,12 @@ public final class PeerHandshakes {
       reconnectUnlisted();
     }
     disputes.tick();
+    rivals.tick();
     exchange.tick();
+    takeovers
+        .current()
+        .filter(takeover -> !takeover.isWritten() || ticks % PROGRESS_TICKS == 0)
+        .ifPresent(takeover -> contacts.keySet().forEach(member -> sendTakeover(member, takeover)));
     sendNotes();
     disputes
         .refusals(action -> !action.votes())
@@ -521,10 +597,7 @@ public final class PeerHandshakes {
    * those responses get lost.
    */
   private void reconnectUnlisted() {
-    effects.reconnectExcept(
-        contacts.values().stream()
-            .flatMap(contact -> contact.addresses().stream())
-            .collect(Collectors.toSet()));
+    effects.reconnectExcept(addresses().collect(Collectors.toSet()));
   }
 
   private void learnDurable() {
@@ -542,6 +615,7 @@ public final class PeerHandshakes {
    * trusted or gets a response before everything known about it is on disk.
    */
   private void saveThenRespond() {
+    takeovers.toStore().ifPresent(identity::record);
     unsaved |= identity.refusedBy(disputes.lastingRefusals());
     unsaved |= identity.recordConflicts(conflicts.all());
     boolean isDurable = !unsaved && !awaitsSave;
@@ -611,6 +685,7 @@ public final class PeerHandshakes {
         directory.peer(member).filter(peer -> peer.boot().equals(origin.boot())).isPresent();
     if (!known) {
       directory.trust(origin, effects.connect(member, origin.boot(), address));
+      takeovers.current().ifPresent(takeover -> sendTakeover(member, takeover));
       onTrusted.accept(member);
     }
     directory.peer(member).ifPresent(PeerLink::greeted);

@@ -5,6 +5,7 @@ import io.conclave.member.peer.Pins.Pin;
 import io.conclave.member.recovery.Ancestry;
 import io.conclave.member.recovery.ClientWrites;
 import io.conclave.member.recovery.Conflict;
+import io.conclave.member.recovery.Takeover;
 import io.conclave.raft.core.MemberId;
 import java.util.List;
 import java.util.Map;
@@ -72,7 +73,13 @@ public final class PeerIdentity {
   }
 
   void record(ClientWrites.Covered writes) {
-    pins = pins.withLineage(new Lineage(pins.lineage().starts(), Optional.of(writes)));
+    Lineage own = pins.lineage();
+    pins = pins.withLineage(new Lineage(own.starts(), Optional.of(writes), own.takeover()));
+  }
+
+  void record(Takeover takeover) {
+    Lineage own = pins.lineage();
+    pins = pins.withLineage(new Lineage(own.starts(), own.covered(), Optional.of(takeover)));
   }
 
   void recordAncestry(List<Ancestry.Span> spans) {

@@ -5,6 +5,7 @@ import static io.conclave.base.Require.require;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.key.ValueName;
 import io.conclave.member.recovery.Holdings;
+import io.conclave.member.recovery.Standing;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.RaftMessage;
 import io.conclave.raft.core.SnapshotMeta;
@@ -44,8 +45,23 @@ public sealed interface PeerMessage {
    * @param data what the sender holds; empty from releases up to 1.1.0
    */
   record Refused(
-      Incarnation incarnation, Boot boot, IdentityRefusal why, String text, Optional<Holdings> data)
+      Incarnation incarnation,
+      Boot boot,
+      IdentityRefusal why,
+      String text,
+      Optional<Holdings> data,
+      Optional<Standing> standing)
       implements PeerMessage {
+    /** Creates a refusal without the standing, which only that of a removed member has. */
+    public Refused(
+        Incarnation incarnation,
+        Boot boot,
+        IdentityRefusal why,
+        String text,
+        Optional<Holdings> data) {
+      this(incarnation, boot, why, text, data, Optional.empty());
+    }
+
     public Refused(Incarnation incarnation, Boot boot, IdentityRefusal why, String text) {
       this(incarnation, boot, why, text, Optional.empty());
     }

@@ -10,7 +10,9 @@ import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.recovery.Ancestry;
 import io.conclave.member.recovery.ClientWrites;
 import io.conclave.member.recovery.Conflict;
-import io.conclave.member.recovery.Holdings;
+import io.conclave.member.recovery.DirectoryRules.Evidence;
+import io.conclave.member.recovery.Takeover;
+import io.conclave.member.recovery.TakeoverTracker;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.RecoveredState;
 import java.util.Collections;
@@ -107,6 +109,11 @@ public record Pins(
     return new Pins(byMember, standing, lineage, ancestry, conflicts);
   }
 
+  /** Whether this member has accepted its removal, or has yielded to another side. */
+  public boolean hasYielded() {
+    return refusals.containsValue(IdentityRefusal.REMOVED);
+  }
+
   public Pins withoutRefusals() {
     return withRefusals(Map.of());
   }
@@ -115,12 +122,27 @@ public record Pins(
    * Returns the newest write of a member that does not run, from its log and its snapshot's tree.
    */
   public Optional<Ancestry.Mark> newestWrite(RecoveredState log, KeySpace tree, long restoreFlags) {
-    Holdings data = new ClientWrites(log, tree, restoreFlags, lineage.covered()).get().data();
+    var history = new Ancestry(ancestry, log);
     // The elections of a majority that has overruled this member prove nothing.
     boolean mayBeOverruled = refusals.containsValue(IdentityRefusal.OTHER_DATA_DIR);
-    return new Ancestry(ancestry, log)
-        .markOf(data)
+    return evidence(log, tree, restoreFlags, history)
+        .mark(history)
         .map(mark -> mayBeOverruled ? mark.asCommitted() : mark);
+  }
+
+  /** Returns the time of that write, by the clock of its leader. */
+  public long newestWriteMillis(RecoveredState log, KeySpace tree) {
+    return evidence(log, tree, 0, new Ancestry(ancestry, log)).newest().wallMillis();
+  }
+
+  /** Without peers to ask, a takeover that may have had writes counts as one that has. */
+  private Evidence evidence(
+      RecoveredState log, KeySpace tree, long restoreFlags, Ancestry history) {
+    Optional<Takeover> takeover =
+        lineage.takeover().filter(last -> last.unwrittenIndex() >= log.before().index());
+    return new ClientWrites(
+            log, tree, restoreFlags, lineage.covered(), new TakeoverTracker(takeover, history))
+        .get();
   }
 
   public Optional<Pin> of(MemberId member) {

@@ -9,10 +9,13 @@ import io.conclave.member.recovery.Conflict;
 import io.conclave.member.recovery.DirectoryRules.Objection;
 import io.conclave.member.recovery.Holdings;
 import io.conclave.member.recovery.NewestWrite;
+import io.conclave.member.recovery.Standing;
+import io.conclave.member.recovery.Takeover;
 import io.conclave.raft.core.MemberId;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -26,7 +29,8 @@ import java.util.regex.Pattern;
 final class RefusalCodec {
   private static final Pattern DATA =
       Pattern.compile(
-          "(?: \\[last (?<change>WRITE|RESTORE|FORCED_START)/(?<flags>\\p{XDigit}{1,16})])?"
+          "(?: \\[side (?<side>[A-Za-z0-9+/=]{1,1000})])?"
+              + "(?: \\[last (?<change>WRITE|RESTORE|FORCED_START)/(?<flags>\\p{XDigit}{1,16})])?"
               + " \\[data (?<millis>\\d{1,18})/(?<index>\\d{1,18})]$");
   private static final IdentityRefusal NOTE = IdentityRefusal.OTHER_DATA_DIR;
 
@@ -38,7 +42,9 @@ final class RefusalCodec {
     PeerEnvelopeCodec.write(out, refused.boot());
     out.writeByte(refused.why().ordinal())
         .writeText(
-            refused.text() + refused.data().map(data -> suffix(refused.why(), data)).orElse(""));
+            refused.text()
+                + refused.standing().map(own -> " [side " + base64(own::write) + "]").orElse("")
+                + refused.data().map(data -> suffix(refused.why(), data)).orElse(""));
   }
 
   static void write(BinaryWriter out, Origin sender, HandshakeNote note) {
@@ -49,6 +55,9 @@ final class RefusalCodec {
           case HandshakeNote.Overruled(MemberId objector) -> "overruled " + objector;
           case HandshakeNote.RemovalOverruled(MemberId objector) -> "removal-overruled " + objector;
           case HandshakeNote.RemovedToo(MemberId objector) -> "removed-too " + objector;
+          case HandshakeNote.Follows(Takeover takeover) -> "follows " + base64(takeover::write);
+          case HandshakeNote.Rivalry(Standing own, Standing theirs, boolean isMutual) ->
+              "rivalry %s %s %s".formatted(base64(own::write), base64(theirs::write), isMutual);
           case HandshakeNote.Starts(Lineage lineage) -> "starts " + base64(lineage.encode());
           case HandshakeNote.Holds(Conflict own) ->
               "holds " + base64(Conflict.encode(List.of(own)));
@@ -106,7 +115,25 @@ final class RefusalCodec {
         plain.boot(),
         plain.why(),
         plain.text().substring(0, data.start()),
-        Optional.of(held));
+        Optional.of(held),
+        Optional.ofNullable(data.group("side")).map(RefusalCodec::standing));
+  }
+
+  /** A later version may append fields. */
+  private static Standing standing(String base64) {
+    try {
+      return Standing.read(new BinaryReader(bytes(base64)));
+    } catch (IllegalArgumentException invalid) {
+      throw new MalformedData("the standing of a refusal is not in Base64");
+    }
+  }
+
+  private static HandshakeNote rivalry(String[] words) {
+    if (words.length < 3) {
+      throw new MalformedData("the note lacks a side");
+    }
+    return new HandshakeNote.Rivalry(
+        standing(words[0]), standing(words[1]), Boolean.parseBoolean(words[2]));
   }
 
   private static Optional<HandshakeNote> note(String text) {
@@ -120,6 +147,9 @@ final class RefusalCodec {
             case "removal-overruled" ->
                 new HandshakeNote.RemovalOverruled(MemberId.parse(argument));
             case "removed-too" -> new HandshakeNote.RemovedToo(MemberId.parse(argument));
+            case "follows" ->
+                new HandshakeNote.Follows(Takeover.read(new BinaryReader(bytes(argument))));
+            case "rivalry" -> rivalry(argument.split(" ", -1));
             case "starts" -> new HandshakeNote.Starts(Lineage.decode(bytes(argument)));
             case "holds" -> new HandshakeNote.Holds(conflict(argument));
             case "knows" -> new HandshakeNote.Knows(conflict(argument));
@@ -143,6 +173,12 @@ final class RefusalCodec {
     return Conflict.decode(bytes(base64)).stream()
         .findFirst()
         .orElseThrow(() -> new MalformedData("the note has no conflict"));
+  }
+
+  private static String base64(Consumer<BinaryWriter> fields) {
+    var out = new BinaryWriter(128);
+    fields.accept(out);
+    return base64(out.finish());
   }
 
   private static String base64(Bytes bytes) {

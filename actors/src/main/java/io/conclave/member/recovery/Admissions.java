@@ -86,7 +86,8 @@ public final class Admissions {
   public interface Port {
     /**
      * Returns the empty processes that respond at these lists of peer URLs, and claim them. It
-     * passes the writes of each {@link JoinReport.Refused} there to the member.
+     * passes the writes of each {@link JoinReport.Refused} there to the member, and the address of
+     * each member there that has removed this one.
      */
     List<Candidate> challenge(List<List<String>> peerUrls);
 

@@ -62,6 +62,14 @@ public final class Ancestry {
       return new Mark(term, offset, index, index);
     }
 
+    void write(BinaryWriter out) {
+      out.writeVarint(term).writeLong(offset).writeVarint(index).writeVarint(commit);
+    }
+
+    static Mark read(BinaryReader in) {
+      return new Mark(in.readNatural(), in.readLong(), in.readNatural(), in.readNatural());
+    }
+
     boolean hasLeaderOf(Mark other) {
       return term == other.term && offset == other.offset;
     }

@@ -22,6 +22,7 @@ import java.util.function.Supplier;
 public final class ClientWrites implements Supplier<DirectoryRules.Evidence> {
   private final boolean isRestored;
   private final long restoreFlags;
+  private final TakeoverTracker takeovers;
   private LastChange lastChange;
   private KeySpace tree;
   private long appliedIndex;
@@ -50,7 +51,12 @@ public final class ClientWrites implements Supplier<DirectoryRules.Evidence> {
 
   /** Begins with the recovered log, and the tree of its snapshot. */
   public ClientWrites(
-      RecoveredState log, KeySpace tree, long restoreFlags, Optional<Covered> recorded) {
+      RecoveredState log,
+      KeySpace tree,
+      long restoreFlags,
+      Optional<Covered> recorded,
+      TakeoverTracker takeovers) {
+    this.takeovers = takeovers;
     this.restoreFlags = restoreFlags;
     this.isRestored =
         log.snapshot().isPresent()
@@ -66,7 +72,21 @@ public final class ClientWrites implements Supplier<DirectoryRules.Evidence> {
               index = covered.newest.index();
               lastChange = covered.isOnlyRestored ? LastChange.RESTORE : LastChange.WRITE;
             });
-    log.entries().forEach(this::observe);
+    takeovers.hiddenUpTo(log.before());
+    takeovers.snapshotSaved(appliedIndex);
+    for (LogEntry entry : log.entries()) {
+      if (ForcedStart.hasWritten(entry)) {
+        assumeWriteBefore(log);
+      }
+      observe(entry);
+    }
+    assumeWriteBefore(log);
+    takeovers.recovered();
+    takeovers.applied(tree, appliedIndex);
+  }
+
+  /** If no write is known so far, the newest one may be among the entries that are gone. */
+  private void assumeWriteBefore(RecoveredState log) {
     if (index == 0 && log.before().index() < appliedIndex) {
       LogEntry first = log.entries().getFirst(); // every write precedes it
       advance(first.stamp(), first.index());
@@ -75,12 +95,14 @@ public final class ClientWrites implements Supplier<DirectoryRules.Evidence> {
     }
   }
 
-  /** Observes an event on its way to the journal. */
+  /** Observes an event on its way to the journal, after the {@link Ancestry} has. */
   public void persisting(JournalEvent event) {
     if (event instanceof JournalEvent.Restored restored) {
       coveredBy(restored.snapshot());
       lastChange = LastChange.WRITE;
+      takeovers.hiddenUpTo(restored.snapshot().position());
     } else if (event instanceof JournalEvent.Appended appended) {
+      takeovers.truncatedAfter(appended.before().index());
       for (LogEntry entry : appended.entries()) {
         boolean isOfRunningLeader = entry.term() == event.hardState().term();
         hadLeader |= isOfRunningLeader;
@@ -91,15 +113,15 @@ public final class ClientWrites implements Supplier<DirectoryRules.Evidence> {
   }
 
   private void observe(LogEntry entry) {
-    if (isWrite(entry)) {
+    boolean isWrite = isWrite(entry);
+    if (isWrite) {
       advance(entry.stamp(), entry.index());
       lastChange = LastChange.WRITE;
     } else if (ForcedStart.hasWritten(entry)) {
-      lastChange = LastChange.FORCED_START;
-    } else if (lastChange == LastChange.FORCED_START
-        && entry.payload() instanceof Payload.Reconfigure) {
-      lastChange = LastChange.WRITE; // the forced member is no longer the whole of its side
+      lastChange = LastChange.WRITE; // the flags of a restore no longer create this directory
+      takeovers.forced(entry, new NewestWrite(wallMillis, index));
     }
+    takeovers.observe(entry, isWrite);
   }
 
   /** Returns what to record for a snapshot, unless the log still has a later write. */
@@ -116,19 +138,25 @@ public final class ClientWrites implements Supplier<DirectoryRules.Evidence> {
   public void applied(KeySpace newest, long logIndex) {
     tree = newest;
     appliedIndex = logIndex;
+    takeovers.applied(newest, logIndex);
   }
 
   /** A write that failed, such as a put with an unknown lease, leaves an empty store empty. */
   @Override
   public DirectoryRules.Evidence get() {
     boolean hasData = isRestored || index > appliedIndex || hasTracesOfClients();
+    Optional<Takeover> unwritten = takeovers.unwritten();
+    NewestWrite newest =
+        unwritten.map(Takeover::inherited).orElse(new NewestWrite(wallMillis, index));
+    boolean isRevocable = takeovers.current().filter(known -> !known.isWritten()).isPresent();
     return new DirectoryRules.Evidence(
         new Holdings(
-            hasData ? new NewestWrite(wallMillis, index) : NewestWrite.NONE,
-            lastChange,
+            hasData ? newest : NewestWrite.NONE,
+            isRevocable ? LastChange.FORCED_START : lastChange,
             restoreFlags),
         hasData && wroteSinceStart,
-        hasData && hadLeader);
+        hasData && hadLeader,
+        unwritten.map(Takeover::base));
   }
 
   private boolean hasTracesOfClients() {

@@ -53,14 +53,9 @@ public record Conflict(
   public static Bytes encode(List<Conflict> conflicts) {
     BinaryWriter out = new BinaryWriter(80 * conflicts.size() + 1).writeVarint(conflicts.size());
     for (Conflict each : conflicts) {
-      out.writeLong(each.member.value())
-          .writeLong(each.directory)
-          .writeText(each.address)
-          .writeVarint(each.newest.term())
-          .writeLong(each.newest.offset())
-          .writeVarint(each.newest.index())
-          .writeVarint(each.newest.commit())
-          .writeBoolean(each.isSettled);
+      out.writeLong(each.member.value()).writeLong(each.directory).writeText(each.address);
+      each.newest.write(out);
+      out.writeBoolean(each.isSettled);
     }
     return out.finish();
   }
@@ -75,8 +70,7 @@ public record Conflict(
                     new MemberId(in.readLong()),
                     in.readLong(),
                     in.readText(),
-                    new Ancestry.Mark(
-                        in.readNatural(), in.readLong(), in.readNatural(), in.readNatural()),
+                    Ancestry.Mark.read(in),
                     in.readBoolean()));
   }
 }

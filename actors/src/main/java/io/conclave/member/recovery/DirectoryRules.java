@@ -29,26 +29,41 @@ public final class DirectoryRules {
    * @param wroteSinceStart whether it has stored a client's write from the term of a running
    *     leader, which is known without clocks
    * @param servedSinceStart whether it has data, and has stored any entry of such a term
+   * @param inherited the place of the newest write, if that precedes the last forced start
    */
-  public record Evidence(Holdings data, boolean wroteSinceStart, boolean servedSinceStart) {
+  public record Evidence(
+      Holdings data,
+      boolean wroteSinceStart,
+      boolean servedSinceStart,
+      Optional<Ancestry.Mark> inherited) {
+    /** Describes a member whose own log has its newest write. */
+    public Evidence(Holdings data, boolean wroteSinceStart, boolean servedSinceStart) {
+      this(data, wroteSinceStart, servedSinceStart, Optional.empty());
+    }
+
+    /** Returns the place of the newest write, or empty if the directory has no writes. */
+    public Optional<Ancestry.Mark> mark(Ancestry ancestry) {
+      return ancestry.markOf(data).map(own -> inherited.orElse(own));
+    }
+
     public NewestWrite newest() {
       return data.newest();
     }
   }
 
   /**
-   * What a member has seen of its objector. None of this depends on a clock.
+   * What a member has seen of its objector.
    *
    * @param isTrusted whether the member accepts the objector's directory
-   * @param sharedLog whether that directory has acknowledged entries of the member's cluster
+   * @param sharedLog whether that directory, or the forced one from which it stems, has had entries
+   *     of the member's cluster
    * @param wroteApart whether the member stored its newest write after a start that followed the
    *     last of these entries
-   * @param keptQuorum whether this very process has worked with the objector, and still has a
-   *     quorum
+   * @param contest the member's claim against a removal that the {@link TakeoverRules} may revoke
    */
   public record Contact(
-      boolean isTrusted, boolean sharedLog, boolean wroteApart, boolean keptQuorum) {
-    public static final Contact NONE = new Contact(false, false, false, false);
+      boolean isTrusted, boolean sharedLog, boolean wroteApart, Optional<Claim> contest) {
+    public static final Contact NONE = new Contact(false, false, false, Optional.empty());
   }
 
   /** How the data of a refused member relates to that of its objector. */
@@ -108,7 +123,7 @@ public final class DirectoryRules {
       return Claim.BEHIND;
     }
     if (objection == Objection.REMOVED) {
-      return claimAgainstRemoval(own, theirs, contact);
+      return contact.contest().orElseGet(() -> claimAgainstRemoval(own, theirs, contact));
     }
     if (objection != Objection.OLDER_STATE && own.newest().exists()) {
       return theirs
@@ -133,21 +148,8 @@ public final class DirectoryRules {
         : claim(objection, own, Optional.empty(), Contact.NONE);
   }
 
-  /**
-   * A removed member is ahead in one case: the objector was forced although the quorum never
-   * stopped, and only that quorum has accepted writes since.
-   */
   private static Claim claimAgainstRemoval(
       Evidence own, Optional<Holdings> theirs, Contact contact) {
-    if (contact.keptQuorum()
-        && theirs
-            .filter(
-                data ->
-                    data.lastChange() == LastChange.FORCED_START
-                        && data.newest().index() < own.newest().index())
-            .isPresent()) {
-      return Claim.AHEAD;
-    }
     if (own.data().lastChange() == LastChange.RESTORE
         || (theirs.isEmpty() && own.newest().exists())) {
       return Claim.OWN_DATA;
@@ -195,7 +197,8 @@ public final class DirectoryRules {
    * seen a later state of the member, a newer write that a quorum lacks was never committed.
    */
   public static boolean mayExpel(Objection objection, Claim claim, Contact contact) {
-    return claim != Claim.AHEAD || (objection == Objection.OLDER_STATE && contact.isTrusted());
+    return contact.contest().isEmpty()
+        && (claim != Claim.AHEAD || (objection == Objection.OLDER_STATE && contact.isTrusted()));
   }
 
   /**

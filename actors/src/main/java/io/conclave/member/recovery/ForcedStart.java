@@ -31,11 +31,14 @@ import java.util.OptionalLong;
  * <p>If one of several standbys is forced with {@code --auto-join}, its site takes over. Each
  * former member then gets a new entry, as if it had been added and had lost its directory. So
  * {@link Admissions} takes the standbys back as voters, and the voters of the lost site as
- * standbys.
+ * standbys. If a voter is forced with that flag, only the standbys get entries, and stay standbys.
  */
 public final class ForcedStart {
   /** The member may have missed elections, and some clients refuse a term that has fallen. */
   public static final long TERM_JUMP = 1000;
+
+  /** Members that are forced at once get distant terms, so that their entries differ. */
+  private static final long TERMS_PER_MEMBER = 100;
 
   /** No cluster issues more store indexes in a second. */
   public static final long INDEXES_PER_SECOND_MAX = 200_000;
@@ -100,7 +103,7 @@ public final class ForcedStart {
 
   /** Returns a jump beyond all indexes that others can issue in the given time. */
   public static long distanceAfter(long millis) {
-    return KeySpace.RESTORED_INDEX_JUMP + Math.max(0, millis) / 1000 * INDEXES_PER_SECOND_MAX;
+    return KeySpace.RESTORED_INDEX_JUMP + Math.max(0, millis) * (INDEXES_PER_SECOND_MAX / 1000);
   }
 
   /**
@@ -144,21 +147,24 @@ public final class ForcedStart {
     before.members().keySet().stream()
         .filter(member -> !member.equals(self))
         .forEach(other -> steps.add(new Change.Remove(other)));
-    boolean takesOverAsSite =
-        options.joinsAutomatically() && before.isStandby(self) && before.standbys().size() > 1;
+    boolean takesOverAsSite = before.isStandby(self) && before.standbys().size() > 1;
     List<ClusterMember> expected =
-        others.stream().filter(other -> takesOverAsSite && !other.name().isEmpty()).toList();
+        others.stream()
+            .filter(other -> options.joinsAutomatically() && !other.name().isEmpty())
+            .filter(other -> takesOverAsSite || before.isStandby(other.id()))
+            .toList();
     for (ClusterMember other : expected) {
       MemberId id = MemberIds.ofFounder(other.peerUrls(), "forced/" + other.id());
       steps.add(
           new Change.Add(
-              before.isStandby(other.id())
+              takesOverAsSite && before.isStandby(other.id())
                   ? Membership.Member.named(id, other.name(), other.peerUrls())
                   : Membership.Member.standby(id, other.peerUrls())));
       steps.add(new Command.Publish(id, other.name(), other.clientUrls(), versions.published()));
     }
     return new Plan(
-        steps.after(state, stamp),
+        steps.after(
+            state, stamp, TERM_JUMP + TERMS_PER_MEMBER * before.members().headMap(self).size()),
         distance,
         hasOtherVoters && distance == 0,
         expected.stream().map(ClusterMember::name).toList());
@@ -200,9 +206,9 @@ public final class ForcedStart {
       payloads.add(new Payload.Command(CommandCodec.encode(command)));
     }
 
-    Optional<JournalEvent.Appended> after(RecoveredState state, Stamp stamp) {
+    Optional<JournalEvent.Appended> after(RecoveredState state, Stamp stamp, long termJump) {
       LogPosition last = state.newest();
-      long term = state.hardState().term() + TERM_JUMP;
+      long term = state.hardState().term() + termJump;
       List<LogEntry> entries = new ArrayList<>();
       for (Payload payload : payloads) {
         var position = new LogPosition(term, last.index() + entries.size() + 1);

@@ -54,6 +54,8 @@ public sealed interface JoinReport {
    * @param conflicts its open and settled conflicts; none from 1.3.0
    * @param isOrphanedStandby whether it is a standby without a leader; false up to 1.4.0
    * @param commitIndex its commit index; 0 up to 1.4.0
+   * @param unwrittenSinceMillis the time of its side's forced start while no client has written
+   *     since, and otherwise 0; 0 up to 1.5.0
    */
   record Running(
       long clusterId,
@@ -67,7 +69,8 @@ public sealed interface JoinReport {
       boolean isBlocked,
       List<Conflict> conflicts,
       boolean isOrphanedStandby,
-      long commitIndex)
+      long commitIndex,
+      long unwrittenSinceMillis)
       implements JoinReport {
     /** Creates the report of a voter, without its commit index. */
     public Running(
@@ -83,7 +86,12 @@ public sealed interface JoinReport {
         List<Conflict> conflicts) {
       this(
           clusterId, self, leads, plan, members, removed, verdicts, declared, isBlocked, conflicts,
-          false, 0);
+          false, 0, 0);
+    }
+
+    /** Whether this is a member of that cluster, and has removed {@code member}. */
+    public boolean hasRemoved(long cluster, MemberId member) {
+      return clusterId == cluster && removed.contains(member);
     }
 
     boolean declares(List<String> peerUrls) {

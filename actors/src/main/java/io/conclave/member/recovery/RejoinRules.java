@@ -2,11 +2,11 @@ package io.conclave.member.recovery;
 
 import io.conclave.member.recovery.JoinReport.Running;
 import io.conclave.raft.core.MemberId;
+import io.conclave.raft.core.Membership;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -20,18 +20,20 @@ public final class RejoinRules {
    * The member whose files a data directory holds.
    *
    * @param objectors the peers whose refusals it has stored
+   * @param hasYielded whether one of these refusals is a removal, after which it never votes again
    * @param hasServed whether it has served clients in this process
    * @param writes supplies its writes, if it has any. That takes long, because it reads the journal
-   * @param isStandby supplies its role, which is in the journal too
+   * @param log supplies the other facts of the journal
    */
   public record Stored(
       long clusterId,
       MemberId id,
       List<String> peerUrls,
       Set<MemberId> objectors,
+      boolean hasYielded,
       boolean hasServed,
       Supplier<Optional<Conflict>> writes,
-      BooleanSupplier isStandby) {
+      Supplier<Log> log) {
     /** Describes a voter. */
     public Stored(
         long clusterId,
@@ -40,7 +42,21 @@ public final class RejoinRules {
         Set<MemberId> objectors,
         boolean hasServed,
         Supplier<Optional<Conflict>> writes) {
-      this(clusterId, id, peerUrls, objectors, hasServed, writes, () -> false);
+      this(clusterId, id, peerUrls, objectors, false, hasServed, writes, () -> Log.OF_VOTER);
+    }
+  }
+
+  /**
+   * What a member's log says about it.
+   *
+   * @param isListed whether the log has reached the entry that added the member
+   * @param writeMillis the time of the newest write
+   */
+  public record Log(boolean isListed, boolean isStandby, long writeMillis) {
+    public static final Log OF_VOTER = new Log(true, false, 0);
+
+    public static Log of(Membership last, MemberId self, long writeMillis) {
+      return new Log(last.member(self).isPresent(), last.isStandby(self), writeMillis);
     }
   }
 
@@ -74,7 +90,7 @@ public final class RejoinRules {
       }
       return peers.stream().anyMatch(peer -> mayAccept(peer, self)) ? Step.RUN : Step.AWAIT_LEADER;
     }
-    if (!leaders.stream().allMatch(leader -> refuses(leader, self))) {
+    if (!leaders.stream().allMatch(leader -> refuses(leader, self) && !mayRevoke(leader, self))) {
       return Step.RUN;
     }
     if (!leaders.stream().allMatch(leader -> isExpected(self, leader, peers))) {
@@ -99,12 +115,42 @@ public final class RejoinRules {
             .noneMatch(known -> !known.isSettled() && known.member().equals(member.id()));
   }
 
+  /** A voter that has written since a takeover without writes may still find its quorum. */
+  private static boolean mayRevoke(Running leader, Stored member) {
+    return member.objectors().isEmpty()
+        && leader.unwrittenSinceMillis() > 0
+        && !member.log().get().isStandby()
+        && TakeoverRules.isAfterTakeover(
+            member.log().get().writeMillis(), leader.unwrittenSinceMillis());
+  }
+
   private static boolean refuses(Running leader, Stored member) {
-    return hasRemoved(leader, member) || member.objectors().stream().anyMatch(leader::has);
+    return hasRemoved(leader, member)
+        || member.objectors().stream().anyMatch(leader::has)
+        || (leader.clusterId() == member.clusterId() && waitsForGoneSide(leader, member));
+  }
+
+  /**
+   * A side that has yielded leaves members behind that cannot continue: those that it has refused,
+   * its own, and those that it has just admitted.
+   */
+  private static boolean waitsForGoneSide(Running leader, Stored member) {
+    return member.hasYielded() || (!leader.has(member.id()) && !member.log().get().isListed());
+  }
+
+  /**
+   * Whether the side that has admitted a joining member has yielded, so that its log never arrives.
+   */
+  public static boolean isAbandoned(
+      long clusterId, MemberId joiner, Collection<JoinReport> reports) {
+    List<Running> leaders = JoinRules.running(reports).stream().filter(Running::leads).toList();
+    return !leaders.isEmpty()
+        && leaders.stream()
+            .allMatch(leader -> leader.clusterId() == clusterId && !leader.has(joiner));
   }
 
   private static boolean hasRemoved(Running peer, Stored member) {
-    return peer.clusterId() == member.clusterId() && peer.removed().contains(member.id());
+    return peer.hasRemoved(member.clusterId(), member.id());
   }
 
   /** An operator who removes a serving member and adds its URL expects that process to be gone. */
@@ -128,7 +174,7 @@ public final class RejoinRules {
     return hasRemoved(leader, member)
         && leader.members().stream().anyMatch(entry -> entry.peerUrls().equals(member.peerUrls()))
         && leader.conflicts().stream().anyMatch(known -> known.covers(writes))
-        && member.isStandby().getAsBoolean();
+        && member.log().get().isStandby();
   }
 
   /** Followers count too, because a leader of release 1.3.0 compares no writes. */

@@ -8,6 +8,7 @@ import io.conclave.member.recovery.Ancestry;
 import io.conclave.member.recovery.DirectoryRules;
 import io.conclave.member.recovery.Holdings;
 import io.conclave.member.recovery.NewestWrite;
+import io.conclave.member.recovery.TakeoverTracker;
 import io.conclave.member.recovery.Wait;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
@@ -18,6 +19,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.Random;
 import java.util.Set;
@@ -306,6 +308,8 @@ final class DisputesTest {
                   new DirectoryRules.Evidence(
                       Holdings.of(written.getOrDefault(id, NewestWrite.NONE)), false, false),
               new Ancestry(List.of(), RecoveredState.NOTHING),
+              new TakeoverTracker(
+                  Optional.empty(), new Ancestry(List.of(), RecoveredState.NOTHING)),
               this,
               unused -> {});
     }

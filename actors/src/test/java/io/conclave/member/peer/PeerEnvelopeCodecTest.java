@@ -12,6 +12,8 @@ import io.conclave.member.recovery.ClientWrites;
 import io.conclave.member.recovery.Conflict;
 import io.conclave.member.recovery.Holdings;
 import io.conclave.member.recovery.NewestWrite;
+import io.conclave.member.recovery.Standing;
+import io.conclave.member.recovery.Takeover;
 import io.conclave.metrics.Metrics;
 import io.conclave.raft.codec.GoldenValues;
 import io.conclave.raft.core.LogPosition;
@@ -42,6 +44,8 @@ final class PeerEnvelopeCodecTest {
   private static final Incarnation DATA_DIR = new Incarnation(0x0123456789abcdefL, -2);
   private static final Boot BOOT = new Boot(3, 0x7766554433221100L);
   private static final LogPosition POSITION = new LogPosition(4, 10_000);
+  private static final Takeover TAKEOVER =
+      new Takeover(1004, ONE, 7, new NewestWrite(5, 6), new Ancestry.Mark(4, -7, 6, 6), 9, false);
 
   /** Returns the values in the golden file, by name. Never change a value: add new ones. */
   private static Map<String, PeerEnvelope> samples() {
@@ -107,6 +111,21 @@ final class PeerEnvelopeCodecTest {
     messages.put(
         "note-removal-overruled", new PeerMessage.Note(new HandshakeNote.RemovalOverruled(ONE)));
     messages.put("note-removed-too", new PeerMessage.Note(new HandshakeNote.RemovedToo(ONE)));
+    var west = new Standing(ONE, Optional.of(TAKEOVER), TAKEOVER.base(), 3, true, true, 1L << 33);
+    var east =
+        new Standing(
+            new MemberId(2), Optional.empty(), new Ancestry.Mark(4, -7, 8, 7), 5, false, false, 0);
+    messages.put(
+        "refused-with-standing",
+        new PeerMessage.Refused(
+            DATA_DIR,
+            BOOT,
+            IdentityRefusal.REMOVED,
+            "gone",
+            Optional.of(forced),
+            Optional.of(west)));
+    messages.put("note-follows", new PeerMessage.Note(new HandshakeNote.Follows(TAKEOVER)));
+    messages.put("note-rivalry", new PeerMessage.Note(new HandshakeNote.Rivalry(east, west, true)));
     for (var change : List.of(Holdings.LastChange.RESTORE, Holdings.LastChange.WRITE)) {
       var restored = new Holdings(new NewestWrite(5, 6), change, 0xab);
       messages.put(
@@ -274,6 +293,8 @@ final class PeerEnvelopeCodecTest {
     Map<String, Lineage> samples = new LinkedHashMap<>();
     samples.put("one", new Lineage(starts));
     samples.put("covered", new Lineage(starts, Optional.of(covered)));
+    samples.put("takeover", new Lineage(starts, Optional.empty(), Optional.of(TAKEOVER)));
+    samples.put("both", new Lineage(starts, Optional.of(covered), Optional.of(TAKEOVER)));
     Map<String, Bytes> golden = GoldenValues.read("starts-v1.txt");
     assertEquals(
         GoldenValues.text(golden, bytes -> bytes), GoldenValues.text(samples, Lineage::encode));

@@ -8,6 +8,7 @@ import io.conclave.member.recovery.Ancestry;
 import io.conclave.member.recovery.DirectoryRules;
 import io.conclave.member.recovery.Holdings;
 import io.conclave.member.recovery.NewestWrite;
+import io.conclave.member.recovery.TakeoverTracker;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
 import io.conclave.raft.core.RaftMessage;
@@ -16,6 +17,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -311,6 +313,8 @@ final class PeerTransportTest {
                                 new DirectoryRules.Evidence(
                                     Holdings.of(NewestWrite.SOME), false, false),
                             new Ancestry(List.of(), RecoveredState.NOTHING),
+                            new TakeoverTracker(
+                                Optional.empty(), new Ancestry(List.of(), RecoveredState.NOTHING)),
                             post,
                             peer -> news.add(directory.peer(peer).orElseThrow()));
                     return Behaviors.receiveMessage(

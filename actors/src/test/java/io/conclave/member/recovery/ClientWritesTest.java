@@ -8,6 +8,7 @@ import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.raft.core.RecoveredState;
 import io.conclave.raft.core.Stamp;
+import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -24,7 +25,8 @@ final class ClientWritesTest {
             RecoveredState.NOTHING,
             empty,
             0,
-            Optional.of(new ClientWrites.Covered(0, recorded, false)));
+            Optional.of(new ClientWrites.Covered(0, recorded, false)),
+            new TakeoverTracker(Optional.empty(), new Ancestry(List.of(), RecoveredState.NOTHING)));
 
     writes.applied(empty, recorded.index());
     assertEquals(NewestWrite.NONE, writes.get().newest());

@@ -167,6 +167,8 @@ final class ForcedStartTest {
     long index = tree().index();
     force(FIRST, false, new ForcedStart.Options(OptionalLong.of(500), true, false));
     assertEquals(index + 500, tree().index());
+    var bareFlag = new ForcedStart.Options(OptionalLong.empty(), true, false);
+    assertEquals(102_000_000, force(FIRST, false, bareFlag).distance());
   }
 
   @Test
@@ -193,6 +195,33 @@ final class ForcedStartTest {
     for (ClusterMember member : tree.members()) {
       assertEquals(member.name().matches("m[123]"), tree.membership().isStandby(member.id()));
     }
+  }
+
+  @Test
+  void aForcedVoterLeavesTheLearnersAsLearners() {
+    found(3, 3, CommandCodec.VERSION);
+    assertEquals(List.of("m4", "m5", "m6"), force(FIRST, false, AUTO_JOIN).expected());
+    assertEquals(List.of(FIRST), tree().membership().voters());
+    assertEquals(3, tree().membership().standbys().size());
+    assertEquals(4, tree().members().size());
+  }
+
+  @Test
+  void withoutAutoJoinNoMemberGetsAnEntry() {
+    found(3, 3, CommandCodec.VERSION);
+    force(FOURTH, false, ForcedStart.Options.DEFAULT);
+    assertEquals(1, tree().members().size());
+  }
+
+  @Test
+  void membersThatAreForcedAtOnceUseDifferentTerms() {
+    found(3, 3, CommandCodec.VERSION);
+    List<LogEntry> shared = List.copyOf(log);
+    force(FIRST, false, AUTO_JOIN);
+    assertEquals(1002, log.getLast().term());
+    log.retainAll(shared);
+    force(FOURTH, false, AUTO_JOIN);
+    assertEquals(1302, log.getLast().term());
   }
 
   @Test

@@ -215,7 +215,8 @@ final class JoinRulesTest {
         isBlocked,
         List.of(),
         isStandby,
-        commitIndex);
+        commitIndex,
+        0);
   }
 
   private static Manual manual(ClusterMember third) {

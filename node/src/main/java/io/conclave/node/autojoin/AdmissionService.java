@@ -8,11 +8,13 @@ import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.MemberAccess;
 import io.conclave.member.MemberView;
 import io.conclave.member.Publications;
+import io.conclave.member.peer.PeerAddress;
 import io.conclave.member.recovery.Admissions;
 import io.conclave.member.recovery.Admissions.Candidate;
 import io.conclave.member.recovery.JoinReport;
 import io.conclave.member.recovery.JoinReport.Running;
 import io.conclave.member.recovery.JoinReport.Verdict;
+import io.conclave.member.recovery.RejoinRules;
 import io.conclave.member.recovery.Wait;
 import io.conclave.metrics.Metrics;
 import io.conclave.net.http.RequestHandler;
@@ -41,6 +43,9 @@ public final class AdmissionService implements Admissions.Port {
   private static final Logger LOG = LoggerFactory.getLogger(AuthState.class.getPackageName());
 
   private static final Duration PAUSE = Duration.ofMillis(400);
+
+  /** A leader that was deposed before this member's admission has stepped down by then. */
+  private static final int JOIN_CHECK_PAUSES = 25;
 
   private final NodeSettings settings;
   private final Publications published;
@@ -98,7 +103,8 @@ public final class AdmissionService implements Admissions.Port {
             !view.hasLeader() && published.waits().stream().anyMatch(Wait::isOfRefusal),
             published.conflicts().get(),
             !view.hasLeader() && tree.membership().isStandby(view.self()),
-            view.commitIndex()));
+            view.commitIndex(),
+            published.unwrittenSinceMillis().get()));
   }
 
   private boolean hasRecovered() {
@@ -121,8 +127,11 @@ public final class AdmissionService implements Admissions.Port {
 
   private void run() {
     try {
-      while (!hasRecovered() || isUnused()) {
+      for (int pauses = 1; !hasRecovered() || isUnused(); pauses++) {
         Thread.sleep(PAUSE);
+        if (pauses % JOIN_CHECK_PAUSES == 0) {
+          checkJoin();
+        }
       }
       var admissions = new Admissions(settings.initialCluster().texts(), this, nowMillis());
       while (true) {
@@ -136,6 +145,14 @@ public final class AdmissionService implements Admissions.Port {
       }
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();
+    }
+  }
+
+  private void checkJoin() {
+    MemberView view = published.view().get();
+    if (published.tree().get().membership().member(view.self()).isEmpty()
+        && RejoinRules.isAbandoned(view.clusterId(), view.self(), protocol.survey().values())) {
+      member.abandoned();
     }
   }
 
@@ -191,8 +208,17 @@ public final class AdmissionService implements Admissions.Port {
 
   @Override
   public List<Candidate> challenge(List<List<String>> peerUrls) {
-    candidates = protocol.challenge(peerUrls, member::found);
+    candidates = protocol.challenge(peerUrls, this::found);
     return candidates;
+  }
+
+  private void found(List<String> peerUrls, JoinReport report) {
+    MemberView view = published.view().get();
+    if (report instanceof JoinReport.Refused waiting) {
+      member.found(waiting.writes());
+    } else if (report instanceof Running peer && peer.hasRemoved(view.clusterId(), view.self())) {
+      peerUrls.stream().flatMap(url -> PeerAddress.ofUrl(url).stream()).forEach(member::foundRival);
+    }
   }
 
   @Override

@@ -113,7 +113,7 @@ public final class JoinDirectory {
             .map(JoinReport.Running.class::cast);
   }
 
-  static Set<MemberId> objectors(DataDirectory directory) throws StartRefused {
+  private static Set<MemberId> objectors(DataDirectory directory) throws StartRefused {
     return new PinFile(directory).load().refusals().keySet();
   }
 

@@ -10,7 +10,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.member.recovery.Admissions.Candidate;
-import io.conclave.member.recovery.Conflict;
 import io.conclave.member.recovery.JoinReport;
 import io.conclave.member.recovery.JoinReport.Empty;
 import io.conclave.member.recovery.JoinReport.Running;
@@ -33,7 +32,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import javax.crypto.Mac;
@@ -142,18 +141,18 @@ final class JoinProtocol {
   }
 
   /** Implements {@link Admissions.Port#challenge}. */
-  List<Candidate> challenge(List<List<String>> peerUrls, Consumer<Conflict> found) {
+  List<Candidate> challenge(
+      List<List<String>> peerUrls, BiConsumer<List<String>, JoinReport> found) {
     return inParallel(peerUrls, urls -> challengeOne(urls, found)).stream()
         .flatMap(Optional::stream)
         .toList();
   }
 
-  private Optional<Candidate> challengeOne(List<String> urls, Consumer<Conflict> found) {
+  private Optional<Candidate> challengeOne(
+      List<String> urls, BiConsumer<List<String>, JoinReport> found) {
     String query = CHALLENGE + UUID.randomUUID() + ACCEPTS_TEXT;
     Signed response = fetch(urls, PATH + "?" + query);
-    if (response.report().from(urls) instanceof JoinReport.Refused waiting) {
-      found.accept(waiting.writes());
-    }
+    found.accept(urls, response.report().from(urls));
     if (!(response.report().from(urls) instanceof Empty process) || process.ticket().isNone()) {
       return Optional.empty();
     }
@@ -236,6 +235,7 @@ final class JoinProtocol {
         running.putIfAbsent("isBlocked", running.booleanNode(false));
         running.putIfAbsent("isOrphanedStandby", running.booleanNode(false));
         running.putIfAbsent("commitIndex", running.numberNode(0));
+        running.putIfAbsent("unwrittenSinceMillis", running.numberNode(0));
         return new Signed(JSON.treeToValue(running, Running.class), "");
       }
       if (json.hasNonNull("refused")) {

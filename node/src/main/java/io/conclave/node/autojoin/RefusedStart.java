@@ -5,6 +5,7 @@ import io.conclave.base.HeapTooSmall;
 import io.conclave.base.MalformedData;
 import io.conclave.member.peer.Incarnation;
 import io.conclave.member.peer.PeerAddress;
+import io.conclave.member.peer.Pins;
 import io.conclave.member.recovery.Ancestry;
 import io.conclave.member.recovery.Conflict;
 import io.conclave.member.recovery.JoinReport;
@@ -44,10 +45,11 @@ public final class RefusedStart {
   private final StartupLog log;
   private final DataDirectory directory;
   private final JoinProtocol protocol;
+  private final Pins pins;
   private final RejoinRules.Stored stored;
   private Optional<Conflict> writes = Optional.empty();
-  private boolean hasReadWrites;
-  private boolean isStandby;
+  private boolean hasReadJournal;
+  private RejoinRules.Log logFacts = RejoinRules.Log.OF_VOTER;
   private volatile Step step;
 
   /** The moments at which a process looks at its directory. */
@@ -65,15 +67,17 @@ public final class RefusedStart {
     this.log = log;
     this.directory = directory;
     this.protocol = new JoinProtocol(settings);
+    this.pins = new PinFile(directory).load();
     this.stored =
         new RejoinRules.Stored(
             identity.clusterId(),
             identity.member(),
             JoinDirectory.ownUrls(settings),
-            JoinDirectory.objectors(directory),
+            pins.refusals().keySet(),
+            pins.hasYielded(),
             moment == Moment.REFUSED_WHILE_SERVING,
             this::writes,
-            () -> writes().isPresent() && isStandby);
+            this::logFacts);
     this.step = Step.RUN;
   }
 
@@ -160,25 +164,36 @@ public final class RefusedStart {
   }
 
   private Optional<Conflict> writes() {
-    if (!hasReadWrites) {
-      hasReadWrites = true;
+    readJournal();
+    return writes;
+  }
+
+  private RejoinRules.Log logFacts() {
+    readJournal();
+    return logFacts;
+  }
+
+  private void readJournal() {
+    if (!hasReadJournal) {
+      hasReadJournal = true;
       long incarnation = Incarnation.parse(directory.identity().orElseThrow().incarnation()).low();
       String address =
           stored.peerUrls().stream().findFirst().flatMap(PeerAddress::ofUrl).orElse("");
       writes = newestWrite().map(mark -> Conflict.open(stored.id(), incarnation, address, mark));
     }
-    return writes;
   }
 
   private Optional<Ancestry.Mark> newestWrite() {
     try {
       StoredLog files = StoredLog.read(directory.member(), directory.journal(), true);
-      isStandby = files.state().membership().isStandby(stored.id());
-      return new PinFile(directory)
-          .load()
-          .newestWrite(
-              files.state(), files.tree(), new OneTimeFlags(directory.member()).restoreFlags());
-    } catch (IOException | StartRefused | JournalDamage | MalformedData | HeapTooSmall unreadable) {
+      logFacts =
+          RejoinRules.Log.of(
+              files.state().membership(),
+              stored.id(),
+              pins.newestWriteMillis(files.state(), files.tree()));
+      return pins.newestWrite(
+          files.state(), files.tree(), new OneTimeFlags(directory.member()).restoreFlags());
+    } catch (IOException | JournalDamage | MalformedData | HeapTooSmall unreadable) {
       log.warn(
           "cannot find out which writes the refused directory has: " + unreadable.getMessage());
       return Optional.of(Ancestry.Mark.UNKNOWN);

@@ -3,12 +3,14 @@ package io.conclave.testkit.recovery;
 import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.loop.Request;
+import io.conclave.member.peer.PeerAddress;
 import io.conclave.member.peer.PeerLink;
 import io.conclave.member.recovery.Admissions;
 import io.conclave.member.recovery.Admissions.Candidate;
 import io.conclave.member.recovery.JoinReport;
 import io.conclave.member.recovery.JoinReport.Running;
 import io.conclave.member.recovery.JoinReport.Verdict;
+import io.conclave.member.recovery.RejoinRules;
 import io.conclave.member.recovery.Wait;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership.Change;
@@ -26,6 +28,7 @@ import java.util.Set;
  */
 final class AdmissionRun implements Admissions.Port {
   private static final long SILENCE_MILLIS = 5_000;
+  private static final int JOIN_CHECK_ROUNDS = 20;
 
   private final JoiningMachines cluster;
   private final MemberRun member;
@@ -36,6 +39,7 @@ final class AdmissionRun implements Admissions.Port {
   private Optional<Admissions> admissions = Optional.empty();
   private List<Verdict> verdicts = List.of();
   private boolean sawLeader;
+  private int waitingRounds;
 
   AdmissionRun(JoiningMachines cluster, MemberRun member) {
     this.cluster = cluster;
@@ -63,6 +67,10 @@ final class AdmissionRun implements Admissions.Port {
     } else if (hasRecovered() && !isUnused()) {
       admissions =
           Optional.of(new Admissions(cluster.initialCluster(member.place), this, cluster.millis()));
+    } else if (++waitingRounds % JOIN_CHECK_ROUNDS == 0
+        && RejoinRules.isAbandoned(
+            member.volume.clusterId, member.volume.member, cluster.survey(member.place).values())) {
+      member.soon(loop -> loop.take(new Request.Abandoned()));
     }
   }
 
@@ -80,7 +88,11 @@ final class AdmissionRun implements Admissions.Port {
             admissions.map(Admissions::declared).orElse(List.of()),
             member.loop.core().leader().isNone()
                 && member.loop.waits().stream().anyMatch(Wait::isOfRefusal),
-            member.loop.conflicts().all())
+            member.loop.conflicts().all(),
+            member.loop.core().leader().isNone()
+                && tree.membership().isStandby(member.volume.member),
+            member.loop.core().commitIndex(),
+            member.loop.unwrittenSinceMillis())
         : new JoinReport.Unknown("it is recovering");
   }
 
@@ -121,8 +133,13 @@ final class AdmissionRun implements Admissions.Port {
   @Override
   public List<Candidate> challenge(List<List<String>> peerUrls) {
     for (List<String> urls : peerUrls) {
-      if (cluster.ask(member.place, urls).from(urls) instanceof JoinReport.Refused waiting) {
+      JoinReport report = cluster.ask(member.place, urls).from(urls);
+      if (report instanceof JoinReport.Refused waiting) {
         member.soon(loop -> loop.take(new Request.FoundConflict(waiting.writes())));
+      } else if (report instanceof Running peer
+          && peer.hasRemoved(member.volume.clusterId, member.volume.member)) {
+        String address = PeerAddress.ofUrl(urls.getFirst()).orElseThrow();
+        member.soon(loop -> loop.take(new Request.FoundRival(address)));
       }
     }
     return peerUrls.stream()

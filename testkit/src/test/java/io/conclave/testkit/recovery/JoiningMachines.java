@@ -64,6 +64,7 @@ final class JoiningMachines {
 
   JoiningMachines(Machines machines) {
     this.machines = machines;
+    machines.joinsAutomatically = true;
     machines.afterTick = this::takeTurns;
     machines.running.forEach(
         (place, member) -> services.put(place, new AdmissionRun(this, member)));
@@ -135,8 +136,14 @@ final class JoiningMachines {
             volume.member,
             urls(place),
             volume.pins.refusals().keySet(),
+            volume.pins.hasYielded(),
             false,
-            () -> writes(place)),
+            () -> writes(place),
+            () ->
+                RejoinRules.Log.of(
+                    volume.log().membership(),
+                    volume.member,
+                    volume.pins.newestWriteMillis(volume.log(), volume.snapshotTree))),
         survey(place).values());
   }
 
@@ -151,7 +158,7 @@ final class JoiningMachines {
                     volume.member, volume.incarnation.low(), Machines.address(place), mark));
   }
 
-  private Map<String, JoinReport> survey(int place) {
+  Map<String, JoinReport> survey(int place) {
     Map<String, JoinReport> peers = new TreeMap<>();
     IntStream.range(0, machines.volumes.size())
         .filter(other -> other != place)

@@ -38,6 +38,9 @@ final class Machines {
   /** The places that exchange no messages with the others. */
   final Set<Integer> cutOff = new TreeSet<>();
 
+  /** The network of each place that is not in the first. Messages stay within a network. */
+  final Map<Integer, Integer> networks = new TreeMap<>();
+
   /** For each place whose address leads to another machine, the place of that machine. */
   final Map<Integer, Integer> misdirected = new TreeMap<>();
 
@@ -50,6 +53,7 @@ final class Machines {
   Runnable afterTick = () -> {};
   Runnable afterTask = () -> {};
   long nanos;
+  boolean joinsAutomatically;
 
   /** The number of journal events and pin files that all members have stored. */
   int diskWrites;
@@ -68,11 +72,17 @@ final class Machines {
 
   void start(int place) {
     exits.remove(place);
-    volumes.get(place).prepareStart(forceFlags.contains(place));
+    volumes
+        .get(place)
+        .prepareStart(forceFlags.contains(place), joinsAutomatically, wallMillis(place));
     running.put(place, new MemberRun(this, place));
     if (exits.containsKey(place)) {
       kill(place);
     }
+  }
+
+  long wallMillis(int place) {
+    return nanos / 1_000_000 + skewMillis.getOrDefault(place, 0L);
   }
 
   void kill(int place) {
@@ -117,7 +127,9 @@ final class Machines {
   }
 
   boolean connects(int from, int to) {
-    return !cutOff.contains(from) && !cutOff.contains(to);
+    return !cutOff.contains(from)
+        && !cutOff.contains(to)
+        && networks.getOrDefault(from, 0).equals(networks.getOrDefault(to, 0));
   }
 
   void send(MemberRun from, String address, PeerLane lane, PeerEnvelope envelope) {

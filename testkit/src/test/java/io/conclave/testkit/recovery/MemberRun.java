@@ -59,7 +59,8 @@ final class MemberRun implements MemberPort, AgreementPort, PeerHandshakes.Effec
           new RaftOptions.Timing(Machines.TICKS_PER_SECOND, 1),
           RaftOptions.Batching.DEFAULT,
           new RaftOptions.Compaction(SNAPSHOT_ENTRIES, 0, 2, 1 << 20, 64 << 20),
-          true);
+          true,
+          3);
 
   final int place;
   final MemberLoop loop;
@@ -95,9 +96,7 @@ final class MemberRun implements MemberPort, AgreementPort, PeerHandshakes.Effec
                 volume.pins,
                 Machines.address(place),
                 volume.restoreFlags),
-            new Clocks(
-                () -> machines.nanos,
-                () -> machines.nanos / 1_000_000 + machines.skewMillis.getOrDefault(place, 0L)),
+            new Clocks(() -> machines.nanos, () -> machines.wallMillis(place)),
             this,
             this,
             machines.random.split());

@@ -38,7 +38,6 @@ final class SplitTrial {
     FIRST,
     MAJORITY,
     ALL,
-    ONE_SIDE,
     /** Nobody serves, and the first member waits for the operator. */
     FIRST_WAITS,
     /** A corrected clock may make old copies seem newer. The loss must then be reported. */
@@ -161,22 +160,21 @@ final class SplitTrial {
     startStopped();
   }
 
-  /** An operator's decision stands. A repeated command line or an old volume is no decision. */
+  /**
+   * An operator's decision stands, unless it would stop the only side with new writes. A repeated
+   * command line or an old volume is no decision.
+   */
   private Outcome expected() {
     boolean majorityWrote = wrote.contains(1);
     boolean majorityRestarted = plan.restarted().has(1);
     return switch (plan.story()) {
-      case LOST_MAJORITY, FORCED_AGAIN -> Outcome.FIRST;
-      case RESTORED_WITH_NEW_TOKEN, RESTORED_BY_COMMAND, FORCED_VOLUME_RETURNS, BOTH_FLAGS_STAY ->
-          Outcome.MAJORITY;
+      case LOST_MAJORITY, FORCED_AGAIN, FORCED_IN_PARTITION ->
+          majorityWrote && !wrote.contains(0) ? Outcome.MAJORITY : Outcome.FIRST;
+      case FORCED_VOLUME_RETURNS ->
+          wrote.contains(0) && !majorityWrote ? Outcome.FIRST : Outcome.MAJORITY;
+      case RESTORED_WITH_NEW_TOKEN, RESTORED_BY_COMMAND, BOTH_FLAGS_STAY -> Outcome.MAJORITY;
       case FORCE_FLAG_STAYS -> Outcome.ALL;
       case REPLACED_VOLUMES_RETURN, VOLUME_SNAPSHOTS -> Outcome.FIRST_WAITS;
-      case FORCED_IN_PARTITION -> {
-        if (!majorityWrote || wrote.contains(0)) {
-          yield Outcome.FIRST;
-        }
-        yield majorityRestarted ? Outcome.ONE_SIDE : Outcome.MAJORITY;
-      }
       case OLD_COPIES,
           RESTORE_FLAG_STAYS,
           RESTORE_FLAG_STAYS_AFTER_REPLACEMENTS,
@@ -202,7 +200,6 @@ final class SplitTrial {
           case FIRST -> serving.equals(List.of(0));
           case MAJORITY -> serving.equals(places().skip(1).toList());
           case ALL -> serving.size() == plan.size();
-          case ONE_SIDE -> !serving.isEmpty();
           case FIRST_WAITS -> serving.isEmpty() && machines.running.containsKey(0);
           case FIRST_WAITS_OR_IS_OVERRULED -> serving.isEmpty() == machines.running.containsKey(0);
           case AT_MOST_ONE_SIDE -> true; // serving() has checked that

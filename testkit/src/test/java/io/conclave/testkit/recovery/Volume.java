@@ -26,6 +26,7 @@ import io.conclave.raft.core.Stamp;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 
@@ -170,11 +171,11 @@ final class Volume {
     }
   }
 
-  void prepareStart(boolean hasForceFlag) {
+  void prepareStart(boolean hasForceFlag, boolean joinsAutomatically, long wallMillis) {
     if (ForcedStart.acts(hasForceFlag, hadForceFlag)) {
       pins = pins.withoutRefusals();
-      ForcedStart.plan(
-              log(), snapshotTree, member, VersionPolicy.DEFAULT, ForcedStart.Options.DEFAULT, 0)
+      var options = new ForcedStart.Options(OptionalLong.empty(), false, joinsAutomatically);
+      ForcedStart.plan(log(), snapshotTree, member, VersionPolicy.DEFAULT, options, wallMillis)
           .event()
           .ifPresent(this::append);
     }

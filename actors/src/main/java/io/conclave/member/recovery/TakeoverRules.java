@@ -1,0 +1,127 @@
+package io.conclave.member.recovery;
+
+import io.conclave.keyspace.state.KeySpace;
+import io.conclave.member.recovery.DirectoryRules.Claim;
+import io.conclave.member.recovery.DirectoryRules.Evidence;
+import io.conclave.raft.core.MemberId;
+import java.util.Comparator;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.Predicate;
+
+/**
+ * Decides which side continues when a forced side meets another one. Both sides apply the same rule
+ * to the same two {@link Standing}s. ADR 18 explains it.
+ */
+public final class TakeoverRules {
+  /**
+   * This is Raft's order of logs, so a later write of the older side is one that the other lacks.
+   */
+  private static final Comparator<Ancestry.Mark> LOG_ORDER =
+      Comparator.comparingLong(Ancestry.Mark::term).thenComparingLong(Ancestry.Mark::index);
+
+  private TakeoverRules() {}
+
+  /**
+   * Whether a forced start separates this member from a side that has removed it, and its own side
+   * has removed that one too.
+   */
+  public static boolean isMutual(Standing own, Standing theirs, Predicate<MemberId> isRemoved) {
+    return !own.hasTakeoverOf(theirs)
+        && (isRemoved.test(theirs.member())
+            || (theirs.keepsForced()
+                && theirs.takeover().map(Takeover::member).filter(isRemoved).isPresent()));
+  }
+
+  /**
+   * Whether the other side was forced from the log of this one, and not from an earlier cluster's.
+   */
+  public static boolean isForcedFrom(Standing own, Ancestry log, Standing theirs) {
+    return own.isBefore(theirs) && log.includes(theirs.takeover().orElseThrow().base());
+  }
+
+  /** Whether the other side was forced away from this one, and has had no write since. */
+  public static boolean isRevocable(Standing own, Standing theirs) {
+    return own.isBefore(theirs) && !theirs.takeover().orElseThrow().isWritten();
+  }
+
+  /**
+   * Whether {@code one} continues instead of {@code other}.
+   *
+   * @param isMutual whether each side has removed the other. Otherwise only the side with the later
+   *     forced start has, and that decision of the operator stands unless it would only do harm
+   */
+  public static boolean prevails(Standing one, Standing other, boolean isMutual) {
+    return one.isBefore(other)
+        ? olderPrevails(one, other, isMutual)
+        : other.isBefore(one) && !olderPrevails(other, one, isMutual);
+  }
+
+  private static boolean olderPrevails(Standing older, Standing forced, boolean isMutual) {
+    Takeover takeover = forced.takeover().orElseThrow();
+    int lead = LOG_ORDER.compare(older.newest(), takeover.base());
+    if (!isMutual) {
+      return !takeover.isWritten()
+          && (lead > 0 || (lead == 0 && older.hasQuorum() && !forced.hasQuorum()));
+    }
+    boolean isWritten =
+        lead > 0 && older.takeover().map(Takeover::isWritten).orElse(older.hasQuorum());
+    if (isWritten != takeover.isWritten()) {
+      return isWritten;
+    }
+    if (older.hasQuorum() != forced.hasQuorum()) {
+      return older.hasQuorum();
+    }
+    return !isWritten && lead != 0 ? lead > 0 : older.voters() >= forced.voters();
+  }
+
+  /**
+   * Returns the claim of a member against its removal by a takeover that {@link #isRevocable}. It
+   * is empty if the removal stands.
+   *
+   * @param own its standing, with a quorum unless it has had the time to find that it lacks one
+   */
+  public static Optional<Claim> contest(
+      Standing own, Evidence data, boolean isVoter, Standing theirs) {
+    boolean prevails = prevails(own, theirs, false);
+    long sinceMillis = theirs.takeover().orElseThrow().sinceMillis();
+    if (prevails && isVoter && isAfterTakeover(data.newest().wallMillis(), sinceMillis)) {
+      return Optional.of(Claim.AHEAD); // its side has lived on, so it waits for its quorum
+    }
+    return contest(own.hasQuorum(), prevails, data);
+  }
+
+  /** Returns that claim against a member of release 1.5.0 or older, which reports no standing. */
+  public static Optional<Claim> contest(Standing own, Evidence data, Holdings theirs) {
+    return theirs.lastChange() == Holdings.LastChange.FORCED_START
+        ? contest(own.hasQuorum(), data.newest().index() > theirs.newest().index(), data)
+        : Optional.empty();
+  }
+
+  /** Members that start beside the forced one do not undo the choice to give up their writes. */
+  private static Optional<Claim> contest(boolean hasQuorum, boolean prevails, Evidence data) {
+    return hasQuorum
+        ? Optional.of(prevails && data.servedSinceStart() ? Claim.AHEAD : Claim.BEHIND)
+        : Optional.empty();
+  }
+
+  /**
+   * Whether the clocks show that a write came after a takeover. A wrong clock loses no write here,
+   * because the rule is applied only to a takeover without writes.
+   */
+  static boolean isAfterTakeover(long writeMillis, long sinceMillis) {
+    return sinceMillis > 0 && writeMillis > sinceMillis;
+  }
+
+  /**
+   * Returns the jump with which a side leaves behind the indexes of one that yields. That side may
+   * issue some more before it stops.
+   *
+   * @param passed the {@link Standing#jumpedIndex} of that side
+   */
+  public static OptionalLong jumpPast(long passed, long index) {
+    return passed > 0 && index - passed < KeySpace.RESTORED_INDEX_JUMP / 2
+        ? OptionalLong.of(passed + KeySpace.RESTORED_INDEX_JUMP - index)
+        : OptionalLong.empty();
+  }
+}
