@@ -69,6 +69,9 @@ public record MemberStatus(
     TERM("term"),
     COMMIT_INDEX("commitIndex"),
     APPLIED_INDEX("appliedIndex"),
+    // The position of the last entry in the log. Members up to 1.5.0 do not report it.
+    LAST_LOG_TERM("lastLogTerm"),
+    LAST_LOG_INDEX("lastLogIndex"),
     DISK_FREE("diskFree"),
     DISK_RESERVE("diskReserve"),
     /** 1 while the member's disk has too few free inodes; otherwise absent. */

@@ -8,6 +8,7 @@ import io.conclave.member.MemberView;
 import io.conclave.member.Publications;
 import io.conclave.member.recovery.Wait;
 import io.conclave.metrics.Metrics;
+import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.PeerProgress;
 import io.conclave.settings.MemoryShortage;
@@ -66,6 +67,9 @@ public final class StatusSampler implements Supplier<MemberStatus> {
     figures.put(Figure.TERM, view.term());
     figures.put(Figure.COMMIT_INDEX, view.commitIndex());
     figures.put(Figure.APPLIED_INDEX, view.appliedIndex());
+    LogPosition last = raft.lastEntry().get();
+    figures.put(Figure.LAST_LOG_TERM, last.term());
+    figures.put(Figure.LAST_LOG_INDEX, last.index());
     ifKnown.accept(Figure.DISK_FREE, metrics.diskFreeBytes.current().min());
     ifKnown.accept(Figure.DISK_RESERVE, metrics.diskReserveBytes.current().min());
     if (metrics.diskFreeInodes.current().anyMatch(free -> free < DiskLimit.RESERVED_INODES)) {

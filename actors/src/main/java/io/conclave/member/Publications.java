@@ -8,6 +8,7 @@ import io.conclave.member.loop.FitnessTable;
 import io.conclave.member.peer.PeerMessage.AlarmReport;
 import io.conclave.member.recovery.Conflict;
 import io.conclave.member.recovery.Wait;
+import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.PeerProgress;
 import io.conclave.raft.core.Role;
@@ -27,6 +28,7 @@ import java.util.concurrent.ConcurrentHashMap;
  *
  * @param tree the newest applied tree
  * @param view this member's view of itself and its cluster
+ * @param lastEntry the end of this member's log, which may not be committed
  * @param now cluster time
  * @param progress the replication progress of each peer while this member leads, otherwise empty.
  *     Updated once per heartbeat interval
@@ -54,6 +56,7 @@ import java.util.concurrent.ConcurrentHashMap;
 public record Publications(
     Published<KeySpace> tree,
     Published<MemberView> view,
+    Published<LogPosition> lastEntry,
     Published<ClusterNow> now,
     Published<List<PeerProgress>> progress,
     Published<NavigableSet<MemberId>> reachable,
@@ -78,6 +81,7 @@ public record Publications(
     return new Publications(
         new Published<>(empty),
         new Published<>(view),
+        new Published<>(LogPosition.ORIGIN),
         new Published<>(ClusterNow.UNKNOWN),
         new Published<>(List.of()),
         new Published<>(new TreeSet<>()),

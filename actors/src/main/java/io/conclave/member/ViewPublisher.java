@@ -75,6 +75,7 @@ final class ViewPublisher {
       publishWaits(waits.get());
     }
     if (input instanceof Input.Tick) {
+      setup.published().lastEntry().set(core.lastPosition());
       publishStall(core);
       publishConflicts();
     }

@@ -97,13 +97,7 @@ public record Diagnosis(
     }
     voters.stream().filter(member -> !member.runs()).map(Diagnosis::down).forEach(findings::add);
     if (running < quorum) {
-      boolean hasSecondSite =
-          started.stream().filter(one -> one.isLearner() && one.runs()).count() > 1;
-      findings.add(
-          "if these members are lost for good, follow "
-              + (hasSecondSite
-                  ? "\"After a disaster\" in docs/operate/two-sites.md."
-                  : "\"Quorum lost for good\" in docs/recovery.md."));
+      findings.addAll(Survivors.findings(members));
     }
     started.stream()
         .filter(member -> member.isLearner() && !member.runs())
