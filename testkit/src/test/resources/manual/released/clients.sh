@@ -72,6 +72,7 @@ enter dump-and-load/top-4
 enter dump-and-load/top-5 /prod/db/port
 enter dump-and-load/top-6
 holds /prod/db/port 5432
+conclavectl dump /prod/ >prod.yaml
 enter dump-and-load/review-in-ci-1
 enter tool-speed/dump-and-load-1 '' 's|PREFIX|/prod/|'
 enter tool-speed/dump-and-load-2
