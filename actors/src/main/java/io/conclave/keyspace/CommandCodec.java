@@ -42,8 +42,8 @@ public final class CommandCodec {
    */
   public static final int VERSION = 14;
 
-  /** The {@link #VERSION} of the previous release, 1.4.0; see {@link VersionPolicy}. */
-  public static final int PREVIOUS_RELEASE_VERSION = 12;
+  /** The {@link #VERSION} of the previous release, 1.5.0; see {@link VersionPolicy}. */
+  public static final int PREVIOUS_RELEASE_VERSION = 14;
 
   /** The {@link #VERSION} of 1.1.0 and 1.2.0, the oldest releases to which a cluster can return. */
   public static final int ROLLBACK_VERSION = 10;

@@ -126,7 +126,7 @@ final class ForcedStartTest {
 
   @Test
   void clientsThatNameASkippedRevisionAreToldSoAlsoAfterASnapshot() {
-    found(3, 0, CommandCodec.PREVIOUS_RELEASE_VERSION);
+    found(3, 0, CommandCodec.ROLLBACK_VERSION);
     long last = tree().revision();
     long distance = force(FIRST, false, ForcedStart.Options.DEFAULT).distance();
     assertEquals(102_000_000, distance);
@@ -173,9 +173,9 @@ final class ForcedStartTest {
 
   @Test
   void aHoldOfAnOlderFormatPreventsTheJump() {
-    found(3, 0, CommandCodec.PREVIOUS_RELEASE_VERSION);
+    found(3, 0, CommandCodec.ROLLBACK_VERSION);
     assertTrue(force(FIRST, true, ForcedStart.Options.DEFAULT).mayRepeat());
-    assertEquals(CommandCodec.PREVIOUS_RELEASE_VERSION, tree().commandVersion());
+    assertEquals(CommandCodec.ROLLBACK_VERSION, tree().commandVersion());
   }
 
   @Test
@@ -234,7 +234,7 @@ final class ForcedStartTest {
   /** The lost leader may have acknowledged the entry before it recorded the commit. */
   @Test
   void theEntriesThatAForcedLearnerLacksWereNotReplacedByAnElection() {
-    found(3, 1, CommandCodec.PREVIOUS_RELEASE_VERSION);
+    found(3, 1, CommandCodec.ROLLBACK_VERSION);
     var later = new Ancestry.Mark(2, STAMP.wallOffset(), log.size() + 1L, log.size());
     force(FOURTH, true, ForcedStart.Options.DEFAULT);
     assertFalse(new Ancestry(List.of(), state()).includes(later));
