@@ -176,7 +176,11 @@ public final class KeySpaceActor extends AbstractMatchingBehavior<KeySpaceActor.
    */
   private int deliver(AppliedTree.Applied part, Apply apply, int first) {
     fresh.publishing(firstUnpublished(), System.nanoTime());
+    int knownGaps = published.get().storage().gaps().size();
     publish();
+    if (applied.tree().storage().gaps().size() > knownGaps) {
+      feed.breakOff(); // a watch may wait for an index that was skipped
+    }
     feed.publish(part.events());
     int done = first;
     for (Outcome outcome : part.outcomes()) {

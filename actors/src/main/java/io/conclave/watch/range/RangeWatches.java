@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * The index of all v3 watches that one thread serves. For each new tree it looks up the affected
@@ -90,9 +91,13 @@ public final class RangeWatches {
     long from = newest + 1;
     changes = tree.changes();
     newest = tree.revision();
+    int knownGaps = storage.gaps().size();
     storage = tree.storage();
     clusterTime = tree.stamp().clusterTime();
     List.copyOf(fragmenting).forEach(WatchStream::dropStalledFragments);
+    if (storage.gaps().size() > knownGaps) {
+      endSkippedWatches();
+    }
     if (isEmpty() || from > newest) {
       return;
     }
@@ -108,6 +113,25 @@ public final class RangeWatches {
       allFallBehind(from, newest, woken);
     }
     woken.forEach(WatchStream::wake);
+  }
+
+  /**
+   * Ends the watches that wait for a revision which a jump has skipped. Their clients have seen
+   * another side of the cluster, unless they only wait for the next revision.
+   */
+  private void endSkippedWatches() {
+    List<RangeWatch> all =
+        Stream.of(byKey, byPrefix)
+            .flatMap(watches -> watches.values().stream())
+            .flatMap(Set::stream)
+            .toList();
+    for (RangeWatch watch : all) {
+      Optional<RevisionGap> gap = gapAt(watch.next() - 1);
+      if (gap.isPresent()) {
+        watch.stream().endAsSkipped(watch.spec().id(), gap.get());
+        watch.stream().wake();
+      }
+    }
   }
 
   private void findAffected(long from, Set<WatchStream> woken) {

@@ -104,10 +104,14 @@ public final class WatchStream {
     if (from > 0 && from < all.changes().first()) {
       endAsCompacted(known.id());
     } else if (gap.isPresent()) {
-      end(known.id(), Math.max(gap.get().after(), all.changes().compacted()), "");
+      endAsSkipped(known.id(), gap.get());
     } else if (from > 0 && from <= newest && watch.fallBehind(from, newest)) {
       behind.add(watch);
     }
+  }
+
+  void endAsSkipped(long id, RevisionGap gap) {
+    end(id, Math.max(gap.after(), all.changes().compacted()), "");
   }
 
   private void endAsCompacted(long id) {
