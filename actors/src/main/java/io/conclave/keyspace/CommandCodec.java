@@ -103,6 +103,9 @@ public final class CommandCodec {
   /** Upper bound of the bytes for version, kind, flags, two lengths and two numbers. */
   private static final int OVERHEAD_BYTES_MAX = 40;
 
+  /** A longer command is not searched for a compaction, because reading it would copy its parts. */
+  private static final int COMPACTION_BYTES_MAX = 1 << 10;
+
   private CommandCodec() {}
 
   public static Bytes encode(Command command) {
@@ -320,10 +323,32 @@ public final class CommandCodec {
    */
   public static boolean isClientWrite(Bytes command) {
     int kind = command.length() > 1 ? command.at(1) : 0;
+    if (kind == WITH_CALLER && command.length() < COMPACTION_BYTES_MAX) {
+      return kindWithCaller(command) != COMPACT;
+    }
     return (kind >= SET && kind <= COMPARE_AND_DELETE)
         || (kind >= CHANGE_AUTH && kind <= REVOKE)
         || kind == SET_QUOTA
         || kind == REVOKE_UNUSED;
+  }
+
+  /** Returns the kind of the command that a caller has sent, or 0 if that cannot be read. */
+  private static int kindWithCaller(Bytes command) {
+    try {
+      var in = new BinaryReader(command);
+      in.readByte(); // the version
+      in.readByte(); // the kind
+      int flags = in.readByte();
+      int fields = (has(flags, USER) ? 2 : 0) + (has(flags, CERTIFICATE) ? 1 : 0);
+      for (int field = 0; field < fields; field++) {
+        in.skipBytes();
+      }
+      in.readCount(1);
+      in.readByte(); // the version of the inner command
+      return in.readByte();
+    } catch (MalformedData ofLaterRelease) {
+      return 0;
+    }
   }
 
   private static int versionOf(Bytes command) {

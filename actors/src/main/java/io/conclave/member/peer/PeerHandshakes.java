@@ -549,6 +549,11 @@ public final class PeerHandshakes {
           boolean silent = contact.isSilent(acceptedCount);
           if (!silent && acceptedCount > 0) {
             disputes.agreed(member);
+            // An earlier release takes the note for a response, so a silent peer must not get it.
+            takeovers
+                .current()
+                .filter(takeover -> !takeover.isWritten() || ticks % PROGRESS_TICKS == 0)
+                .ifPresent(takeover -> sendTakeover(member, takeover));
           }
           directory.peer(member).ifPresent(peer -> checkLargeConnection(peer, contact, silent));
           if (contact.isCutOff(silent)) {
@@ -564,10 +569,6 @@ public final class PeerHandshakes {
     disputes.tick();
     rivals.tick();
     exchange.tick();
-    takeovers
-        .current()
-        .filter(takeover -> !takeover.isWritten() || ticks % PROGRESS_TICKS == 0)
-        .ifPresent(takeover -> contacts.keySet().forEach(member -> sendTakeover(member, takeover)));
     sendNotes();
     disputes
         .refusals(action -> !action.votes())

@@ -122,7 +122,8 @@ public final class PeerIdentity {
     if (differ(bootstrapHash, introduction.bootstrapHash())) {
       return refuse(
           IdentityRefusal.OTHER_FIRST_ENTRY,
-          "member %s was created with another --initial-cluster or --restore-from, or took over"
+          "member %s was created with another --initial-cluster, --restore-from or"
+              + " --bump-revision, or took over"
               + " a log of etcd with another length, which is normal during a move",
           origin.member());
     }

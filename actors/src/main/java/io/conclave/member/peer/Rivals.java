@@ -43,6 +43,9 @@ final class Rivals {
   /** The note to which this member has yielded, which the rest of its side must get too. */
   private Optional<Rivalry> defeat = Optional.empty();
 
+  /** The last side whose removal of this member stands. */
+  private Optional<Standing> remover = Optional.empty();
+
   private long indexToPass;
 
   private record Rival(Standing theirs, boolean isMutual, long heardAt) {}
@@ -79,6 +82,7 @@ final class Rivals {
         self,
         takeover.map(known -> known.withoutEntriesAfter(0)),
         own.get().mark(ancestry).orElse(Ancestry.Mark.UNKNOWN),
+        own.get().newest().wallMillis(),
         membership.voters().size(),
         hasQuorum,
         takeover.flatMap(known -> membership.member(known.member())).isPresent(),
@@ -95,6 +99,7 @@ final class Rivals {
       record(theirs, isMutual);
     } else {
       byMember.remove(theirs.member());
+      remover = Optional.of(theirs);
     }
     return isMutual;
   }
@@ -189,6 +194,12 @@ final class Rivals {
 
   List<Rivalry> notes() {
     List<Rivalry> notes = new ArrayList<>(defeat.stream().toList());
+    if (indexToPass > 0 && disputes.stop().isPresent()) {
+      // This side has jumped past a third one. Without a quorum, it cannot prevail by this note.
+      remover
+          .filter(theirs -> theirs.takeover().filter(Takeover::isWritten).isPresent())
+          .ifPresent(theirs -> notes.add(new Rivalry(standing(false), theirs, false)));
+    }
     if (!disputes.mustNotWrite()) {
       byMember.values().stream()
           .filter(rival -> rival.isMutual() || disputes.overrules(rival.theirs().member()))

@@ -81,7 +81,7 @@ public final class ClientWrites implements Supplier<DirectoryRules.Evidence> {
       observe(entry);
     }
     assumeWriteBefore(log);
-    takeovers.recovered();
+    takeovers.recovered(log.hardState().commit());
     takeovers.applied(tree, appliedIndex);
   }
 

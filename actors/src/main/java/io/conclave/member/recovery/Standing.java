@@ -9,6 +9,7 @@ import java.util.Optional;
  * What a member reports about its side, so that the {@link TakeoverRules} can compare two sides.
  *
  * @param newest the place of the member's newest write in its log
+ * @param newestMillis the time of that write, by the clock of its leader
  * @param keepsForced whether the forced member of {@code takeover} is still a member there
  * @param jumpedIndex the store index if it has ever jumped, and otherwise 0
  */
@@ -16,6 +17,7 @@ public record Standing(
     MemberId member,
     Optional<Takeover> takeover,
     Ancestry.Mark newest,
+    long newestMillis,
     long voters,
     boolean hasQuorum,
     boolean keepsForced,
@@ -37,7 +39,8 @@ public record Standing(
     out.writeLong(member.value()).writeBoolean(takeover.isPresent());
     takeover.ifPresent(known -> known.write(out));
     newest.write(out);
-    out.writeVarint(voters)
+    out.writeLong(newestMillis)
+        .writeVarint(voters)
         .writeBoolean(hasQuorum)
         .writeBoolean(keepsForced)
         .writeVarint(jumpedIndex);
@@ -48,6 +51,7 @@ public record Standing(
         new MemberId(in.readLong()),
         in.readBoolean() ? Optional.of(Takeover.read(in)) : Optional.empty(),
         Ancestry.Mark.read(in),
+        in.readLong(),
         in.readNatural(),
         in.readBoolean(),
         in.readBoolean(),

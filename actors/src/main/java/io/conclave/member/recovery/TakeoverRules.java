@@ -40,9 +40,10 @@ public final class TakeoverRules {
     return own.isBefore(theirs) && log.includes(theirs.takeover().orElseThrow().base());
   }
 
-  /** Whether the other side was forced away from this one, and has had no write since. */
+  /** Whether the other side was forced away from this one, and lacks new writes or a quorum. */
   public static boolean isRevocable(Standing own, Standing theirs) {
-    return own.isBefore(theirs) && !theirs.takeover().orElseThrow().isWritten();
+    return own.isBefore(theirs)
+        && !(theirs.takeover().orElseThrow().isWritten() && theirs.hasQuorum());
   }
 
   /**
@@ -61,8 +62,12 @@ public final class TakeoverRules {
     Takeover takeover = forced.takeover().orElseThrow();
     int lead = LOG_ORDER.compare(older.newest(), takeover.base());
     if (!isMutual) {
-      return !takeover.isWritten()
-          && (lead > 0 || (lead == 0 && older.hasQuorum() && !forced.hasQuorum()));
+      boolean hasOnlyQuorum = older.hasQuorum() && !forced.hasQuorum();
+      return takeover.isWritten()
+          ? hasOnlyQuorum
+              && lead > 0
+              && isAfterTakeover(older.newestMillis(), takeover.sinceMillis())
+          : lead > 0 || (lead == 0 && hasOnlyQuorum);
     }
     boolean isWritten =
         lead > 0 && older.takeover().map(Takeover::isWritten).orElse(older.hasQuorum());
@@ -85,7 +90,7 @@ public final class TakeoverRules {
       Standing own, Evidence data, boolean isVoter, Standing theirs) {
     boolean prevails = prevails(own, theirs, false);
     long sinceMillis = theirs.takeover().orElseThrow().sinceMillis();
-    if (prevails && isVoter && isAfterTakeover(data.newest().wallMillis(), sinceMillis)) {
+    if (prevails && isVoter && isAfterTakeover(own.newestMillis(), sinceMillis)) {
       return Optional.of(Claim.AHEAD); // its side has lived on, so it waits for its quorum
     }
     return contest(own.hasQuorum(), prevails, data);
@@ -106,8 +111,8 @@ public final class TakeoverRules {
   }
 
   /**
-   * Whether the clocks show that a write came after a takeover. A wrong clock loses no write here,
-   * because the rule is applied only to a takeover without writes.
+   * Whether the clocks show that a write came after a takeover. A wrong clock can only let the
+   * older side prevail over one that lacks writes or a quorum.
    */
   static boolean isAfterTakeover(long writeMillis, long sinceMillis) {
     return sinceMillis > 0 && writeMillis > sinceMillis;

@@ -78,9 +78,9 @@ public final class TakeoverTracker {
     }
   }
 
-  /** The log that a member finds at its start may be committed without its knowledge. */
-  void recovered() {
-    if (firstWriteIndex != NO_WRITE) {
+  /** Observes the commit index that the member finds at its start. */
+  void recovered(long commit) {
+    if (firstWriteIndex <= commit) {
       takeover = takeover.map(Takeover::written);
     }
   }

@@ -111,10 +111,18 @@ final class PeerEnvelopeCodecTest {
     messages.put(
         "note-removal-overruled", new PeerMessage.Note(new HandshakeNote.RemovalOverruled(ONE)));
     messages.put("note-removed-too", new PeerMessage.Note(new HandshakeNote.RemovedToo(ONE)));
-    var west = new Standing(ONE, Optional.of(TAKEOVER), TAKEOVER.base(), 3, true, true, 1L << 33);
+    var west =
+        new Standing(ONE, Optional.of(TAKEOVER), TAKEOVER.base(), 5, 3, true, true, 1L << 33);
     var east =
         new Standing(
-            new MemberId(2), Optional.empty(), new Ancestry.Mark(4, -7, 8, 7), 5, false, false, 0);
+            new MemberId(2),
+            Optional.empty(),
+            new Ancestry.Mark(4, -7, 8, 7),
+            11,
+            5,
+            false,
+            false,
+            0);
     messages.put(
         "refused-with-standing",
         new PeerMessage.Refused(

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.auth.AccessRule.Caller;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.AppliedTree;
 import io.conclave.keyspace.CommandCodec;
@@ -34,6 +35,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -145,6 +147,45 @@ final class ForcedStartTest {
     assertEquals(1, tree.at(last).orElseThrow().keyCount());
     assertEquals(
         2, assertInstanceOf(WatchResponse.Changes.class, watchFrom(last, tree)).changes().size());
+  }
+
+  @Test
+  void aJumpEndsOnlyTheOpenWatchesThatWaitForASkippedRevision() {
+    found(3, 0, CommandCodec.VERSION);
+    long last = tree().revision();
+    var watches = new RangeWatches(new ChangeIndex(0));
+    watches.advance(tree());
+    var stream = new WatchStream(watches, () -> {});
+    stream.create(new WatchSpec(1, KeyRange.ALL, true, true, false, false, false), last + 1);
+    stream.create(new WatchSpec(2, KeyRange.ALL, true, true, false, false, false), last + 500);
+    assertInstanceOf(WatchResponse.Created.class, stream.next().orElseThrow());
+    assertInstanceOf(WatchResponse.Created.class, stream.next().orElseThrow());
+
+    append(new Command.SkipIndexes(1000));
+    watches.advance(tree());
+    var canceled = assertInstanceOf(WatchResponse.Canceled.class, stream.next().orElseThrow());
+    assertEquals(List.of(2L, last + 1000), List.of(canceled.id(), canceled.compacted()));
+    put();
+    watches.advance(tree());
+    assertEquals(
+        1, assertInstanceOf(WatchResponse.Changes.class, stream.next().orElseThrow()).id());
+    assertEquals(Optional.empty(), stream.next());
+  }
+
+  @Test
+  void aCompactionIsNoWriteWhoeverSendsIt() {
+    Bytes name = Bytes.utf8("root");
+    for (Caller caller : List.of(new Caller.Guest(), new Caller.Known(name, name))) {
+      for (Bytes certificate : List.of(Bytes.EMPTY, name)) {
+        Predicate<Command> isWrite =
+            command ->
+                CommandCodec.isClientWrite(
+                    CommandCodec.encode(
+                        new Command.WithCaller(caller, false, false, certificate, command)));
+        assertFalse(isWrite.test(new Command.Compact(5)));
+        assertTrue(isWrite.test(new Command.Revoke(5)));
+      }
+    }
   }
 
   @Test

@@ -43,7 +43,8 @@ final class TakeoverTest {
       }
       east.resume();
       sites.awaitFact("a write", () -> ctl(east, "put order 1").status() == 0);
-      try (var watch = start(east, "watch order --rev " + revision(east))) {
+      try (var watch = start(east, "watch order --rev " + revision(east));
+          var ofWest = start(east, "watch order --rev " + (seen + 1))) {
         watch.awaitOutput("order\n1\n");
         for (MemberProcess member : west) {
           member.resume();
@@ -54,6 +55,7 @@ final class TakeoverTest {
         }
         succeed(east, "put order 2");
         watch.awaitOutput("order\n2\n");
+        assertTrue(ofWest.awaitEnd().err().contains("compacted"));
       }
       assertEquals(List.of(east.name()), voters(east));
       assertTrue(ctl(east, "watch order --rev " + (seen + 1)).output().contains("compacted"));
@@ -122,7 +124,9 @@ final class TakeoverTest {
     if (forced.isAlive()) {
       forced.terminate();
     }
-    sites.awaitDiagnosis(sites.member(3), "quorum");
+    sites.awaitFact(
+        "a lost leader",
+        () -> ProcessCluster.ask(sites.member(3), "/readyz").contains("no leader"));
     start(sites, forced, FORCE);
     List<String> west = List.of(forced.name(), sites.member(3).name());
     sites.awaitFact("two voters", () -> voters(forced).equals(west));

@@ -86,7 +86,7 @@ final class TakeoverTrial {
         && plan.learners() == 2
         && (!plan.firstSiteHasQuorum()
             || plan.firstSite() == FirstSite.RETURNS_LATER
-            || !forcedWriters().isEmpty());
+            || (!forcedWriters().isEmpty() && !plan.writers().contains(FIRST_SITE)));
   }
 
   private List<Integer> forcedWriters() {
@@ -102,8 +102,9 @@ final class TakeoverTrial {
     boolean isForcedSideUnfit =
         plan.firstSite() == FirstSite.REMOVES_FORCED
             || (plan.aftermath() == Aftermath.LOSE_FORCED && plan.learners() == 2);
-    boolean bothWrote = firstSiteWrote && plan.firstSite() == FirstSite.REMOVES_FORCED;
-    if (forcedWriters().isEmpty() ? firstSiteWrote || isForcedSideUnfit : bothWrote) {
+    if (forcedWriters().isEmpty()
+        ? firstSiteWrote || isForcedSideUnfit
+        : firstSiteWrote && isForcedSideUnfit) {
       allowed.add(FIRST_SITE);
     }
     return allowed;
