@@ -38,6 +38,8 @@ import java.util.OptionalLong;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class ForcedStartTest {
   private static final Stamp STAMP = new Stamp(5, 1_000_000);
@@ -279,5 +281,31 @@ final class ForcedStartTest {
     var later = new Ancestry.Mark(2, STAMP.wallOffset(), log.size() + 1L, log.size());
     force(FOURTH, true, ForcedStart.Options.DEFAULT);
     assertFalse(new Ancestry(List.of(), state()).includes(later));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "true, false, true",
+    "true, true, false",
+    "false, false, false",
+    "false, true, false"
+  })
+  void theFlagActsOnce(boolean isGiven, boolean wasGivenAtLastStart, boolean acts) {
+    assertEquals(acts, ForcedStart.acts(isGiven, wasGivenAtLastStart));
+  }
+
+  @Test
+  void onlyItsOwnChangesOfTheMembersShowAForcedStart() {
+    found(3, 3, CommandCodec.VERSION);
+    assertEquals(0, log.stream().filter(ForcedStart::hasWritten).count());
+    force(FOURTH, false, AUTO_JOIN);
+    assertEquals(5 + 5, log.stream().filter(ForcedStart::hasWritten).count());
+  }
+
+  @Test
+  void aCommittedJumpIsNotPending() {
+    found(1, 0, CommandCodec.VERSION);
+    force(FIRST, false, new ForcedStart.Options(OptionalLong.of(500), true, false));
+    assertEquals(0, ForcedStart.pendingJump(state()));
   }
 }
