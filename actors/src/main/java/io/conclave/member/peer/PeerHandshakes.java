@@ -571,7 +571,7 @@ public final class PeerHandshakes {
     exchange.tick();
     sendNotes();
     disputes
-        .refusals(action -> !action.votes())
+        .refusals(action -> !action.votes() && !hasExited)
         .forEach(
             (objector, why) ->
                 effects.refusedBy(objector, why, "this member " + Wait.REFUSED_BY_PEER.advice()));
