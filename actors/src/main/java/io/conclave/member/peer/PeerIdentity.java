@@ -122,9 +122,9 @@ public final class PeerIdentity {
     if (differ(bootstrapHash, introduction.bootstrapHash())) {
       return refuse(
           IdentityRefusal.OTHER_FIRST_ENTRY,
-          "member %s was created with another --initial-cluster, --restore-from or"
-              + " --bump-revision, or took over"
-              + " a log of etcd with another length, which is normal during a move",
+          "member %s was created with another --initial-cluster or --restore-from, or took over"
+              + " a log of etcd with another length, which is normal during a move; or its restore"
+              + " had another --bump-revision",
           origin.member());
     }
     if (origin.member().equals(self.member())) {

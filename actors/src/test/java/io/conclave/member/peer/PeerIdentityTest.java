@@ -73,7 +73,8 @@ final class PeerIdentityTest {
     assertRefused(
         IdentityRefusal.OTHER_FIRST_ENTRY,
         "member 2 was created with another --initial-cluster or --restore-from, or took over"
-            + " a log of etcd with another length, which is normal during a move",
+            + " a log of etcd with another length, which is normal during a move; or its restore"
+            + " had another --bump-revision",
         identity.greeted(origin(THEIRS, boot(1)), other, Set.of()));
   }
 
