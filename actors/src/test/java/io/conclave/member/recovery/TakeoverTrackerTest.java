@@ -37,6 +37,7 @@ final class TakeoverTrackerTest {
           snapshot trim restart renew apply restart | unwritten
           snapshot trim restart put apply           | written
           put apply restart                         | written
+          put apply renew restart                   | written
           put snapshot trim restart                 | written
           put restart                               | in doubt
           put restart apply                         | written

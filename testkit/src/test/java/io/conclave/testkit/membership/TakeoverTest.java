@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.repairs.ExpectsRepair;
 import io.conclave.testkit.commands.Etcdctl;
 import io.conclave.testkit.commands.Etcdctl.Printed;
 import io.conclave.testkit.process.LaunchCommand;
@@ -30,6 +31,7 @@ final class TakeoverTest {
   @TempDir private Path home;
 
   @Test
+  @ExpectsRepair("files_set_aside")
   void aFirstSiteWithTheOnlyWritesContinuesAndTheOtherBecomesItsStandby() throws Exception {
     try (var sites = ProcessCluster.prepare(LaunchCommand.member(), 1, home)) {
       setUp(sites);
@@ -65,6 +67,7 @@ final class TakeoverTest {
 
   /** The drill runs on a copy beside the real cluster, and includes the loss of a lock. */
   @Test
+  @ExpectsRepair("files_set_aside")
   void aDrillLeavesTheClusterAloneAndEndsTheSessionOfALostLock() throws Exception {
     try (var real = ProcessCluster.prepare(LaunchCommand.member(), 1, home.resolve("real"));
         var copy = ProcessCluster.prepare(LaunchCommand.member(), 1, home.resolve("copy"))) {
