@@ -4,6 +4,7 @@ import io.conclave.log.Causes;
 import io.conclave.log.LogInterval;
 import io.conclave.net.transport.HandshakeQueue;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
@@ -13,13 +14,13 @@ import io.netty.handler.ssl.ApplicationProtocolConfig;
 import io.netty.handler.ssl.ApplicationProtocolConfig.Protocol;
 import io.netty.handler.ssl.ApplicationProtocolConfig.SelectedListenerFailureBehavior;
 import io.netty.handler.ssl.ApplicationProtocolConfig.SelectorFailureBehavior;
-import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.NotSslRecordException;
 import io.netty.handler.ssl.OpenSsl;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslProvider;
+import io.netty.handler.ssl.util.TrustManagerFactoryWrapper;
 import io.netty.util.AttributeKey;
 import io.netty.util.ReferenceCountUtil;
 import java.net.SocketAddress;
@@ -28,9 +29,13 @@ import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.security.interfaces.RSAPublicKey;
 import java.time.Duration;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Function;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
@@ -56,15 +61,16 @@ public final class ServerTls implements AutoCloseable {
     /** Lets a load balancer pass on gRPC calls and other requests alike. */
     HTTP_2(FORWARDED_HTTP_2, "h2", "http/1.1");
 
-    private final ApplicationProtocolConfig protocols;
+    @SuppressWarnings("ImmutableEnumChecker") // List.of returns an immutable list
+    private final List<String> protocols;
 
     Preferred(String... inOrder) {
-      this.protocols =
-          new ApplicationProtocolConfig(
-              Protocol.ALPN,
-              SelectorFailureBehavior.NO_ADVERTISE,
-              SelectedListenerFailureBehavior.ACCEPT,
-              inOrder);
+      this.protocols = List.of(inOrder);
+    }
+
+    /** Returns "" if the client offers none of the protocols, which is no error. */
+    private String choose(List<String> offered) {
+      return protocols.stream().filter(offered::contains).findFirst().orElse("");
     }
   }
 
@@ -85,9 +91,12 @@ public final class ServerTls implements AutoCloseable {
   private final boolean demandsCertificate;
   private final TlsPolicy policy;
   private final Preferred preferred;
-  private final LiveTls<SslContext> live;
+  private final LiveTls<Function<ByteBufAllocator, SslHandler>> live;
 
-  /** The previous context, kept because a connection that fetched it just now may need it. */
+  /**
+   * The previous context of OpenSSL, kept because a connection that fetched it just now may need
+   * it.
+   */
   private Optional<SslContext> replaced = Optional.empty();
 
   private Optional<SslContext> present = Optional.empty();
@@ -122,7 +131,7 @@ public final class ServerTls implements AutoCloseable {
 
   /** Adds TLS at the front of a new connection's pipeline. */
   public void secure(Channel connection) {
-    SslHandler tls = live.context().newHandler(connection.alloc());
+    SslHandler tls = live.context().apply(connection.alloc());
     PlainText plain = new PlainText();
     tls.handshakeFuture()
         .addListener(
@@ -181,7 +190,9 @@ public final class ServerTls implements AutoCloseable {
   public static String commonName(Channel connection) {
     String name = connection.attr(COMMON_NAME).get();
     SslHandler tls = connection.pipeline().get(SslHandler.class);
-    return name == null || tls == null || FORWARDED_HTTP_2.equals(tls.applicationProtocol())
+    return name == null
+            || tls == null
+            || FORWARDED_HTTP_2.equals(tls.engine().getApplicationProtocol())
         ? ""
         : name;
   }
@@ -261,37 +272,66 @@ public final class ServerTls implements AutoCloseable {
     present = Optional.empty();
   }
 
-  private synchronized SslContext replace(TlsMaterial material) {
+  private synchronized Function<ByteBufAllocator, SslHandler> replace(TlsMaterial material) {
     if (closed) {
       return live.context(); // a reload was under way
     }
-    boolean usesOpenSsl =
-        !demandsCertificate && OpenSsl.isAvailable() && suitsOpenSsl(material.chain().getFirst());
+    if (demandsCertificate
+        || !OpenSsl.isAvailable()
+        || !suitsOpenSsl(material.chain().getFirst())) {
+      return withJdk(material);
+    }
     try {
-      SslContext next =
-          context(material, usesOpenSsl ? SslProvider.OPENSSL_REFCNT : SslProvider.JDK);
+      SslContext next = withOpenSsl(material);
       replaced.ifPresent(ReferenceCountUtil::release);
       replaced = present;
       present = Optional.of(next);
-      return next;
+      return next::newHandler;
     } catch (SSLException refused) {
       throw new IllegalStateException(
           "cannot set up TLS with these files: " + refused.getMessage(), refused);
     }
   }
 
-  private SslContext context(TlsMaterial material, SslProvider engine) throws SSLException {
-    SslContextBuilder builder =
-        SslContextBuilder.forServer(material.key().orElseThrow(), material.chain())
-            .sslProvider(engine)
-            .sessionCacheSize(TlsMaterial.SERVER_SESSIONS_MAX)
-            .protocols(policy.versions())
-            .ciphers(policy.cipherSuites().isEmpty() ? CipherSuites.DEFAULT : policy.cipherSuites())
-            .applicationProtocolConfig(preferred.protocols);
-    if (demandsCertificate) {
-      builder.trustManager(material.trust(policy.allowedNames())).clientAuth(ClientAuth.REQUIRE);
-    }
-    return builder.build();
+  private SslContext withOpenSsl(TlsMaterial material) throws SSLException {
+    return SslContextBuilder.forServer(material.key().orElseThrow(), material.chain())
+        .sslProvider(SslProvider.OPENSSL_REFCNT)
+        .sessionCacheSize(TlsMaterial.SERVER_SESSIONS_MAX)
+        .protocols(policy.versions())
+        .ciphers(cipherSuites())
+        .applicationProtocolConfig(
+            new ApplicationProtocolConfig(
+                Protocol.ALPN,
+                SelectorFailureBehavior.NO_ADVERTISE,
+                SelectedListenerFailureBehavior.ACCEPT,
+                preferred.protocols))
+        .build();
+  }
+
+  /** Netty's context for the JDK would load Bouncy Castle and all CAs of the machine. */
+  private Function<ByteBufAllocator, SslHandler> withJdk(TlsMaterial material) {
+    // The wrapper keeps the JDK from adding its own rules for a client's algorithms to ours.
+    SSLContext context =
+        demandsCertificate
+            ? material.contextWith(
+                new TrustManagerFactoryWrapper(material.trust(policy.allowedNames()))
+                    .getTrustManagers())
+            : material.contextWith();
+    String[] versions = policy.versions().toArray(String[]::new);
+    String[] suites = cipherSuites().toArray(String[]::new);
+    return unused -> {
+      SSLEngine engine = context.createSSLEngine();
+      engine.setUseClientMode(false);
+      engine.setEnabledProtocols(versions);
+      engine.setEnabledCipherSuites(suites);
+      engine.setNeedClientAuth(demandsCertificate);
+      engine.setHandshakeApplicationProtocolSelector((same, offered) -> preferred.choose(offered));
+      return new SslHandler(engine);
+    };
+  }
+
+  private List<String> cipherSuites() {
+    return policy.cipherSuites().isEmpty() ? CipherSuites.DEFAULT : policy.cipherSuites();
   }
 
   /** OpenSSL does not present a certificate with an elliptic-curve key that may not sign. */

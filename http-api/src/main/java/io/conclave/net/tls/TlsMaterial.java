@@ -57,10 +57,14 @@ public record TlsMaterial(
    * suites are set for each connection; see {@link TlsPolicy#configureClient}.
    */
   public SSLContext context(TlsPolicy policy) {
-    TrustManager trust = policy.verifiesServers() ? trust(policy.allowedNames()) : new AnyServer();
+    return contextWith(policy.verifiesServers() ? trust(policy.allowedNames()) : new AnyServer());
+  }
+
+  /** Creates a JDK context that accepts no certificate unless a trust manager is given. */
+  SSLContext contextWith(TrustManager... trust) {
     try {
       SSLContext context = SSLContext.getInstance("TLS");
-      context.init(keyManagers(), new TrustManager[] {trust}, null);
+      context.init(keyManagers(), trust, null);
       context.getServerSessionContext().setSessionCacheSize(SERVER_SESSIONS_MAX);
       context.getClientSessionContext().setSessionCacheSize(CLIENT_SESSIONS_MAX);
       return context;
