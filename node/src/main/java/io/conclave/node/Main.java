@@ -5,6 +5,7 @@ import io.conclave.client.DnsCache;
 import io.conclave.member.ExitCode;
 import io.conclave.net.http.HostWhitelist;
 import io.conclave.net.http.MemberUrl;
+import io.conclave.net.tls.CipherWarmUp;
 import io.conclave.node.autojoin.RefusedStart;
 import io.conclave.node.bootstrap.Discovery.ClusterIsFull;
 import io.conclave.node.bootstrap.Founders;
@@ -165,6 +166,9 @@ public final class Main {
       if (Relaunch.isForProxies()) {
         Founders.checkNotFull(values, settings, log);
         Relaunch.asMember(arguments);
+      }
+      if (ListenCheck.all(settings).stream().anyMatch(MemberUrl::isHttps)) {
+        CipherWarmUp.start();
       }
       HeapResizer heap = HeapResizer.start();
       RunningMember member = new ServerHost(values, settings, log).start();
