@@ -39,6 +39,7 @@ import java.net.Socket;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.util.List;
+import javax.net.SocketFactory;
 
 /**
  * The gRPC part of the {@link MemberRehearsal}. Without it, the first v3 client would block an
@@ -72,8 +73,8 @@ final class GrpcRehearsal {
   }
 
   /** Makes the calls one after the other, and ignores the responses. */
-  static void play(URI member) throws IOException, MalformedMessage {
-    try (var socket = new Socket(member.getHost(), member.getPort())) {
+  static void play(URI member, SocketFactory sockets) throws IOException, MalformedMessage {
+    try (var socket = sockets.createSocket(member.getHost(), member.getPort())) {
       socket.setSoTimeout(TIMEOUT_MILLIS);
       new GrpcRehearsal(socket).makeCalls();
     }

@@ -16,23 +16,28 @@ import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import javax.net.SocketFactory;
+import javax.net.ssl.SSLContext;
 
 /**
  * The training run for the AOT cache with which the launchers start members (JEP 483, 514, 515).
  * Three members in this JVM go through the typical events of a member's first seconds: founding a
- * cluster, load, a leader that stops, and a member that rejoins. The build runs it; only speed
- * depends on it.
+ * cluster, load, a leader that stops, and a member that rejoins. The last member uses mutual TLS
+ * with its clients and peers. The build runs it; only speed depends on it.
  */
 final class MemberRehearsal {
   private static final int MEMBERS = 3;
@@ -49,8 +54,10 @@ final class MemberRehearsal {
   private static final String FORM = "application/x-www-form-urlencoded";
 
   private final List<TrainingMember> members;
+  private final SSLContext tls;
 
-  private MemberRehearsal(List<TrainingMember> members) {
+  private MemberRehearsal(List<TrainingMember> members, SSLContext tls) {
+    this.tls = tls;
     this.members = members;
   }
 
@@ -67,10 +74,12 @@ final class MemberRehearsal {
         .execute(MemberRehearsal::giveUp);
     try {
       Path directory = Files.createTempDirectory(Path.of(args[0]), "rehearsal");
-      new MemberRehearsal(members(directory)).play();
+      var certificates = TrainingCertificates.issue(directory, "EC", 256);
+      new MemberRehearsal(members(directory, certificates), certificates.context()).play();
       DurableFiles.deleteTree(directory);
     } catch (StartRefused
         | IOException
+        | GeneralSecurityException
         | ExecutionException
         | InterruptedException
         | MalformedMessage
@@ -93,7 +102,11 @@ final class MemberRehearsal {
     }
     serve();
     for (TrainingMember member : members) {
-      GrpcRehearsal.play(URI.create(member.clientUrl));
+      GrpcRehearsal.play(
+          URI.create(member.clientUrl),
+          member.clientUrl.startsWith("https")
+              ? tls.getSocketFactory()
+              : SocketFactory.getDefault());
     }
     for (int change = 0; change < CHANGES_OF_LEADER; change++) {
       TrainingMember leader = leader();
@@ -117,7 +130,9 @@ final class MemberRehearsal {
     try (var clients = Executors.newVirtualThreadPerTaskExecutor()) {
       List<Future<?>> all = new ArrayList<>();
       for (TrainingMember member : members) {
-        for (int number = 0; number < CLIENTS_PER_MEMBER; number++) {
+        // Each request has a connection of its own, so one client makes enough handshakes.
+        int count = member.clientUrl.startsWith("https") ? 1 : CLIENTS_PER_MEMBER;
+        for (int number = 0; number < count; number++) {
           String key = member.clientUrl + "/v2/keys/" + member.name + "/" + number;
           all.add(clients.submit(() -> request(key)));
         }
@@ -183,11 +198,12 @@ final class MemberRehearsal {
   /** Sends a request, and returns the response body on success, otherwise "". */
   private String send(String method, String uri, String form) throws InterruptedException {
     URI target = URI.create(uri);
-    String origin = "http://" + target.getAuthority();
+    String origin = target.getScheme() + "://" + target.getAuthority();
     var client =
         new ClusterClient(
             MemberUrl.parse(List.of(origin)),
-            ClusterClient.Settings.plain(RESPONSE_TIMEOUT, 1 << 20));
+            new ClusterClient.Settings(
+                RESPONSE_TIMEOUT, RESPONSE_TIMEOUT, 1 << 20, Optional.of(tls), Optional.empty()));
     var headers =
         Map.of(
             "Content-Type",
@@ -206,8 +222,8 @@ final class MemberRehearsal {
   }
 
   /** Configures the members, on ports that are currently free. */
-  private static List<TrainingMember> members(Path directory) {
-    List<String> urls = freeUrls(2 * MEMBERS);
+  private static List<TrainingMember> members(Path directory, TrainingCertificates certificates) {
+    List<String> urls = Stream.concat(freeUrls(), freeUrls()).toList();
     List<String> cluster = new ArrayList<>();
     for (int number = 0; number < MEMBERS; number++) {
       cluster.add("m" + number + "=" + urls.get(number));
@@ -224,13 +240,22 @@ final class MemberRehearsal {
       flags.addAll(List.of("--initial-advertise-peer-urls", urls.get(number)));
       flags.addAll(List.of("--initial-cluster", String.join(",", cluster)));
       flags.addAll(List.of("--snapshot-count", SNAPSHOT_COUNT));
+      for (String side :
+          clientUrl.startsWith("https") ? List.of("--", "--peer-") : List.of("--peer-")) {
+        flags.addAll(List.of(side + "cert-file", certificates.own().toString()));
+        flags.addAll(List.of(side + "key-file", certificates.own().toString()));
+        flags.addAll(List.of(side + "trusted-ca-file", certificates.authority().toString()));
+        flags.add(side + "client-cert-auth");
+      }
       members.add(new TrainingMember(name, clientUrl, flags));
     }
     return members;
   }
 
-  private static List<String> freeUrls(int count) {
-    return Stream.generate(() -> "http://127.0.0.1:" + FreePort.take()).limit(count).toList();
+  private static Stream<String> freeUrls() {
+    return IntStream.rangeClosed(1, MEMBERS)
+        .mapToObj(
+            number -> (number < MEMBERS ? "http" : "https") + "://127.0.0.1:" + FreePort.take());
   }
 
   /** One member of the training cluster, which can be started and stopped repeatedly. */

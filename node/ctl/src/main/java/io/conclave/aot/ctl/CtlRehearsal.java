@@ -3,11 +3,11 @@ package io.conclave.aot.ctl;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.conclave.aot.TrainingCertificates;
 import io.conclave.client.DnsCache;
 import io.conclave.ctl.Conclavectl;
 import io.conclave.ctl.process.BriefCommands;
 import io.conclave.ctl.process.Console;
-import io.conclave.net.tls.TlsFiles;
 import io.conclave.node.log.LogbackFile;
 import java.io.BufferedReader;
 import java.io.ByteArrayInputStream;
@@ -19,13 +19,9 @@ import java.io.PrintStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.security.GeneralSecurityException;
-import java.security.KeyStore;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import javax.net.ssl.SSLServerSocket;
@@ -36,7 +32,6 @@ import javax.net.ssl.SSLServerSocket;
  * speed depends on it.
  */
 final class CtlRehearsal {
-  private static final String PASSWORD = "rehearsal";
   private static final int BACKLOG = 50;
   private static final int DATA = 0;
   private static final int HEADERS = 1;
@@ -91,21 +86,17 @@ final class CtlRehearsal {
     LogbackFile.selectForCommand();
     InetAddress loopback = InetAddress.getLoopbackAddress();
     rehearse(new ServerSocket(0, BACKLOG, loopback), "http://localhost", List.of());
-    rehearseTls(Path.of(words[0]), "RSA", "2048");
-    rehearseTls(Path.of(words[0]), "EC", "256");
+    rehearseTls(Path.of(words[0]), "RSA", 2048);
+    rehearseTls(Path.of(words[0]), "EC", 256);
     // A class that the cache lacks makes the JVM open a jar, so this covers what only main does.
     Conclavectl.prepare(new String[] {"get", "https://"});
   }
 
-  private static void rehearseTls(Path directory, String algorithm, String bits)
+  private static void rehearseTls(Path directory, String algorithm, int bits)
       throws IOException, GeneralSecurityException, InterruptedException {
-    Path pem = Files.createTempFile(directory, "rehearsal", ".pem");
-    Path authority = Path.of(pem + ".ca");
-    try {
-      issue(pem, authority, algorithm, bits);
-      String file = pem.toString();
-      var sockets =
-          TlsFiles.of(file, file, authority.toString()).read().context().getServerSocketFactory();
+    try (var files = TrainingCertificates.issue(directory, algorithm, bits)) {
+      String own = files.own().toString();
+      var sockets = files.context().getServerSocketFactory();
       var server =
           (SSLServerSocket)
               sockets.createServerSocket(0, BACKLOG, InetAddress.getLoopbackAddress());
@@ -113,56 +104,9 @@ final class CtlRehearsal {
       rehearse(
           server,
           algorithm.equals("EC") ? "https://localhost" : "https://127.0.0.1",
-          List.of("--ca-file", authority.toString(), "--cert-file", file, "--key-file", file));
-    } finally {
-      Files.delete(pem);
-      Files.deleteIfExists(authority);
+          List.of(
+              "--ca-file", files.authority().toString(), "--cert-file", own, "--key-file", own));
     }
-  }
-
-  /**
-   * Writes a certificate with its key, and the CA that has signed it. They come from keytool,
-   * because a cached class that uses Bouncy Castle makes the JVM check that library's signature at
-   * every start.
-   */
-  private static void issue(Path pem, Path authority, String algorithm, String bits)
-      throws IOException, GeneralSecurityException, InterruptedException {
-    Path scratch = Path.of(pem + ".jks");
-    String generate = "-genkeypair -keyalg %s -keysize %s ".formatted(algorithm, bits);
-    keytool(scratch, generate + "-alias ca -dname CN=ca -ext bc:c -ext ku:c=keyCertSign");
-    keytool(
-        scratch,
-        generate
-            + "-alias own -dname CN=own -signer ca -ext san=ip:127.0.0.1,dns:localhost"
-            + " -ext ku:c=dig,keyEnc -ext eku=serverAuth,clientAuth");
-    KeyStore store = KeyStore.getInstance("JKS");
-    try (var in = Files.newInputStream(scratch, StandardOpenOption.DELETE_ON_CLOSE)) {
-      store.load(in, PASSWORD.toCharArray());
-    }
-    Files.writeString(authority, pem("CERTIFICATE", store.getCertificate("ca").getEncoded()));
-    Files.writeString(
-        pem,
-        pem("CERTIFICATE", store.getCertificate("own").getEncoded())
-            + pem("PRIVATE KEY", store.getKey("own", PASSWORD.toCharArray()).getEncoded()));
-  }
-
-  private static void keytool(Path store, String words) throws IOException, InterruptedException {
-    List<String> line = new ArrayList<>();
-    line.add(Path.of(System.getProperty("java.home"), "bin", "keytool").toString());
-    line.addAll(List.of(words.split(" ")));
-    line.addAll(
-        List.of("-J-XX:TieredStopAtLevel=1", "-storetype", "JKS", "-keystore", store.toString()));
-    line.addAll(List.of("-storepass", PASSWORD, "-keypass", PASSWORD));
-    Process process = new ProcessBuilder(line).redirectErrorStream(true).start();
-    String output = new String(process.getInputStream().readAllBytes(), UTF_8);
-    if (process.waitFor() != 0) {
-      throw new IOException("keytool failed: " + output);
-    }
-  }
-
-  private static String pem(String label, byte[] der) {
-    return "-----BEGIN %s-----\n%s\n-----END %s-----\n"
-        .formatted(label, Base64.getMimeEncoder().encodeToString(der), label);
   }
 
   private static void rehearse(ServerSocket server, String host, List<String> flags)
