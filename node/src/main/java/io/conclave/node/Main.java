@@ -173,6 +173,7 @@ public final class Main {
       HeapResizer heap = HeapResizer.start();
       RunningMember member = new ServerHost(values, settings, log).start();
       heap.growUntil(member::hasBecomeReady);
+      CompilerPriority.lower();
       MappedFiles.limitReadAhead(log);
       return member::closeWithinGrace;
     } catch (ClusterIsFull full) {

@@ -1,0 +1,53 @@
+package io.conclave.node;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import io.conclave.libc.CLibrary;
+import java.io.IOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/**
+ * Lowers the priority of the JVM's optimizing compiler, so that it uses the processor time that
+ * requests leave (ADR 5). The JVM's own option would also slow the quick compiler, and needs root.
+ */
+final class CompilerPriority {
+  private static final Path THREADS = Path.of("/proc/self/task");
+
+  /** Linux shortens the name {@code C2 CompilerThread0}. */
+  private static final String OPTIMIZER = "C2 Compiler";
+
+  private static final int PRIO_PROCESS = 0;
+
+  /** Under a full load, the compiler still gets a tenth of the time of any other thread. */
+  private static final int NICE = 10;
+
+  private CompilerPriority() {}
+
+  /** Does nothing except on Linux, where each thread has a priority of its own. */
+  static void lower() {
+    if (!Files.isDirectory(THREADS) || !CLibrary.isAllowed()) {
+      return;
+    }
+    try (DirectoryStream<Path> threads = Files.newDirectoryStream(THREADS)) {
+      for (Path thread : threads) {
+        if (isOptimizer(thread)) {
+          int id = Integer.parseInt(thread.getFileName().toString());
+          int own = CLibrary.call(Integer.class, "getpriority", PRIO_PROCESS, id);
+          CLibrary.call(Integer.class, "setpriority", PRIO_PROCESS, id, own + NICE);
+        }
+      }
+    } catch (IOException unreadable) {
+      // The compiler keeps its priority, which only slows the first minutes.
+    }
+  }
+
+  private static boolean isOptimizer(Path thread) {
+    try {
+      return Files.readString(thread.resolve("comm"), ISO_8859_1).startsWith(OPTIMIZER);
+    } catch (IOException ended) {
+      return false;
+    }
+  }
+}
