@@ -17,6 +17,7 @@ import java.util.OptionalLong;
  * @param reached the voters with a working disk that it reaches, including itself; empty for
  *     releases up to 1.3.0
  * @param quorumMicros the round trip to its nearest quorum
+ * @param warmth how long the leader has known its process, in coarse steps up to a limit
  */
 record Contender(
     MemberId id,
@@ -26,7 +27,8 @@ record Contender(
     boolean keepsUp,
     boolean isPrompt,
     Optional<List<MemberId>> reached,
-    OptionalLong quorumMicros) {
+    OptionalLong quorumMicros,
+    long warmth) {
   private static final long GAIN_MICROS_MIN = 20_000;
 
   /** The measurements of a member with occasional delays are less certain. */
@@ -43,6 +45,7 @@ record Contender(
             one ->
                 -(one.quorumMicros.orElse(leader.quorumMicros.orElse(0)) + one.penaltyMicros())
                     / GAIN_MICROS_MIN)
+        .thenComparingLong(Contender::warmth)
         .thenComparingLong(Contender::matchIndex);
   }
 

@@ -21,10 +21,18 @@ final class Contenders {
    */
   private static final long LOSS_MICROS = 200_000;
 
+  /** A new process has compiled its code after about this many election timeouts. */
+  private static final int WARM_WINDOWS = 300;
+
+  /** Processes that have started within this many election timeouts are alike. */
+  private static final int WARMTH_STEP_WINDOWS = 5;
+
   private final RaftCore core;
   private final FitnessMonitor fitness;
   private final int electionTicks;
+  private final Map<MemberId, Long> startedAt = new HashMap<>();
   private Map<MemberId, AckTimer> timers = Map.of();
+  private long ticks;
 
   /** Times one entry after the other. */
   private record AckTimer(long awaitedIndex, long matchIndex, long ticks, long lastTicks) {
@@ -43,7 +51,14 @@ final class Contenders {
     this.electionTicks = electionTicks;
   }
 
+  /** Records that this member has met a new process of {@code peer}. */
+  void started(MemberId peer) {
+    startedAt.put(peer, ticks);
+  }
+
   void tick() {
+    ticks++;
+    startedAt.values().removeIf(tick -> ticks - tick >= (long) WARM_WINDOWS * electionTicks);
     Map<MemberId, AckTimer> next = new HashMap<>();
     for (PeerProgress peer : core.peers()) {
       next.put(
@@ -90,7 +105,13 @@ final class Contenders {
         timer.ticks < electionTicks,
         timer.ticks <= 1 || matchIndex >= core.commitIndex(),
         table.of(id).map(report -> table.reachedBy(id, core.membership().voters())),
-        table.quorumMicros(id, core.membership(), id.equals(core.self()) ? 0 : LOSS_MICROS));
+        table.quorumMicros(id, core.membership(), id.equals(core.self()) ? 0 : LOSS_MICROS),
+        windowsSinceStart(id) / WARMTH_STEP_WINDOWS);
+  }
+
+  private long windowsSinceStart(MemberId peer) {
+    Long tick = startedAt.get(peer);
+    return tick == null ? WARM_WINDOWS : (ticks - tick) / electionTicks;
   }
 
   private AckTimer timerOf(MemberId peer) {

@@ -232,7 +232,7 @@ public final class MemberLoop {
             ancestry,
             takeovers,
             handshakeEffects,
-            this::probePeer);
+            this::trusted);
     this.heartbeats =
         new Interval(settings.core().timing().heartbeatTicks() * intervals.tick(), clock.nanos());
     var quorum = new CompactionQuorum(core.self(), heartbeats.nanos, clock.nanos(), this::send);
@@ -369,6 +369,11 @@ public final class MemberLoop {
       handshakes.greet(core.leader());
       step(new Input.LeaderSuspected());
     }
+  }
+
+  private void trusted(MemberId peer) {
+    succession.started(peer);
+    probePeer(peer);
   }
 
   /** Makes a leader probe this peer, because messages to it may have been lost. */

@@ -79,6 +79,11 @@ final class Succession {
     }
   }
 
+  /** Records that this member has met a new process of {@code peer}, whose code is still slow. */
+  void started(MemberId peer) {
+    contenders.started(peer);
+  }
+
   /** Treats the current term as if an operator's transfer had just begun it. */
   void hold() {
     tenure = Tenure.confirmed();

@@ -90,10 +90,10 @@ record Stop(IdentityRefusal why, String message) {
         "This member stops with its files intact, because a forced start has made a second cluster,"
             + " and the side of the members "
             + winners
-            + " continues: see \"Which side continues\" in docs/recovery.md. With --auto-join, it joins that side. Otherwise move this directory"
-            + " aside, remove this member and add it again. To keep this member's data in service"
-            + " instead, stop them, start this member once without and then with"
-            + " --force-new-cluster, and write a key.");
+            + " continues: see \"Which side continues\" in docs/recovery.md. With --auto-join, it"
+            + " joins that side. Otherwise move this directory aside, remove this member and add it"
+            + " again. To keep this member's data in service instead, stop them, start this member"
+            + " once without and then with --force-new-cluster, and write a key.");
   }
 
   static Stop overruled(List<MemberId> majority) {
