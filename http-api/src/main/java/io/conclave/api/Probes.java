@@ -214,6 +214,11 @@ public final class Probes implements RequestHandler {
         : "starting: the member is still recovering acknowledged writes";
   }
 
+  /** Whether the member serves a linearizable read in time, which every probe of health needs. */
+  public CompletionStage<Boolean> hasCaughtUp() {
+    return quorumProblem().thenApply(PASSED::equals);
+  }
+
   /**
    * Asks a majority to confirm the leader, which takes a round of messages and no entry in the log
    * (divergence 9). Completes also when the member's own thread is blocked by its disk.

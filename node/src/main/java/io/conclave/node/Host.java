@@ -34,6 +34,12 @@ interface Host extends ExitHandler {
    */
   default void listening() {}
 
+  /**
+   * Called on such a thread when a supervisor need not wait any longer: the member serves, or waits
+   * for something that the start of other members may bring. See {@link CatchUpWait}.
+   */
+  default void started() {}
+
   /** Called by the guardian when it has spawned the member's actors. */
   default void spawned(MemberGateways gateways) {}
 

@@ -83,6 +83,7 @@ final class Listeners {
       RequestHandler peers,
       RequestHandler monitoring,
       Optional<OtherProtocol> other,
+      CompletionStage<Void> admitsClients,
       ClientTracking tracking,
       PeerPort.Messages messages) {}
 
@@ -175,13 +176,15 @@ final class Listeners {
     List<URI> urls = MemberUrl.bindable(settings.listenClientUrls());
     List<URI> httpUrls = MemberUrl.bindable(settings.listenClientHttpUrls());
     if (httpUrls.isEmpty()) {
-      return List.of(new HttpServer.Service(urls, handlers.clients(), handlers.other()));
+      return List.of(
+          new HttpServer.Service(
+              urls, handlers.clients(), handlers.other(), handlers.admitsClients()));
     }
     RequestHandler misdirected =
         (request, client) -> Responses.now(MessageErrors.of(421, ONLY_GRPC, List.of()));
     return List.of(
         new HttpServer.Service(httpUrls, handlers.clients(), Optional.empty()),
-        new HttpServer.Service(urls, misdirected, handlers.other()));
+        new HttpServer.Service(urls, misdirected, handlers.other(), handlers.admitsClients()));
   }
 
   /**
@@ -237,6 +240,11 @@ final class Listeners {
           .log("file descriptors limit the connections: raise ulimit -n or systemd's LimitNOFILE");
     }
     return http;
+  }
+
+  /** See {@link HttpServer#moveClients}. */
+  CompletionStage<Void> moveClients() {
+    return clients.moveClients();
   }
 
   /**

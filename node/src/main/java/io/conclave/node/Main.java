@@ -285,7 +285,7 @@ public final class Main {
     }
 
     @Override
-    public void listening() {
+    public void started() {
       notifySupervisor();
     }
 
@@ -313,7 +313,7 @@ public final class Main {
                 : RefusedStart.Moment.REFUSED_WHILE_STARTING;
         member.join().closeWithinGrace();
         member.join().ended().toCompletableFuture().orTimeout(1, TimeUnit.MINUTES).join();
-        if (RefusedStart.await(moment, settings, config(), startup, this::listening)) {
+        if (RefusedStart.await(moment, settings, config(), startup, this::started)) {
           stop = new ServerHost(flags, settings, startup).start()::closeWithinGrace;
           return;
         }

@@ -62,7 +62,7 @@ final class MemberStart {
     MemoryShortage.ofProcess().ifPresent(shortage -> log.warn(shortage.message("this member")));
     if (settings.autoJoin().isPresent() && content == DataDirectory.Content.MEMBER) {
       RefusedStart.await(
-          RefusedStart.Moment.BEFORE_START, settings, host.config(), log, host::listening);
+          RefusedStart.Moment.BEFORE_START, settings, host.config(), log, host::started);
       content = DataDirectory.contentOf(settings);
     }
     boolean restoresAlone = settings.forceNewCluster() && settings.restoreFrom().isPresent();
@@ -113,7 +113,7 @@ final class MemberStart {
     JoinDirectory.refuseForcing(settings);
     ListenCheck.check(settings);
     try (var waiting = new EmptyStart(settings, host.config(), log)) {
-      Optional<Bootstrap> bootstrap = waiting.await(host::listening);
+      Optional<Bootstrap> bootstrap = waiting.await(host::started);
       Optional<Restoring> restoring = Optional.empty();
       if (bootstrap.isEmpty()) {
         restoring = Restoring.begin(settings, DataDirectory.Content.NOTHING, log);

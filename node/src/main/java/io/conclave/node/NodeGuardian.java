@@ -42,6 +42,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -65,8 +66,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The root actor of a member. It starts the other actors and the listeners, and reports when the
- * member is ready. It also runs the graceful stop: leadership is transferred, requests in progress
- * finish, and then the Raft subtree stops.
+ * member is ready. It also runs the graceful stop: clients move to other members and leadership is
+ * transferred, requests in progress finish, and then the Raft subtree stops.
  */
 final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> {
   private static final Logger LOG = LoggerFactory.getLogger(NodeGuardian.class);
@@ -86,6 +87,11 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
 
   /** Whether the member joined a running cluster. One that moves from etcd may precede a quorum. */
   private final boolean wasAdded;
+
+  /** Completes when the balancers of clients may use this member. */
+  private final CompletableFuture<Void> admitsClients = new CompletableFuture<>();
+
+  private CompletableFuture<Boolean> healthCheck = CompletableFuture.completedFuture(false);
 
   private volatile List<ClusterMember> savedMembers = List.of();
 
@@ -113,6 +119,8 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
   private record RoutesFound(Map<String, String> routes) implements Command {}
 
   private record NotBound(Throwable cause) implements Command {}
+
+  private record CheckServing(CatchUpWait waiting) implements Command {}
 
   private enum Event implements Command {
     CHECK_READY,
@@ -192,6 +200,7 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
                             system, member.settings(), actors.gateways(), handlers.peers())),
                 handlers.monitoring(),
                 apis.grpc(),
+                admitsClients,
                 apis.tracking(),
                 messages),
             new PeerPortEvents(actors.gateways().member())),
@@ -211,6 +220,7 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
       case Event.FIND_ROUTES -> onFindRoutes();
       case RoutesFound(Map<String, String> routes) -> onRoutesFound(routes);
       case Event.CHECK_READY -> onCheckReady();
+      case CheckServing(CatchUpWait waiting) -> onCheckServing(waiting);
       case Event.SAVE_PEER_URLS -> onSavePeerUrls();
       case Stop(ActorRef<Done> replyTo) -> onStop(replyTo);
       case GetPublications(ActorRef<Publications> replyTo) -> {
@@ -323,6 +333,8 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
     } else if (stopping.isEmpty()) {
       new LinkWatch(getContext().getSystem(), published, messages, this::peerUrls).start();
       timers.startTimerWithFixedDelay(Event.CHECK_READY, READY_CHECK);
+      timers.startTimerWithFixedDelay(
+          new CheckServing(new CatchUpWait(System.nanoTime())), READY_CHECK);
       timers.startTimerWithFixedDelay(Event.SAVE_PEER_URLS, PEER_URLS_CHECK);
       timers.startSingleTimer(Event.FIND_ROUTES, PEER_URLS_CHECK);
     }
@@ -338,11 +350,44 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
     return this;
   }
 
+  private boolean hasRecovered() {
+    return published.view().get().ready() || !published.now().get().equals(ClusterNow.UNKNOWN);
+  }
+
+  private Behavior<Command> onCheckServing(CatchUpWait waiting) {
+    waiting.observe(stage(), System.nanoTime());
+    if (waiting.admitsClients()) {
+      admitsClients.complete(null);
+    }
+    if (waiting.notifiesSupervisor() && listeningReported) {
+      timers.cancel(new CheckServing(waiting));
+      onBlocking(member.host()::started);
+    }
+    return this;
+  }
+
+  private CatchUpWait.Stage stage() {
+    MemberView view = published.view().get();
+    if (!hasRecovered()) {
+      return CatchUpWait.Stage.READS_JOURNAL;
+    }
+    if (healthCheck.getNow(false)
+        || (view.ready() && view.isLeader())
+        || actors.gateways().disk().isReached()
+        || actors.gateways().agreement().differs()
+        || published.stall().get().isPresent()) {
+      return CatchUpWait.Stage.DONE;
+    }
+    if (healthCheck.isDone()) {
+      healthCheck = apis.hasCaughtUp().toCompletableFuture();
+    }
+    return view.hasLeader() ? CatchUpWait.Stage.CATCHES_UP : CatchUpWait.Stage.LACKS_LEADER;
+  }
+
   private Behavior<Command> onCheckReady() {
     MemberView view = published.view().get();
     // A ready member is not checked again, so it must be reported in this check at the latest.
-    boolean recovered = view.ready() || !published.now().get().equals(ClusterNow.UNKNOWN);
-    if (recovered && !listeningReported && (!wasAdded || published.caughtUp().isDone())) {
+    if (hasRecovered() && !listeningReported && (!wasAdded || published.caughtUp().isDone())) {
       listeningReported = true;
       onBlocking(member.host()::listening);
     }
@@ -450,9 +495,15 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
       saving.join(); // the next start needs these URLs, and nothing may be written after the stop
       stopping = Optional.of(replyTo);
       long deadline = System.nanoTime() + HANDOVER_TIMEOUT.toNanos();
+      CompletionStage<Void> moved =
+          listeners.map(Listeners::moveClients).orElse(CompletableFuture.completedFuture(null));
       getContext()
           .pipeToSelf(
-              actors.gateways().member().handOver(MemberId.NONE, deadline),
+              actors
+                  .gateways()
+                  .member()
+                  .handOver(MemberId.NONE, deadline)
+                  .runAfterBoth(moved, () -> {}),
               (done, failure) -> Event.HANDED_OVER);
     }
     return this;

@@ -71,6 +71,7 @@ import io.conclave.watch.WatchSettings;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -327,6 +328,11 @@ public final class Apis {
     authGate.ifPresent(gate -> gate.opened().cancel(false));
     watches.close();
     gateway.stop();
+  }
+
+  /** See {@link Probes#hasCaughtUp}. */
+  public CompletionStage<Boolean> hasCaughtUp() {
+    return probes.hasCaughtUp();
   }
 
   boolean isStopped() {

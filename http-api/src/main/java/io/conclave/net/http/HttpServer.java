@@ -41,6 +41,9 @@ public final class HttpServer {
   /** The liveness probe is answered even above the limit on connections. */
   public static final String LIVENESS_PATH = "/livez";
 
+  /** A client that is farther away, or does not read, is not waited for. */
+  private static final Duration MOVE_TIMEOUT = Duration.ofMillis(300);
+
   private static final Duration SWEEP = Duration.ofSeconds(1);
 
   /**
@@ -66,8 +69,18 @@ public final class HttpServer {
    * @param urls URLs from {@link MemberUrl#bindable}; port 0 picks a free one
    * @param handler serves the requests of HTTP/1.1 and HTTP/2
    * @param grpc serves the HTTP/2 streams that are gRPC calls
+   * @param admitsClients completes when balancers may use the server; see {@link FirstBytes}
    */
-  public record Service(List<URI> urls, RequestHandler handler, Optional<OtherProtocol> grpc) {}
+  public record Service(
+      List<URI> urls,
+      RequestHandler handler,
+      Optional<OtherProtocol> grpc,
+      CompletionStage<Void> admitsClients) {
+    /** Describes a service that balancers may use at once. */
+    public Service(List<URI> urls, RequestHandler handler, Optional<OtherProtocol> grpc) {
+      this(urls, handler, grpc, CompletableFuture.completedFuture(null));
+    }
+  }
 
   private HttpServer(
       ActorSystem<?> system,
@@ -168,6 +181,17 @@ public final class HttpServer {
   }
 
   /**
+   * Stops accepting connections, and asks the clients of HTTP/2 to send new requests elsewhere.
+   * Completes when those that they had already sent have arrived.
+   */
+  public CompletionStage<Void> moveClients() {
+    return EventLoops.close(listeners)
+        .thenCompose(closed -> connections.announceStop())
+        .toCompletableFuture()
+        .completeOnTimeout(null, MOVE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+  }
+
+  /**
    * Stops accepting connections, lets requests in progress finish, and aborts those that outlast
    * the grace period. The caller must end open watches first.
    */
@@ -240,7 +264,9 @@ public final class HttpServer {
     if (http2) {
       channel
           .pipeline()
-          .addLast(new FirstBytes(upgraded -> acceptHttp2(upgraded, service, client)));
+          .addLast(
+              new FirstBytes(
+                  upgraded -> acceptHttp2(upgraded, service, client), service.admitsClients()));
     }
     var exchanges = new PekkoExchanges(service.handler(), channel, client, Optional.empty());
     new HttpConnection(channel, exchanges, connections).start();

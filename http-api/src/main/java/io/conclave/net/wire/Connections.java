@@ -112,6 +112,14 @@ public final class Connections {
     }
   }
 
+  /** Completes when each client of HTTP/2 has seen that it should open no more streams. */
+  public CompletableFuture<Void> announceStop() {
+    return CompletableFuture.allOf(
+        http2.stream()
+            .map(Http2ServerConnection::announceStop)
+            .toArray(CompletableFuture<?>[]::new));
+  }
+
   /** Closes each connection after its current requests. The result completes when none is left. */
   public CompletionStage<Void> drain() {
     draining = true;

@@ -28,6 +28,7 @@ import io.netty.handler.codec.http2.UniformStreamByteDistributor;
 import io.netty.handler.timeout.IdleStateEvent;
 import io.netty.handler.timeout.IdleStateHandler;
 import java.io.IOException;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -59,6 +60,7 @@ public class Http2ServerConnection extends Http2ConnectionHandler {
   private static final int UNSENT_BYTES_MAX = 4 << 20;
 
   private static final long PING = 1;
+  private static final long PING_AFTER_GOAWAY = 2;
 
   private final Http2Setup setup;
   private final TransferBudget headerBudget;
@@ -76,6 +78,9 @@ public class Http2ServerConnection extends Http2ConnectionHandler {
 
   /** The reservation for the incomplete header block, or null while there is none. */
   private TransferBudget.Reservation headerReservationOrNull;
+
+  /** Completes when no further request can be on its way. */
+  private final CompletableFuture<Void> clientHasMoved = new CompletableFuture<>();
 
   private long resetsSinceNanos = System.nanoTime();
   private int earlyResets;
@@ -244,6 +249,13 @@ public class Http2ServerConnection extends Http2ConnectionHandler {
       return bytes;
     }
 
+    @Override
+    public void onPingAckRead(ChannelHandlerContext context, long data) {
+      if (data == PING_AFTER_GOAWAY) {
+        clientHasMoved.complete(null);
+      }
+    }
+
     /** Go's {@code KeepAliveOnce} cancels each call after its response, which is harmless. */
     @Override
     public void onRstStreamRead(ChannelHandlerContext context, int id, long error)
@@ -281,6 +293,7 @@ public class Http2ServerConnection extends Http2ConnectionHandler {
   public void channelInactive(ChannelHandlerContext context) throws Exception {
     holdHeaders(context, 0);
     cancelPingTimeout();
+    clientHasMoved.complete(null);
     super.channelInactive(context);
   }
 
@@ -366,6 +379,31 @@ public class Http2ServerConnection extends Http2ConnectionHandler {
       context.close();
     } else {
       super.exceptionCaught(context, cause);
+    }
+  }
+
+  /**
+   * Sends a first GOAWAY that refuses no stream, and a PING (RFC 9113, section 6.8). The requests
+   * that the client has sent before its response are still served. May be called from any thread.
+   */
+  static CompletableFuture<Void> announceStop(Channel channel) {
+    ChannelHandlerContext context = channel.pipeline().context(Http2ServerConnection.class);
+    if (context == null || !(context.handler() instanceof Http2ServerConnection connection)) {
+      return CompletableFuture.completedFuture(null);
+    }
+    context.executor().execute(() -> connection.writeFirstGoAway(context));
+    return connection.clientHasMoved;
+  }
+
+  private void writeFirstGoAway(ChannelHandlerContext context) {
+    if (context.channel().isActive() && !connection().goAwaySent()) {
+      long noError = Http2Error.NO_ERROR.code();
+      encoder()
+          .frameWriter()
+          .writeGoAway(
+              context, Integer.MAX_VALUE, noError, Unpooled.EMPTY_BUFFER, context.newPromise());
+      encoder().writePing(context, false, PING_AFTER_GOAWAY, context.newPromise());
+      flush(context);
     }
   }
 

@@ -96,6 +96,19 @@ final class Http2MemoryTest {
   }
 
   @Test
+  void aRequestThatCrossesTheFirstGoAwayIsServed() throws Exception {
+    var moved = Http2ServerConnection.announceStop(channel);
+    channel.runPendingTasks();
+    post(1, "100-continue");
+    assertEquals(
+        1, channel.pipeline().get(Http2ServerConnection.class).connection().numActiveStreams());
+    send(Http2FrameTypes.PING, Http2Flags.ACK, 0, Unpooled.copyLong(1));
+    assertFalse(moved.isDone(), "the response to a keepalive says nothing about the GOAWAY");
+    send(Http2FrameTypes.PING, Http2Flags.ACK, 0, Unpooled.copyLong(2));
+    assertTrue(moved.isDone());
+  }
+
+  @Test
   @Tag("gate")
   void unreadResponseHeadersEndTheConnection() throws Exception {
     int requests = 0;
