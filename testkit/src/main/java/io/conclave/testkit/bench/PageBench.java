@@ -63,6 +63,11 @@ final class PageBench implements Callable<Integer> {
   @Option(names = "--smoke", description = "use tiny loads, and write only to target/bench-smoke")
   private boolean smoke;
 
+  @Option(
+      names = "--one-round",
+      description = "measure rolling-restart in one round, which is too few for the README")
+  private boolean oneRound;
+
   @Option(names = "--render", description = "only rewrite the pages from the saved results")
   private boolean render;
 
@@ -101,8 +106,7 @@ final class PageBench implements Callable<Integer> {
       System.err.println("Measuring " + section);
       long begun = System.nanoTime();
       try (var servers = servers(section, release)) {
-        Table table =
-            section.measure(servers, smoke ? Scale.SMOKE : Scale.FULL, planned.getValue());
+        Table table = section.measure(servers, scale(section), planned.getValue());
         System.out.printf(
             "## %s (%.0f s)%n%n%s%n", section, (System.nanoTime() - begun) / 1e9, table.markdown());
         pages.save(section.toString(), table);
@@ -116,6 +120,13 @@ final class PageBench implements Callable<Integer> {
       System.err.println("These sections failed, and can be repeated by name: " + failed);
     }
     return failed.isEmpty();
+  }
+
+  private Scale scale(Section section) {
+    if (smoke) {
+      return Scale.SMOKE;
+    }
+    return oneRound && section == Section.ROLLING_RESTART ? Scale.ONE_ROUND : Scale.FULL;
   }
 
   private Servers servers(Section section, Optional<Path> release) throws IOException {

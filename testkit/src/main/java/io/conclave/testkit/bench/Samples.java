@@ -62,14 +62,14 @@ final class Samples {
 
   /**
    * Gives each side a turn in each round. A server's background work reaches into the next turn, so
-   * every second round has the reverse order. A smoke test has only one round.
+   * every second round has the reverse order. The scale may allow only one round.
    */
   void inRounds(int rounds, Measurement measurement) throws IOException, InterruptedException {
     if (rounds < Comparison.ROUNDS_MIN) {
       throw new IllegalArgumentException(
           "a comparison needs " + Comparison.ROUNDS_MIN + " rounds, not " + rounds);
     }
-    for (int round = 0; round < scale.count(rounds); round++) {
+    for (int round = 0; round < scale.rounds(rounds); round++) {
       for (Side side : round % 2 == 0 ? sides : sides.reversed()) {
         measurement.take(new Turn(side, round));
       }

@@ -16,6 +16,7 @@ enum Section {
   COMMAND_LINE,
   REQUESTS,
   RESTART,
+  ROLLING_RESTART,
   EVERYDAY,
   WATCHES,
   CROWDS,
@@ -63,6 +64,7 @@ enum Section {
       case COMMAND_LINE -> commands.commandLine();
       case REQUESTS -> requests.oneMember();
       case RESTART -> new RestartSection(servers, scale).measure(origin);
+      case ROLLING_RESTART -> RollingRestart.section(servers, scale, origin);
       case EVERYDAY -> requests.everyday();
       case WATCHES -> requests.watches();
       case CROWDS -> new CrowdSection(servers, scale).measure(origin);

@@ -14,14 +14,17 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.codec.http2.DefaultHttp2Headers;
 import io.netty.handler.codec.http2.Http2Connection;
+import io.netty.handler.codec.http2.Http2Frame;
 import io.netty.handler.codec.http2.Http2FrameCodec;
 import io.netty.handler.codec.http2.Http2FrameCodecBuilder;
+import io.netty.handler.codec.http2.Http2GoAwayFrame;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2MultiplexHandler;
 import io.netty.handler.codec.http2.Http2RemoteFlowController;
@@ -36,6 +39,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
@@ -58,6 +62,8 @@ public final class GrpcClient implements AutoCloseable {
 
   private final ChannelGroup streams = new DefaultChannelGroup(loop.next());
   private final Map<String, String> metadata = new ConcurrentHashMap<>();
+  private final CountDownLatch firstFrameOrEnd = new CountDownLatch(1);
+  private final CountDownLatch goAwayOrEnd = new CountDownLatch(1);
   private final URI member;
   private final Channel channel;
   private final Duration timeout;
@@ -103,7 +109,7 @@ public final class GrpcClient implements AutoCloseable {
         new Bootstrap()
             .group(loop)
             .channel(NioSocketChannel.class)
-            .handler(new Pipeline(member, settings))
+            .handler(new Pipeline(member, settings, new Lifecycle()))
             .connect(member.getHost(), member.getPort())
             .awaitUninterruptibly();
     if (!connected.isSuccess()) {
@@ -208,6 +214,17 @@ public final class GrpcClient implements AutoCloseable {
         .getNow();
   }
 
+  /** Waits for the server's first frame, and returns whether the connection then takes calls. */
+  public boolean awaitFirstFrame() throws InterruptedException {
+    return firstFrameOrEnd.await(timeout.toNanos(), TimeUnit.NANOSECONDS)
+        && goAwayOrEnd.getCount() > 0;
+  }
+
+  /** Waits without a limit until the server sends GOAWAY, or the connection closes. */
+  public void awaitGoAway() throws InterruptedException {
+    goAwayOrEnd.await();
+  }
+
   /** Completes when either side has closed the connection. */
   public ChannelFuture closed() {
     return channel.closeFuture();
@@ -242,12 +259,36 @@ public final class GrpcClient implements AutoCloseable {
     return stream;
   }
 
+  /** Receives the frames and errors that concern the whole connection. */
+  private final class Lifecycle extends SimpleChannelInboundHandler<Http2Frame> {
+    @Override
+    protected void channelRead0(ChannelHandlerContext context, Http2Frame frame) {
+      if (frame instanceof Http2GoAwayFrame) {
+        goAwayOrEnd.countDown();
+      }
+      firstFrameOrEnd.countDown();
+    }
+
+    @Override
+    public void channelInactive(ChannelHandlerContext context) {
+      goAwayOrEnd.countDown();
+      firstFrameOrEnd.countDown();
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext context, Throwable reset) {
+      context.close();
+    }
+  }
+
   /** HTTP/2 with prior knowledge, or over TLS with the JVM's default certificates. */
   private static final class Pipeline extends ChannelInitializer<Channel> {
     private final URI member;
     private final Http2Settings settings;
+    private final Lifecycle lifecycle;
 
-    private Pipeline(URI member, Http2Settings settings) {
+    private Pipeline(URI member, Http2Settings settings, Lifecycle lifecycle) {
+      this.lifecycle = lifecycle;
       this.settings = settings;
       this.member = member;
     }
@@ -271,12 +312,7 @@ public final class GrpcClient implements AutoCloseable {
                   .gracefulShutdownTimeoutMillis(0)
                   .build(),
               new Http2MultiplexHandler(new ChannelInboundHandlerAdapter()),
-              new ChannelInboundHandlerAdapter() {
-                @Override
-                public void exceptionCaught(ChannelHandlerContext context, Throwable reset) {
-                  context.close();
-                }
-              });
+              lifecycle);
     }
   }
 }

@@ -14,9 +14,12 @@ import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.handler.codec.http2.DefaultHttp2DataFrame;
 import io.netty.handler.codec.http2.DefaultHttp2HeadersFrame;
 import io.netty.handler.codec.http2.Http2DataFrame;
+import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Frame;
+import io.netty.handler.codec.http2.Http2GoAwayFrame;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2HeadersFrame;
+import io.netty.handler.codec.http2.Http2ResetFrame;
 import io.netty.handler.codec.http2.Http2StreamChannelBootstrap;
 import java.io.EOFException;
 import java.io.IOException;
@@ -45,6 +48,8 @@ public final class GrpcStream<R extends Message> {
   private final BlockingQueue<Optional<Bytes>> messages = new LinkedBlockingQueue<>();
 
   private boolean endTaken;
+  private volatile boolean headersSent;
+  private volatile boolean refused;
   final CompletableFuture<GrpcResponse<R>> outcome = new CompletableFuture<>();
   final Channel channel;
 
@@ -52,7 +57,13 @@ public final class GrpcStream<R extends Message> {
     this.method = method;
     this.timeout = timeout;
     var opened = new Http2StreamChannelBootstrap(connection).handler(new Reader()).open();
-    if (!opened.awaitUninterruptibly().isSuccess()) {
+    // Netty waits inside synchronized, which would pin a virtual thread on Java 21.
+    var done = new CompletableFuture<Boolean>();
+    var unused = opened.addListener(result -> done.complete(result.isSuccess()));
+    if (!opened.isDone()) {
+      done.join();
+    }
+    if (!opened.isSuccess()) {
       throw new IOException(opened.cause());
     }
     this.channel = opened.getNow();
@@ -126,9 +137,19 @@ public final class GrpcStream<R extends Message> {
     return end.text().isEmpty() ? end.status() : end.status() + " " + end.text();
   }
 
+  /** Whether the call has failed, and was never sent or was refused by a reset or a GOAWAY. */
+  public boolean isUnprocessed() {
+    return outcome.isCompletedExceptionally() && (refused || !headersSent);
+  }
+
   GrpcResponse<R> awaitEnd() throws IOException {
+    return awaitEnd(timeout);
+  }
+
+  /** Waits at most that long until the server has ended the call. */
+  public GrpcResponse<R> awaitEnd(Duration limit) throws IOException {
     try {
-      return outcome.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+      return outcome.get(limit.toNanos(), TimeUnit.NANOSECONDS);
     } catch (ExecutionException e) {
       throw new IOException(Objects.requireNonNull(e.getCause()).getMessage(), e);
     } catch (TimeoutException e) {
@@ -140,7 +161,10 @@ public final class GrpcStream<R extends Message> {
   }
 
   void writeHeaders(Http2Headers headers, boolean last) {
-    var unused = channel.write(new DefaultHttp2HeadersFrame(headers, last));
+    var unused =
+        channel
+            .write(new DefaultHttp2HeadersFrame(headers, last))
+            .addListener(written -> headersSent = written.isSuccess());
   }
 
   ChannelFuture writeData(Bytes data, boolean last) {
@@ -170,6 +194,17 @@ public final class GrpcStream<R extends Message> {
           finish(headers.get("grpc-status", ""), headers.get("grpc-message", ""));
         }
       }
+    }
+
+    /** Netty passes a GOAWAY only to the streams above its last stream. */
+    @Override
+    public void userEventTriggered(ChannelHandlerContext context, Object event) {
+      if (event instanceof Http2GoAwayFrame
+          || (event instanceof Http2ResetFrame reset
+              && reset.errorCode() == Http2Error.REFUSED_STREAM.code())) {
+        refused = true;
+      }
+      context.fireUserEventTriggered(event);
     }
 
     @Override

@@ -22,6 +22,9 @@ public record Pages(Path root) {
   static final String TOOLS = "docs/reference/tool-speed.md";
   static final String README = "README.md";
 
+  /** The figure of the rolling restart that the README shows. */
+  public static final String FAILED_CALLS = "failed calls";
+
   private static final String ALL_FAULTS = "slow-member";
 
   private static final ObjectMapper JSON = new ObjectMapper();
@@ -71,6 +74,10 @@ public record Pages(Path root) {
       row.filter(found -> !headline.inReadme().isEmpty())
           .ifPresent(found -> figures.add(cells(headline.inReadme(), found)));
     }
+    Headline.find(tables, "rolling-restart", FAILED_CALLS)
+        .ifPresent(
+            found ->
+                figures.add(cells("Failed calls: rolling restart at 300 calls a second", found)));
     for (FaultHeadline fault : FaultHeadline.IN_README) {
       Headline.find(tables, FaultHeadline.SECTION, fault.failedCalls())
           .ifPresent(found -> figures.add(cells("Failed calls: " + fault.label(), found)));

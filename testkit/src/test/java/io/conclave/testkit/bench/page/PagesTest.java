@@ -87,6 +87,24 @@ final class PagesTest {
   }
 
   @Test
+  void aRollingRestartWithoutFailedCallsReachesThePageAndTheReadme(@TempDir Path copy)
+      throws IOException {
+    var failed =
+        new Comparison(
+            Pages.FAILED_CALLS,
+            false,
+            List.of(0.0, 0.0, 1.0),
+            List.of(),
+            List.of(1.0, 2.0, 3.0),
+            List.of());
+    PROJECT.copyTo(copy).save("rolling-restart", new Table(RESTART.origin(), "", List.of(failed)));
+    String page = Files.readString(copy.resolve(Pages.PAGE));
+    assertTrue(page.contains("| failed calls | 0 | 2 | 0 |"), page);
+    String readme = Files.readString(copy.resolve(Pages.README));
+    assertTrue(readme.contains("rolling restart at 300 calls a second | 0 | 2 |"), readme);
+  }
+
+  @Test
   void aMissingMarkerLosesNeitherTheResultNorThePage(@TempDir Path copy) throws IOException {
     Pages pages = PROJECT.copyTo(copy);
     Files.writeString(copy.resolve(Pages.PAGE), "prose");
