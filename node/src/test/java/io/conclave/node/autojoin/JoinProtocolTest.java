@@ -114,7 +114,9 @@ final class JoinProtocolTest {
   /** Adds the fields that follow those of release 1.4.0, which ignores them. */
   private static String withNewestFields(String released) {
     return released.replace(
-        "{\"running\": {", "{\"running\": {\"isOrphanedStandby\": false, \"commitIndex\": 0, ");
+        "{\"running\": {",
+        "{\"running\": {\"isOrphanedStandby\": false, \"commitIndex\": 0,"
+            + " \"unwrittenSinceMillis\": 0, ");
   }
 
   @Test
