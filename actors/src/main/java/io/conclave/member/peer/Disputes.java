@@ -308,7 +308,8 @@ final class Disputes {
 
   /** Whether a majority continues without {@code objector}, which has writes of clients. */
   boolean overrulesWritesOf(MemberId objector) {
-    return overrules(objector) && byObjector.get(objector).objectorHasWrites();
+    Dispute dispute = byObjector.get(objector);
+    return dispute != null && overrules(objector) && dispute.objectorHasWrites();
   }
 
   /**

@@ -77,7 +77,7 @@ public final class TakeoverRules {
     if (older.hasQuorum() != forced.hasQuorum()) {
       return older.hasQuorum();
     }
-    return !isWritten && lead != 0 ? lead > 0 : older.voters() >= forced.voters();
+    return (!isWritten && lead != 0) ? lead > 0 : older.voters() >= forced.voters();
   }
 
   /**
