@@ -29,7 +29,7 @@ public final class WatchFeed {
    * them. That way a client that knows of an event never receives it from a new watch.
    */
   public void publish(List<LiveEvent> events) {
-    if (!events.isEmpty() && log.hasCursors() && log.append(events)) {
+    if (!events.isEmpty() && log.hasCursors() && log.append(LiveEvent.expanded(events))) {
       hub.tell(WatcherHub.LogTask.DISPATCH);
     }
   }

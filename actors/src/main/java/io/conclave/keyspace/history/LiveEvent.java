@@ -1,5 +1,8 @@
 package io.conclave.keyspace.history;
 
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import io.conclave.base.ShortLists;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.command.HistoryLimits;
 import io.conclave.keyspace.command.KeyEvent;
@@ -19,12 +22,16 @@ public final class LiveEvent {
   private final Node removedOrNull;
   private final boolean past;
   private final DeletedPaths omittedOrNull;
+  private final Deferred deferredOrNull;
+
+  private record Deferred(int countMax, Supplier<Stream<LiveEvent>> events) {}
 
   public LiveEvent(KeyEvent event, Node removedOrNull) {
-    this(event, removedOrNull, false, null);
+    this(event, removedOrNull, false, null, null);
   }
 
-  private LiveEvent(KeyEvent event, Node removedOrNull, boolean past, DeletedPaths omittedOrNull) {
+  private LiveEvent(KeyEvent event, Node removedOrNull, boolean past, DeletedPaths omittedOrNull, Deferred deferredOrNull) {
+ this.deferredOrNull = deferredOrNull;
     this.omittedOrNull = omittedOrNull;
     this.event = event;
     this.removedOrNull = removedOrNull;
@@ -36,7 +43,7 @@ public final class LiveEvent {
    * removed directory is assumed to have existed.
    */
   static LiveEvent ofPast(KeyEvent event) {
-    return new LiveEvent(event, null, true, null);
+    return new LiveEvent(event, null, true, null, null);
   }
 
   /**
@@ -44,10 +51,31 @@ public final class LiveEvent {
    * removal of the root, but is never sent: the watches that it concerns end.
    */
   public static LiveEvent ofOmitted(long index, DeletedPaths paths) {
+    return new LiveEvent(removalOfRoot(index), null, true, paths, null);
+  }
+
+  /** Stands for events that are built only if they are {@linkplain #expanded expanded}. */
+  public static LiveEvent ofDeferred(
+      long firstIndex, int countMax, Supplier<Stream<LiveEvent>> events) {
+    return new LiveEvent(
+        removalOfRoot(firstIndex), null, false, null, new Deferred(countMax, events));
+  }
+
+  private static KeyEvent removalOfRoot(long index) {
     NodeView root =
         new NodeView(KeyPath.ROOT, false, Bytes.EMPTY, true, false, 0, 0, List.of(), index, 0);
-    return new LiveEvent(
-        new KeyEvent(KeyEvent.Action.DELETE, root, root, index, false, false), null, true, paths);
+    return new KeyEvent(KeyEvent.Action.DELETE, root, root, index, false, false);
+  }
+
+  /** Returns the events for the watchers, with each deferred one replaced by those that it holds. */
+  public static List<LiveEvent> expanded(List<LiveEvent> events) {
+    return ShortLists.all(events, each -> each.deferredOrNull == null)
+        ? events
+        : events.stream()
+            .flatMap(
+                each ->
+                    each.deferredOrNull == null ? Stream.of(each) : each.deferredOrNull.events.get())
+            .toList();
   }
 
   /** See {@link #ofOmitted}. */
@@ -66,6 +94,9 @@ public final class LiveEvent {
 
   /** Returns an upper bound of the heap that this event retains; its values may be shared. */
   public long bytes() {
+    if (deferredOrNull != null) {
+      return (long) HistoryLimits.EVENT_BYTES * deferredOrNull.countMax;
+    }
     return HistoryLimits.bytesOf(event) + (removedOrNull == null ? 0 : removedOrNull.dataBytes());
   }
 

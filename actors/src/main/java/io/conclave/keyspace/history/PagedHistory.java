@@ -339,8 +339,10 @@ public final class PagedHistory extends ChangeHistory {
    */
   public PagedHistory appendAndPack(RevisionChanges next, ValueKeeper values) {
     // A large revision gets a page of its own, so that a compaction to it frees all earlier values.
+    // Only a closed page can store that a part has taken several indexes.
     PagedHistory after =
-        next.bytes() > LARGE_PAGE_BYTES && next.size().bytes() > LARGE_PAGE_BYTES
+        next.lastIndex() >= next.revision() + next.parts().size()
+                || next.bytes() > LARGE_PAGE_BYTES && next.size().bytes() > LARGE_PAGE_BYTES
             ? sealed(values).closed(List.of(next.withDeletesInBulk()), next.size(), values)
             : append(next, values);
     if (after.openPage() == openPage()) {

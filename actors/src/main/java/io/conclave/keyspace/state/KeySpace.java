@@ -269,7 +269,7 @@ public final class KeySpace implements ClientView {
   public Result apply(Command command, Stamp stampOfEntry) {
     KeySpaceBatch batch = batch();
     KeySpaceBatch.Applied applied = batch.apply(command, stampOfEntry);
-    return new Result(batch.seal(), applied.outcome(), applied.events());
+    return new Result(batch.seal(), applied.outcome(), LiveEvent.expanded(applied.events()));
   }
 
   /**

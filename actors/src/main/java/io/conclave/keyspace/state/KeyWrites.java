@@ -1,5 +1,7 @@
 package io.conclave.keyspace.state;
 
+import io.conclave.keyspace.tree.FlatWalk;
+import io.conclave.keyspace.tree.KeyCount;
 import static io.conclave.base.Require.require;
 
 import io.conclave.auth.AuthState;
@@ -51,9 +53,15 @@ import java.util.function.Consumer;
  * write.
  */
 final class KeyWrites {
+  /** Fewer keys are taken out of the tree one by one. */
+  private static final int MANY_KEYS = 1024;
+
+  /** Finding the keys of a lease in the tree takes about a sixteenth of the time of a delete. */
+  private static final int VISITS_PER_DELETE = 16;
+
   private final TreeEdit tree;
   private final ValueKeeper values;
-  private final Object leasesOwner = new Object();
+  private Object leasesOwner = new Object();
 
   /** The write counters, indexed by the ordinal of {@link StoreStats.Counter}. */
   private final long[] counts;
@@ -78,6 +86,9 @@ final class KeyWrites {
 
   /** The v3 changes made so far at {@link #revision}, which are not in the history yet. */
   private List<RevisionChanges.Part> changed = new ArrayList<>();
+
+  /** The indexes that {@link #changed} has taken beyond one for each part. */
+  private long extraIndexes;
 
   private long revision;
 
@@ -271,14 +282,16 @@ final class KeyWrites {
 
   private void flushChanges() {
     if (!changed.isEmpty()) {
-      RevisionChanges next = new RevisionChanges(revision, changed, origin);
+      long lastIndex = revision + changed.size() - 1 + extraIndexes;
+ RevisionChanges next = new RevisionChanges(revision, lastIndex, changed, origin);
       changes =
           keepsLargeDeletes()
               ? changes.paged(values).appendAndPack(next, values)
               : changes.append(next, values);
       changed = new ArrayList<>();
-    }
-  }
+ extraIndexes = 0;
+ }
+ }
 
   /** A change of a quota takes an index, so that the archive can restore it by revision. */
   Outcome setQuota(Bytes prefix, long limitBytes) {
@@ -437,12 +450,16 @@ final class KeyWrites {
     long at = index + 1;
     if (lease.isLarge() && version >= CommandVersion.UNLIMITED.number) {
       removeInBulk(BulkDelete.ofLease(tree.root(), lease.id()), at);
-    } else {
+    } else if (!isWorthCutting(lease) || !cutOut(BulkDelete.ofLease(tree.frozenRoot(), lease.id()), at)) {
       for (Bytes key : lease.keys()) {
         remove(key, at);
       }
     }
     leases = leases.without(leases.findOrNull(lease.id()), leasesOwner);
+  }
+
+  private boolean isWorthCutting(Lease lease) {
+    return lease.lazyKeys().size() >= Math.max(MANY_KEYS, tree.root().keys() / VISITS_PER_DELETE);
   }
 
   Outcome renew(List<Long> ids) {
@@ -495,6 +512,54 @@ final class KeyWrites {
   /** Executes a v3 delete of one key, which must exist, at revision {@code at}. */
   void remove(Bytes key, long at) {
     removeKey(key, Counter.DELETE_SUCCESS, Action.DELETE, at);
+  }
+
+  /** Deletes each key of a range as {@link #remove} does, and returns their number. */
+  long removeEach(KeyRange range, long at) {
+    long count = range.isOneKey() ? 0 : KeyCount.of(tree.root(), range);
+    if (count >= MANY_KEYS && cutOut(BulkDelete.ofRange(tree.frozenRoot(), range), at)) {
+      return count;
+    }
+    List<Bytes> keys = new ArrayList<>();
+    for (FlatWalk walk = new FlatWalk(tree.root(), range); walk.next(); ) {
+      keys.add(walk.key());
+    }
+    keys.forEach(key -> remove(key, at));
+    return keys.size();
+  }
+
+  /**
+   * Has the effect of a {@link #remove} of each deleted key, but changes the tree only once. Does
+   * nothing and returns false if the history must have these keys one by one.
+   */
+  private boolean cutOut(BulkDelete.Split split, long at) {
+    if (!keepsLargeDeletes() || InheritedTtl.appliesToAny(tree.root(), split.deleted())) {
+      return false;
+    }
+    int count = split.deleted().keys();
+    leases = leases.withoutKeys(split.deleted(), leasesOwner);
+    leasesOwner = new Object(); // the deferred events read these leases later
+    recordEvents(new RemovedKeys(tree.root(), split.deleted(), index + 1, now, leases));
+    tree.replaceRoot(split.kept());
+    counts[Counter.DELETE_SUCCESS.ordinal()] += count;
+    index += count;
+    change(at, new RevisionChanges.Removed(split.deleted()));
+    extraIndexes += count - 1;
+    return true;
+  }
+
+  /** Builds the events that the v2 history keeps, and defers the earlier ones. */
+  private void recordEvents(RemovedKeys removed) {
+    int count = removed.deleted().keys();
+    int deferred = Math.max(0, count - history.limits().eventsMax());
+    if (deferred > 0) {
+      addEvent(removed.deferred(deferred));
+      history = EventHistory.startingAfter(history.newestIndex() + deferred, history.limits());
+    }
+    for (Optional<LiveEvent> live : removed.events(deferred, count)) {
+      history = history.append(live.map(LiveEvent::event).orElse(null));
+      live.ifPresent(this::addEvent);
+    }
   }
 
   /** Deletes a range that is not empty in a single change, and returns the number of its keys. */
@@ -628,11 +693,7 @@ final class KeyWrites {
   }
 
   private Outcome recordRemoveEvent(Action action, KeyPath key, Node before, boolean showDir) {
-    NodeView shown =
-        new NodeView(
-            key, false, Bytes.EMPTY, showDir, false, 0, 0, List.of(), index, before.createdIndex());
-    NodeView shownBefore = before.view(key, now, leases);
-    return recordEvent(new KeyEvent(action, shown, shownBefore, index, false, false), before);
+    return recordEvent(RemovedKeys.eventOf(action, before.view(key, now, leases), index, showDir), before);
   }
 
   private Outcome recordEvent(KeyEvent event, Node removedOrNull) {

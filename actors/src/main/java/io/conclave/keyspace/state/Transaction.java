@@ -238,11 +238,6 @@ final class Transaction {
       }
       deletedBytes += bytes;
     }
-    List<Bytes> keys = new ArrayList<>();
-    for (FlatWalk walk = new FlatWalk(writes.root(), range); walk.next(); ) {
-      keys.add(walk.key());
-    }
-    keys.forEach(key -> writes.remove(key, revision));
-    return keys.size();
+    return writes.removeEach(range, revision);
   }
 }

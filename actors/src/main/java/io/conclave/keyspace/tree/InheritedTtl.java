@@ -41,4 +41,20 @@ public final class InheritedTtl {
             deadline,
             file.revisions());
   }
+
+
+  /** Whether a directory of {@code root} has a TTL and is above one of the {@code deleted} keys. */
+  public static boolean appliesToAny(Directory root, Directory deleted) {
+    if (root.expires() || root.earliestDeadline() == Deadline.NEVER) {
+      return root.expires();
+    }
+    for (Iterator<Node> children = deleted.children(); children.hasNext(); ) {
+      if (children.next() instanceof Directory below
+          && root.childOrNull(below.name()) instanceof Directory whole
+          && appliesToAny(whole, below)) {
+        return true;
+      }
+    }
+    return false;
+  }
 }
