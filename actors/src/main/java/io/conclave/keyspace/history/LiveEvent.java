@@ -1,9 +1,7 @@
 package io.conclave.keyspace.history;
 
-import java.util.function.Supplier;
-import java.util.stream.Stream;
-import io.conclave.base.ShortLists;
 import io.conclave.base.Bytes;
+import io.conclave.base.ShortLists;
 import io.conclave.keyspace.command.HistoryLimits;
 import io.conclave.keyspace.command.KeyEvent;
 import io.conclave.keyspace.command.NodeView;
@@ -11,6 +9,8 @@ import io.conclave.keyspace.key.DeletedPaths;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.tree.Node;
 import java.util.List;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * A v2 event together with the subtree that it removed, if any. With the subtree, a watcher below a
@@ -30,8 +30,13 @@ public final class LiveEvent {
     this(event, removedOrNull, false, null, null);
   }
 
-  private LiveEvent(KeyEvent event, Node removedOrNull, boolean past, DeletedPaths omittedOrNull, Deferred deferredOrNull) {
- this.deferredOrNull = deferredOrNull;
+  private LiveEvent(
+      KeyEvent event,
+      Node removedOrNull,
+      boolean past,
+      DeletedPaths omittedOrNull,
+      Deferred deferredOrNull) {
+    this.deferredOrNull = deferredOrNull;
     this.omittedOrNull = omittedOrNull;
     this.event = event;
     this.removedOrNull = removedOrNull;
@@ -67,14 +72,18 @@ public final class LiveEvent {
     return new KeyEvent(KeyEvent.Action.DELETE, root, root, index, false, false);
   }
 
-  /** Returns the events for the watchers, with each deferred one replaced by those that it holds. */
+  /**
+   * Returns the events for the watchers, with each deferred one replaced by those that it holds.
+   */
   public static List<LiveEvent> expanded(List<LiveEvent> events) {
     return ShortLists.all(events, each -> each.deferredOrNull == null)
         ? events
         : events.stream()
             .flatMap(
                 each ->
-                    each.deferredOrNull == null ? Stream.of(each) : each.deferredOrNull.events.get())
+                    each.deferredOrNull == null
+                        ? Stream.of(each)
+                        : each.deferredOrNull.events.get())
             .toList();
   }
 

@@ -1,7 +1,5 @@
 package io.conclave.keyspace.state;
 
-import io.conclave.keyspace.tree.FlatWalk;
-import io.conclave.keyspace.tree.KeyCount;
 import static io.conclave.base.Require.require;
 
 import io.conclave.auth.AuthState;
@@ -36,7 +34,9 @@ import io.conclave.keyspace.state.StoreStats.Counter;
 import io.conclave.keyspace.tree.BulkDelete;
 import io.conclave.keyspace.tree.Directory;
 import io.conclave.keyspace.tree.FileNode;
+import io.conclave.keyspace.tree.FlatWalk;
 import io.conclave.keyspace.tree.InheritedTtl;
+import io.conclave.keyspace.tree.KeyCount;
 import io.conclave.keyspace.tree.Leases;
 import io.conclave.keyspace.tree.Node;
 import io.conclave.keyspace.tree.PathSpans;
@@ -283,15 +283,15 @@ final class KeyWrites {
   private void flushChanges() {
     if (!changed.isEmpty()) {
       long lastIndex = revision + changed.size() - 1 + extraIndexes;
- RevisionChanges next = new RevisionChanges(revision, lastIndex, changed, origin);
+      RevisionChanges next = new RevisionChanges(revision, lastIndex, changed, origin);
       changes =
           keepsLargeDeletes()
               ? changes.paged(values).appendAndPack(next, values)
               : changes.append(next, values);
       changed = new ArrayList<>();
- extraIndexes = 0;
- }
- }
+      extraIndexes = 0;
+    }
+  }
 
   /** A change of a quota takes an index, so that the archive can restore it by revision. */
   Outcome setQuota(Bytes prefix, long limitBytes) {
@@ -450,7 +450,8 @@ final class KeyWrites {
     long at = index + 1;
     if (lease.isLarge() && version >= CommandVersion.UNLIMITED.number) {
       removeInBulk(BulkDelete.ofLease(tree.root(), lease.id()), at);
-    } else if (!isWorthCutting(lease) || !cutOut(BulkDelete.ofLease(tree.frozenRoot(), lease.id()), at)) {
+    } else if (!isWorthCutting(lease)
+        || !cutOut(BulkDelete.ofLease(tree.frozenRoot(), lease.id()), at)) {
       for (Bytes key : lease.keys()) {
         remove(key, at);
       }
@@ -693,7 +694,8 @@ final class KeyWrites {
   }
 
   private Outcome recordRemoveEvent(Action action, KeyPath key, Node before, boolean showDir) {
-    return recordEvent(RemovedKeys.eventOf(action, before.view(key, now, leases), index, showDir), before);
+    return recordEvent(
+        RemovedKeys.eventOf(action, before.view(key, now, leases), index, showDir), before);
   }
 
   private Outcome recordEvent(KeyEvent event, Node removedOrNull) {

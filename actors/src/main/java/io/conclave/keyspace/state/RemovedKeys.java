@@ -1,20 +1,21 @@
 package io.conclave.keyspace.state;
 
-import io.conclave.keyspace.key.KeyPath;
-import java.util.Optional;
-import io.conclave.keyspace.tree.FlatWalk;
-import io.conclave.keyspace.tree.Leases;
+import io.conclave.base.Bytes;
+import io.conclave.keyspace.command.KeyEvent;
 import io.conclave.keyspace.command.NodeView;
 import io.conclave.keyspace.history.LiveEvent;
-import io.conclave.keyspace.key.KeyRange;
-import io.conclave.base.Bytes;
-import io.conclave.keyspace.tree.FileNode;
-import java.util.List;
-import io.conclave.raft.core.Stamp;
 import io.conclave.keyspace.key.FlatKey;
-import io.conclave.keyspace.command.KeyEvent;
+import io.conclave.keyspace.key.KeyPath;
+import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.tree.Directory;
+import io.conclave.keyspace.tree.FileNode;
+import io.conclave.keyspace.tree.FlatWalk;
+import io.conclave.keyspace.tree.Leases;
+import io.conclave.raft.core.Stamp;
 import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
 /**
  * The v2 events of keys that were cut out of the tree together, but take one index each. An event
  * is built only when it is needed, so a long delete costs little unless a v2 client watches.
@@ -25,11 +26,19 @@ import java.util.ArrayList;
  */
 record RemovedKeys(Directory before, Directory deleted, long firstIndex, Stamp now, Leases leases) {
   /** Returns the event that tells of the removal of a node. */
-  static KeyEvent eventOf(
-      KeyEvent.Action action, NodeView before, long index, boolean showDir) {
+  static KeyEvent eventOf(KeyEvent.Action action, NodeView before, long index, boolean showDir) {
     var shown =
         new NodeView(
-            before.key(), false, Bytes.EMPTY, showDir, false, 0, 0, List.of(), index, before.createdIndex());
+            before.key(),
+            false,
+            Bytes.EMPTY,
+            showDir,
+            false,
+            0,
+            0,
+            List.of(),
+            index,
+            before.createdIndex());
     return new KeyEvent(action, shown, before, index, false, false);
   }
 

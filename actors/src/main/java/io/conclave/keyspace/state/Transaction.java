@@ -1,6 +1,5 @@
 package io.conclave.keyspace.state;
 
-import io.conclave.base.Bytes;
 import io.conclave.base.ShortLists;
 import io.conclave.base.Value;
 import io.conclave.keyspace.command.KeyOperation;

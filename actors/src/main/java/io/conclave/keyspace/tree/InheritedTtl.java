@@ -42,7 +42,6 @@ public final class InheritedTtl {
             file.revisions());
   }
 
-
   /** Whether a directory of {@code root} has a TTL and is above one of the {@code deleted} keys. */
   public static boolean appliesToAny(Directory root, Directory deleted) {
     if (root.expires() || root.earliestDeadline() == Deadline.NEVER) {

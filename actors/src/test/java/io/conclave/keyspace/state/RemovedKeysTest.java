@@ -1,32 +1,36 @@
 package io.conclave.keyspace.state;
 
-import io.conclave.keyspace.TreeCodec;
-import io.conclave.keyspace.command.Outcome;
-import io.conclave.keyspace.command.KeyEvent;
-import org.junit.jupiter.params.ParameterizedTest;
-import io.conclave.keyspace.command.KeyOperation.Put;
-import java.util.ArrayList;
-import io.conclave.keyspace.history.LiveEvent;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import io.conclave.keyspace.command.KeyOperation;
+
+import io.conclave.base.Bytes;
+import io.conclave.keyspace.TreeCodec;
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.KeyEvent;
+import io.conclave.keyspace.command.KeyOperation;
+import io.conclave.keyspace.command.KeyOperation.DeleteRange;
+import io.conclave.keyspace.command.KeyOperation.Put;
+import io.conclave.keyspace.command.KeyOperation.Range;
 import io.conclave.keyspace.command.KeyOperation.Txn;
+import io.conclave.keyspace.command.KeyResult;
+import io.conclave.keyspace.command.KeyResult.KeyValue;
+import io.conclave.keyspace.command.Outcome;
+import io.conclave.keyspace.history.LiveEvent;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.key.KeyRange;
-import io.conclave.raft.core.Stamp;
-import org.junit.jupiter.params.provider.CsvSource;
-import io.conclave.keyspace.command.KeyOperation.DeleteRange;
-import io.conclave.base.Bytes;
-import io.conclave.keyspace.command.KeyResult;
-import org.junit.jupiter.params.provider.ValueSource;
-import io.conclave.keyspace.command.KeyResult.KeyValue;
-import java.util.BitSet;
-import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.conclave.keyspace.key.Ttl;
+import io.conclave.raft.core.Stamp;
+import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
-import io.conclave.keyspace.command.KeyOperation.Range;
 import java.util.Random;
-/** A delete of many keys must have the effect of deleting them one by one, as earlier releases do. */
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * A delete of many keys must have the effect of deleting them one by one, as earlier releases do.
+ */
 final class RemovedKeysTest {
   private static final long LEASE = 7;
   private static final Stamp NOW = Stamp.ZERO;
@@ -103,8 +107,9 @@ final class RemovedKeysTest {
 
     assertTrue(events(expected).equals(events(actual)));
     assertEquals(expected.after().history(), actual.after().history());
-    assertEquals(expected.after().apply(revoke, NOW).after().treeBytes(), actual.after().treeBytes());
- assertEquals(expected.after().index(), actual.after().index());
+    assertEquals(
+        expected.after().apply(revoke, NOW).after().treeBytes(), actual.after().treeBytes());
+    assertEquals(expected.after().index(), actual.after().index());
     assertEquals(lastTtls(expected.after()), lastTtls(actual.after()));
   }
 }
