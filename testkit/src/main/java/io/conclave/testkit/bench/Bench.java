@@ -26,6 +26,7 @@ import picocli.CommandLine.Parameters;
       PageBench.class,
       ReplaceBench.class,
       SnapshotBench.class,
+      TenantsBench.class,
       TransactionBench.class,
       UsageBench.class
     },

@@ -37,9 +37,16 @@ public record Certificates(Path directory) {
    * Sets this JVM's default TLS context to trust the members and present the client certificate.
    */
   public void use() throws IOException {
+    use("me");
+  }
+
+  /** Like {@link #use()}, with the certificate of another client. */
+  public void use(String client) throws IOException {
     try {
       SSLContext.setDefault(
-          TlsFiles.of(file("me.crt"), file("me.key"), file("ca.crt")).read().context());
+          TlsFiles.of(file(client + ".crt"), file(client + ".key"), file("ca.crt"))
+              .read()
+              .context());
     } catch (UnusableFile broken) {
       throw new IOException(broken);
     }
