@@ -131,6 +131,10 @@ public final class Metrics extends Declarations implements Extension {
       total("etcd_watch_slow_consumers_total", "Watches whose reader fell behind.");
   public final Value watchesRefused =
       total("etcd_watch_refused_total", "Watches refused at the limit.");
+  public final Value accessLinesLost =
+      total(
+          "conclave_access_log_lost_lines_total",
+          "Lines that the access log has lost, because its disk was full or too slow.");
   public final Value clientLimit =
       gauge("conclave_client_limit", "Size of each limit that clients share.", "limit");
   public final Value clientLimitUsed =

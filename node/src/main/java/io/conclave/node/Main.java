@@ -199,6 +199,10 @@ public final class Main {
           "--max-concurrent-streams and --grpc-keepalive-* have no effect: a proxy forwards HTTP/2"
               + " unchanged, so set them on the members");
     }
+    if (settings.accessLog().isPresent()) {
+      log.warn(
+          "--access-log has no effect: a proxy only forwards requests, so set it on the members");
+    }
     V3Flags.warnOfNoEffect(values, "a proxy stores no keys and only forwards requests", log);
     settings.clientTls().prepare(settings.listenClientUrls(), log);
     settings.peerTls().warnOfForwarding(settings.clientTls(), settings.listenClientUrls(), log);

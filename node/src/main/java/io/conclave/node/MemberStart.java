@@ -58,6 +58,9 @@ final class MemberStart {
     DataDirectory.Content content = DataDirectory.contentOf(settings);
     refuse(values, content);
     prepareTls(values, settings, log);
+    if (settings.accessLog().isPresent()) {
+      settings.accessLog().get().check(log);
+    }
     DescriptorBudget.check();
     MemoryShortage.ofProcess().ifPresent(shortage -> log.warn(shortage.message("this member")));
     if (settings.autoJoin().isPresent() && content == DataDirectory.Content.MEMBER) {

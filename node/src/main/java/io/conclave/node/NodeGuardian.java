@@ -26,6 +26,7 @@ import io.conclave.node.directory.DataDirectory;
 import io.conclave.node.directory.OriginNote;
 import io.conclave.node.directory.PeerUrls;
 import io.conclave.node.directory.TakeoverNote;
+import io.conclave.node.flags.AccessLogFlags;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.peerport.MessageStreams;
 import io.conclave.node.peerport.PeerPort;
@@ -183,7 +184,14 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
     member.peerTls().ifPresent(tls -> tls.setPlainTextPeers(this::isPlain));
     ActorSystem<Void> system = context.getSystem();
     HttpSettings http = modules.http();
-    this.apis = new Apis(system, http, actors.gateways(), actors.statuses(), System::nanoTime);
+    this.apis =
+        new Apis(
+            system,
+            http,
+            actors.gateways(),
+            actors.statuses(),
+            member.settings().accessLog().map(AccessLogFlags::settings),
+            System::nanoTime);
     var handlers = new RootHandlers(system, http, actors.gateways(), apis);
     member.route().accept(handlers::mountable);
     context.pipeToSelf(

@@ -156,6 +156,13 @@ public final class WatchStream {
     responses.add(new WatchResponse.Refused(WatchResponse.ALL, all.newest(), reason));
   }
 
+  /** Returns the reason, if the newest queued response refuses a watch. */
+  public Optional<String> latestRefusal() {
+    return responses.peekLast() instanceof WatchResponse.Refused refused
+        ? Optional.of(refused.reason())
+        : Optional.empty();
+  }
+
   /**
    * Records a progress request. The response is sent after all changes that the client has not
    * received yet.

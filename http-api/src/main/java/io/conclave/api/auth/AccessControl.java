@@ -220,6 +220,9 @@ public final class AccessControl {
                 caller -> {
                   if (caller instanceof Caller.Known user) {
                     ClientRequest.of(request).setUser(user.name());
+                  } else {
+                    ClientRequest.of(request)
+                        .note(line -> line.failedLogin(Passwords.nameIn(credentials)));
                   }
                   return caller;
                 });

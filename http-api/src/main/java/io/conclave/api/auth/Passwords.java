@@ -179,6 +179,11 @@ public final class Passwords {
         : check(given.get(), hash, auth, from);
   }
 
+  /** Returns the user name in a Basic header, or no bytes if the header has another form. */
+  static Bytes nameIn(String header) {
+    return Credentials.parse(header).map(Credentials::name).orElse(Bytes.EMPTY);
+  }
+
   /** Checks a name and a password that did not come in a header, as in v3. */
   public CompletionStage<Caller> check(
       Bytes name, Bytes password, AuthState auth, InetAddress from) {

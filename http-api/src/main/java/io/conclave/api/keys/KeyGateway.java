@@ -94,10 +94,7 @@ public final class KeyGateway {
     this.threads = threads;
     this.values = new EventValues(budget, threads);
     this.proposals =
-        new ProposalQueue(
-            gateways.member().limits().proposalBytesMax(),
-            gateways.requestTimeout(),
-            System::nanoTime);
+        new ProposalQueue(gateways.member().limits(), gateways.requestTimeout(), System::nanoTime);
   }
 
   public ReadThreads threads() {
@@ -255,7 +252,7 @@ public final class KeyGateway {
    * completes on a virtual thread of its own, because it must not wait behind large reads.
    */
   public CompletionStage<MemberReply<Outcome>> write(Command command) {
-    return write(command, () -> false);
+    return write(ClientId.OTHERS, command, () -> false);
   }
 
   /**
@@ -268,20 +265,21 @@ public final class KeyGateway {
    * @param clientHasGone once this is true, a proposal that still waits for a leader is dropped
    */
   public CompletionStage<MemberReply<Outcome>> write(
-      Command command, BooleanSupplier clientHasGone) {
+      ClientId client, Command command, BooleanSupplier clientHasGone) {
     return ComparedValues.ordersLargeValues(newest(), command)
         ? CompletableFuture.runAsync(
                 () -> ComparedValues.readOrdered(newest(), command), threads.pool(Pool.SCAN))
-            .thenCompose(read -> propose(command, clientHasGone))
-        : propose(command, clientHasGone);
+            .thenCompose(read -> propose(client, command, clientHasGone))
+        : propose(client, command, clientHasGone);
   }
 
   private CompletionStage<MemberReply<Outcome>> propose(
-      Command command, BooleanSupplier clientHasGone) {
+      ClientId client, Command command, BooleanSupplier clientHasGone) {
     Bytes first = CommandCodec.encode(command);
     var encoded = new AtomicReference<>(Optional.of(first));
     CompletionStage<MemberReply<Outcome>> reply =
         proposals.inTurn(
+            client.tenant(),
             first.length(),
             clientHasGone,
             deadlineNanos ->

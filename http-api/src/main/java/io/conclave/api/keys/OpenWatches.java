@@ -5,6 +5,7 @@ import io.conclave.keyspace.command.KeyEvent;
 import io.conclave.keyspace.command.V2Error;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.metrics.Metrics;
+import io.conclave.net.access.HttpAccess;
 import io.conclave.net.clients.Client;
 import io.conclave.net.clients.ClientRequest;
 import io.conclave.net.clients.ClientTable;
@@ -130,6 +131,7 @@ public final class OpenWatches {
     var holding = new Holding(request.sender(), bytesOf(query.key()));
     Optional<String> refusal = reserve(holding);
     if (refusal.isPresent()) {
+      request.note(HttpAccess::markOverloaded);
       return CompletableFuture.completedFuture(
           new Opened.Refused(V2Error.of(V2Error.Code.RAFT_INTERNAL, refusal.get(), 0)));
     }

@@ -37,6 +37,7 @@ import io.conclave.api.v3.HistoryCalls;
 import io.conclave.api.v3.KeyCalls;
 import io.conclave.api.v3.LeaseCalls;
 import io.conclave.api.v3.LockCalls;
+import io.conclave.api.v3.LoggedCalls;
 import io.conclave.api.v3.MaintenanceCalls;
 import io.conclave.api.v3.OldTrees;
 import io.conclave.api.v3.QuotaCalls;
@@ -49,12 +50,16 @@ import io.conclave.api.v3.response.ReplyHeader;
 import io.conclave.api.v3.response.ResponseValues;
 import io.conclave.cluster.StatusBoard;
 import io.conclave.diagnosis.ClientFindings;
+import io.conclave.keyspace.key.KeyRange;
+import io.conclave.keyspace.lease.Lease;
 import io.conclave.metrics.Metrics;
 import io.conclave.metrics.RecentRates;
+import io.conclave.net.access.AccessLog;
 import io.conclave.net.clients.ClientTable;
 import io.conclave.net.clients.ClientTracking;
 import io.conclave.net.clients.Limit;
 import io.conclave.net.grpc.CallCounters;
+import io.conclave.net.grpc.Calls;
 import io.conclave.net.grpc.GrpcServer;
 import io.conclave.net.grpc.LongResponses;
 import io.conclave.net.grpc.ReadLimits;
@@ -76,6 +81,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
 import org.apache.pekko.actor.typed.ActorSystem;
 
@@ -132,6 +138,7 @@ public final class Apis {
       HttpSettings settings,
       MemberGateways gateways,
       StatusBoard statuses,
+      Optional<AccessLog.Settings> accessLog,
       LongSupplier nanoTime) {
     ReadThreads threads = MemberThreads.reads(system.classicSystem());
     EtcdHeaders headers = new EtcdHeaders(gateways.published().view().get().clusterId());
@@ -186,11 +193,13 @@ public final class Apis {
     var executor = system.executionContext();
     boolean isStatusPublic = servesV2 && !settings.v3Api().etcd3Conventions();
     var v3Access = new V3Access(gateways, access, tokens, isStatusPublic);
+    Optional<AccessLog> logged = accessLog.map(given -> startAccessLog(system, given, gateway));
     this.tracking =
         new ClientTracking(
             clients,
             new KnownUsers(access, v3Access),
-            new RequestLog(gateways, settings.slowRequest()));
+            new RequestLog(gateways, settings.slowRequest()),
+            logged);
     var keyCalls = new KeyCalls(gateway, limits, v3Access, longResponses, oldTrees, header);
     this.watchCalls =
         new WatchCalls(
@@ -238,7 +247,13 @@ public final class Apis {
             new QuotaCalls(gateway, v3Access, responseBudget, header),
             new ResponseValues(longResponses));
     var agreed = new AgreementGate(gateways, oldTrees, services);
-    var calls = authGate.map(gate -> gate.guardCalls(agreed)).orElse(agreed);
+    Calls guarded = authGate.map(gate -> gate.guardCalls(agreed)).orElse(agreed);
+    LongFunction<Optional<KeyRange>> keysOfLease =
+        id -> gateway.newest().lease(id).flatMap(Lease::span);
+    Calls calls =
+        logged
+            .<Calls>map(log -> new LoggedCalls(guarded, log, tracking.users(), keysOfLease))
+            .orElse(guarded);
     this.v3 = settings.v3();
     this.servesGateway = v3 && settings.v3Api().gateway();
     var callCounters = new CallCounters(metrics.grpc, settings.v3Api().extensiveMetrics());
@@ -290,6 +305,14 @@ public final class Apis {
     return (PlannedHeap.maximum() / 5 * 3 - gateways.published().tree().get().treeHeapBytes()) / 3;
   }
 
+  private static AccessLog startAccessLog(
+      ActorSystem<?> system, AccessLog.Settings settings, KeyGateway keys) {
+    AccessLog log = AccessLog.start(settings, () -> keys.newest().revision());
+    Metrics.of(system).accessLinesLost.read(log::lostLines);
+    system.classicSystem().registerOnTermination((Runnable) log::close);
+    return log;
+  }
+
   private static Tokens tokens(HttpSettings settings) {
     try {
       Optional<Tokens> signed =
@@ -317,6 +340,7 @@ public final class Apis {
 
   private void sweep() {
     access.refreshRights();
+    tracking.access().ifPresent(AccessLog::warnOfLoss);
     watches.sweep();
     oldTrees.sweep();
     watchCalls.sweep();

@@ -129,7 +129,9 @@ public final class RootHandlers {
               (response, failure) -> {
                 account.countSentBytes(
                     failure == null ? response.entity().getContentLengthOption().orElse(0) : 0);
-                account.end(failure == null ? response.status().intValue() : 500);
+                int status = failure == null ? response.status().intValue() : 500;
+                account.logAccess(status);
+                account.end(status);
               });
     };
   }

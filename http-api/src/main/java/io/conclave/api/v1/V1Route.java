@@ -5,6 +5,7 @@ import static io.conclave.api.keys.Parameters.Parameter.PREV_VALUE;
 import static io.conclave.api.keys.Parameters.Parameter.TTL;
 import static io.conclave.api.keys.Parameters.Parameter.VALUE;
 
+import io.conclave.api.KeyAccess;
 import io.conclave.api.MeteredRequests;
 import io.conclave.api.ReadCounters;
 import io.conclave.api.auth.AccessControl;
@@ -138,7 +139,7 @@ public final class V1Route implements RequestHandler {
     Function<Optional<RequestBody>, CompletionStage<HttpResponse>> use =
         body ->
             body.isEmpty()
-                ? Responses.now(failed(MemberAccess.TOO_MANY_REQUESTS))
+                ? Responses.now(KeyAccess.refused(request, failed(MemberAccess.TOO_MANY_REQUESTS)))
                 : respond(request, method.get(), prefix, target, type, body.get());
     return bodies.readForm(request, method.get().readsForm(), prefix.equals(WATCH), use);
   }
@@ -196,7 +197,7 @@ public final class V1Route implements RequestHandler {
       case HEAD, GET -> {
         ReadMemory.Attempt<HttpResponse> read =
             memory -> read(key, lists, allowed, request, memory);
-        yield budget.read(request, read, read, this::failed);
+        yield budget.read(request, read, read, why -> KeyAccess.refused(request, failed(why)));
       }
       case POST, PUT -> set(key, given, allowed, request);
       case DELETE -> write(new Command.Delete(key, false, false), allowed, request);
@@ -220,15 +221,17 @@ public final class V1Route implements RequestHandler {
         tree,
         new KeyRequest.Get(key, false, true, false),
         memory,
-        found ->
-            switch (found) {
-              case Lookup.Found(KeyEvent event) when event.node().dir() ->
-                  responses.listing(event, memory);
-              case Lookup.Found(KeyEvent event) -> responses.file(event, memory);
-              case Lookup.Refused(V2Error error) when error.code() == V2Error.Code.RAFT_INTERNAL ->
-                  responses.error(error);
-              case Lookup.Refused none -> Responses.notFound();
-            });
+        found -> {
+          KeyAccess.note(request, found);
+          return switch (found) {
+            case Lookup.Found(KeyEvent event) when event.node().dir() ->
+                responses.listing(event, memory);
+            case Lookup.Found(KeyEvent event) -> responses.file(event, memory);
+            case Lookup.Refused(V2Error error) when error.code() == V2Error.Code.RAFT_INTERNAL ->
+                responses.error(error);
+            case Lookup.Refused none -> Responses.notFound();
+          };
+        });
   }
 
   /**
@@ -274,16 +277,22 @@ public final class V1Route implements RequestHandler {
       Command command, Access allowed, HttpRequest request) {
     return access
         .propose(
-            request, allowed, command, proposal -> keys.write(proposal, ClientGone.of(request)))
+            request,
+            allowed,
+            command,
+            proposal ->
+                keys.write(
+                    ClientRequest.of(request).sender().id(), proposal, ClientGone.of(request)))
         .thenApply(reply -> written(request, command, reply));
   }
 
   private HttpResponse written(HttpRequest request, Command command, MemberReply<Outcome> reply) {
+    KeyAccess.note(request, reply);
     return switch (reply) {
       case MemberReply.Done(Outcome.Changed(KeyEvent event), LogPosition position) ->
           responses.written(event);
       case MemberReply.Done(Outcome.Refused(V2Error error), LogPosition position) ->
-          refused(request, command, error);
+          refused(command, error);
       case MemberReply.Done(Outcome.Forbidden(), LogPosition position) ->
           responses.error(AccessControl.REFUSED);
       case MemberReply.Done(Outcome other, LogPosition position) ->
@@ -296,12 +305,12 @@ public final class V1Route implements RequestHandler {
    * Translates a v2 error. A command that needs an existing file gets 404, even if a directory is
    * there instead.
    */
-  private HttpResponse refused(HttpRequest request, Command command, V2Error error) {
+  private HttpResponse refused(Command command, V2Error error) {
     if (error.code() == V2Error.Code.COMPARE_FAILED) {
       return responses.compareFailed(error);
     }
     if (error.code() == V2Error.Code.QUOTA_EXCEEDED) {
-      ClientRequest.of(request).sender().countQuotaRefusal();
+
       return responses.error(error);
     }
     if (!(command instanceof Command.Set set)) {
@@ -343,8 +352,10 @@ public final class V1Route implements RequestHandler {
         .thenCompose(
             opened ->
                 switch (opened) {
-                  case Opened.Watching(long index, OpenWatch watch) ->
-                      new LongPoll(watch, stillAllowed).response(request);
+                  case Opened.Watching(long index, OpenWatch watch) -> {
+                    ClientRequest.of(request).logAccess(200); // the response may never come
+                    yield new LongPoll(watch, stillAllowed).response(request);
+                  }
                   case Opened.Refused(V2Error error)
                       when error.code() == V2Error.Code.EVENT_INDEX_CLEARED ->
                       watch(new WatchQuery(query.key(), true, true, false, 0), allowed, request);

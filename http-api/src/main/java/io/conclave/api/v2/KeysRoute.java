@@ -1,6 +1,7 @@
 package io.conclave.api.v2;
 
 import io.conclave.api.EtcdHeaders;
+import io.conclave.api.KeyAccess;
 import io.conclave.api.MeteredRequests;
 import io.conclave.api.ReadCounters;
 import io.conclave.api.auth.AccessControl;
@@ -121,7 +122,7 @@ public final class KeysRoute implements RequestHandler {
     Function<Optional<RequestBody>, CompletionStage<HttpResponse>> use =
         read ->
             read.isEmpty()
-                ? Responses.now(failed(MemberAccess.TOO_MANY_REQUESTS))
+                ? Responses.now(KeyAccess.refused(request, failed(MemberAccess.TOO_MANY_REQUESTS)))
                 : respond(method, request, target, parser.parse(method, target, type, read.get()));
     return bodies.readForm(request, method.readsForm(), false, use);
   }
@@ -135,6 +136,8 @@ public final class KeysRoute implements RequestHandler {
     if (request instanceof KeyRequest.Invalid(V2Error error)) {
       return Responses.now(responses.error(error));
     }
+    ClientRequest.of(httpRequest)
+        .note(line -> line.describe(request instanceof KeyRequest.Watch, request.recursive()));
     return access
         .check(httpRequest, target.path(), request.recursive())
         .thenCompose(
@@ -181,7 +184,11 @@ public final class KeysRoute implements RequestHandler {
                           httpRequest,
                           allowed,
                           command,
-                          proposal -> keys.write(proposal, ClientGone.of(httpRequest)))
+                          proposal ->
+                              keys.write(
+                                  ClientRequest.of(httpRequest).sender().id(),
+                                  proposal,
+                                  ClientGone.of(httpRequest)))
                       .thenApply(reply -> written(httpRequest, reply)));
     };
   }
@@ -223,7 +230,7 @@ public final class KeysRoute implements RequestHandler {
           }
           return read(httpRequest, now, get, allowed, keys.raft(), memory);
         },
-        this::failed);
+        why -> KeyAccess.refused(httpRequest, failed(why)));
   }
 
   /**
@@ -245,23 +252,22 @@ public final class KeysRoute implements RequestHandler {
         tree,
         get,
         memory,
-        found ->
-            switch (found) {
-              case Lookup.Found(KeyEvent event) -> responses.read(event, raft, memory);
-              case Lookup.Refused(V2Error error) -> responses.error(error);
-            });
+        found -> {
+          KeyAccess.note(httpRequest, found);
+          return switch (found) {
+            case Lookup.Found(KeyEvent event) -> responses.read(event, raft, memory);
+            case Lookup.Refused(V2Error error) -> responses.error(error);
+          };
+        });
   }
 
   private HttpResponse written(HttpRequest request, MemberReply<Outcome> reply) {
+    KeyAccess.note(request, reply);
     return switch (reply) {
       case MemberReply.Done(Outcome.Changed(KeyEvent event), LogPosition position) ->
           responses.written(event, position);
-      case MemberReply.Done(Outcome.Refused(V2Error error), LogPosition position) -> {
-        if (error.code() == V2Error.Code.QUOTA_EXCEEDED) {
-          ClientRequest.of(request).sender().countQuotaRefusal();
-        }
-        yield responses.error(error);
-      }
+      case MemberReply.Done(Outcome.Refused(V2Error error), LogPosition position) ->
+          responses.error(error);
       case MemberReply.Done(Outcome.Forbidden(), LogPosition position) ->
           responses.error(AccessControl.REFUSED);
       case MemberReply.Done(Outcome other, LogPosition position) ->

@@ -81,6 +81,11 @@ final class KeepAlive implements StreamedCall {
     }
   }
 
+  @Override
+  public synchronized Optional<Status> refusal() {
+    return failure.or(() -> ending);
+  }
+
   /** Queues the response for a completed renewal. May be called from any thread. */
   void renewed(long lease, long seconds, long revision) {
     synchronized (this) {

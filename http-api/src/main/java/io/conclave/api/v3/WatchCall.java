@@ -87,6 +87,9 @@ final class WatchCall implements StreamedCall {
 
   private Optional<Status> end = Optional.empty();
 
+  /** Why the latest watch was not created. */
+  private Optional<Status> refused = Optional.empty();
+
   WatchCall(
       Shared shared,
       WatchCalls.Loop loop,
@@ -121,6 +124,11 @@ final class WatchCall implements StreamedCall {
     request.cancelRequest().ifPresent(cancel -> watches.cancel(cancel.watchId()));
     request.progressRequest().ifPresent(progress -> watches.requestProgress());
     enforceLimits();
+  }
+
+  @Override
+  public Optional<Status> refusal() {
+    return end.or(() -> refused);
   }
 
   /**
@@ -194,7 +202,7 @@ final class WatchCall implements StreamedCall {
         identified() instanceof Caller.Known user
             ? new Caller.Known(user.name(), Bytes.EMPTY)
             : caller;
-    watches.cancelIf(keys -> refusal(owner, keys));
+    watches.cancelIf(keys -> refusal(owner, keys).map(Status::toGoString));
     settle();
     return watches.size() < before;
   }
@@ -205,6 +213,7 @@ final class WatchCall implements StreamedCall {
     List<FilterType> filters = request.filters();
     long from = request.startRevision();
     if (from < 0 && shared.version().isAtLeast37()) {
+      refused = Optional.of(EtcdError.COMPACTED.status());
       watches.refuse(EtcdError.COMPACTED.message());
       return;
     }
@@ -222,17 +231,19 @@ final class WatchCall implements StreamedCall {
 
   /** Creates or refuses a watch. Returns false if it was refused for lack of memory. */
   private boolean create(WatchSpec spec, long from) {
-    Optional<String> forbidden = refusal(identified(), spec.keys());
-    if (forbidden.isPresent()) {
-      watches.refuse(forbidden.get());
+    refused = refusal(identified(), spec.keys());
+    if (refused.isPresent()) {
+      watches.refuse(refused.get().toGoString());
       return true;
     }
     if (!shared.budget().take(sender, spec.bytes())) {
+      refused = Optional.of(EtcdError.TOO_MANY_REQUESTS.status());
       watches.refuse(NO_MEMORY);
       return false;
     }
     bytes += spec.bytes();
     watches.create(spec, from);
+    refused = watches.latestRefusal().map(EtcdError.INVALID_PLAIN::status);
     return true;
   }
 
@@ -244,11 +255,8 @@ final class WatchCall implements StreamedCall {
     return caller;
   }
 
-  private Optional<String> refusal(Caller of, KeyRange keys) {
-    return shared
-        .reads()
-        .refusal(of, loop.currentTree(), Reads.Permission.toRead(keys))
-        .map(Status::toGoString);
+  private Optional<Status> refusal(Caller of, KeyRange keys) {
+    return shared.reads().refusal(of, loop.currentTree(), Reads.Permission.toRead(keys));
   }
 
   @Override

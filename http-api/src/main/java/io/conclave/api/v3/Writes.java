@@ -89,7 +89,10 @@ final class Writes {
       denial = refusal.orElse(V3Access.refusal(caller));
       return refusal.isPresent()
           ? CompletableFuture.completedFuture(DENIED)
-          : keys.write(access.shared().withCaller(caller, from.client(), command), from.hasGone());
+          : keys.write(
+              from.sender().id(),
+              access.shared().withCaller(caller, from.client(), command),
+              from.hasGone());
     }
   }
 

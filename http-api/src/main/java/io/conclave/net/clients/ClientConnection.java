@@ -58,10 +58,15 @@ public final class ClientConnection {
   }
 
   /** Returns the client of a request with this token, which may be empty or invalid. */
-  @SuppressWarnings("ReferenceEquality") // each change of the users makes a new instance
   public Client ofToken(String token) {
+    return ofUser(userOf(token));
+  }
+
+  /** Returns the user of a valid token, or else no bytes. */
+  @SuppressWarnings("ReferenceEquality") // each change of the users makes a new instance
+  Bytes userOf(String token) {
     if (token.isEmpty()) {
-      return withoutUser();
+      return Bytes.EMPTY;
     }
     Token known = latestToken;
     AuthState auth = tracking.users().state();
@@ -69,7 +74,15 @@ public final class ClientConnection {
       known = new Token(token, auth, tracking.users().ofToken(token, address));
       latestToken = known;
     }
-    return ofUser(known.user);
+    return known.user;
+  }
+
+  String certificate() {
+    return certificate;
+  }
+
+  InetAddress address() {
+    return address;
   }
 
   Client ofUser(Bytes name) {

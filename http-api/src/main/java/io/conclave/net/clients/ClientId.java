@@ -17,6 +17,11 @@ public record ClientId(String name, String address) {
     name = name.substring(0, Math.min(name.length(), NAME_CHARS_MAX));
   }
 
+  /** Returns the identity that takes turns: the user at all addresses, or else the address. */
+  public String tenant() {
+    return name.isEmpty() ? address : name;
+  }
+
   @Override
   public String toString() {
     return name.isEmpty() ? address : name + "@" + address;

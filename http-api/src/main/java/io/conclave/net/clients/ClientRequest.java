@@ -2,8 +2,11 @@ package io.conclave.net.clients;
 
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.key.KeyRange;
+import io.conclave.net.access.AccessLine;
+import io.conclave.net.access.HttpAccess;
 import java.net.InetAddress;
 import java.util.Optional;
+import java.util.function.Consumer;
 import org.apache.pekko.http.javadsl.model.AttributeKey;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
 
@@ -25,6 +28,11 @@ public final class ClientRequest {
   private String method = "";
   private Bytes path = Bytes.EMPTY;
   private Optional<KeyRange> keys = Optional.empty();
+  private Bytes user = Bytes.EMPTY;
+
+  /** The request's line of the access log, until it is written. */
+  private volatile Optional<HttpAccess> access = Optional.empty();
+
   private long begunNanos;
   private long receivedBytes;
   private long sentBytes;
@@ -59,6 +67,35 @@ public final class ClientRequest {
     begunNanos = System.nanoTime();
     sender = connection.withoutUser();
     sender.addHttpRequests(1);
+    user = Bytes.EMPTY;
+    if (connection.tracking().access().isPresent()) {
+      access = Optional.of(new HttpAccess(method, path));
+    }
+  }
+
+  /** Adds to the request's line of the access log, if there is one. */
+  public void note(Consumer<HttpAccess> addition) {
+    if (access.isPresent()) {
+      synchronized (this) {
+        access.ifPresent(addition);
+      }
+    }
+  }
+
+  /** Omits the request from the access log, because the v3 call in it has a line of its own. */
+  public void skipAccessLine() {
+    access = Optional.empty();
+  }
+
+  /** Writes the request's line of the access log, unless that has been done. */
+  public void logAccess(int status) {
+    note(
+        request -> {
+          access = Optional.empty();
+          String name = user.isEmpty() ? connection.certificate() : user.utf8();
+          AccessLine line = request.end(name, connection.address(), status);
+          connection.tracking().access().ifPresent(log -> log.add(line));
+        });
   }
 
   /** Returns the client, which has the user's name once the credentials have been checked. */
@@ -68,15 +105,16 @@ public final class ClientRequest {
 
   /** Attributes the request to a user whose password has been verified. */
   public void setUser(Bytes name) {
-    setSender(connection.ofUser(name));
+    setSender(name, connection.ofUser(name));
   }
 
   /** Attributes the request to the user of a token, if that is valid. */
   public void setToken(String token) {
-    setSender(connection.ofToken(token));
+    setUser(connection.userOf(token));
   }
 
-  private synchronized void setSender(Client client) {
+  private synchronized void setSender(Bytes name, Client client) {
+    user = name;
     if (inProgress && !client.equals(sender)) {
       sender.addHttpRequests(-1);
       client.addHttpRequests(1);

@@ -3,6 +3,7 @@ package io.conclave.net.clients;
 import io.conclave.auth.AuthState;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.key.KeyRange;
+import io.conclave.net.access.AccessLog;
 import java.net.InetAddress;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -10,7 +11,7 @@ import java.util.concurrent.CompletionStage;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
 
 /** What a server needs to attribute requests to clients, and to log them. */
-public record ClientTracking(ClientTable table, Users users, Log log) {
+public record ClientTracking(ClientTable table, Users users, Log log, Optional<AccessLog> access) {
   /** Receives the requests that it wants. */
   public interface Log {
     /**
@@ -65,6 +66,7 @@ public record ClientTracking(ClientTable table, Users users, Log log) {
 
   /** Returns the tracking for a server that has no users and logs no requests. */
   public static ClientTracking withoutUsers() {
-    return new ClientTracking(new ClientTable(System::nanoTime), new Users() {}, new Log() {});
+    return new ClientTracking(
+        new ClientTable(System::nanoTime), new Users() {}, new Log() {}, Optional.empty());
   }
 }

@@ -20,4 +20,7 @@ public interface Calls {
   default StreamedCall open(Rpc<?, ?> call, Credentials from, Runnable wakeUp) {
     throw new IllegalArgumentException(call.path() + " is not a streaming call");
   }
+
+  /** Reports a gRPC call that has failed before any of its requests was passed on. */
+  default void onEndedEarly(String path, Credentials from, Status status) {}
 }

@@ -31,7 +31,7 @@ public record Credentials(
 
   /** Describes the call to a queue for memory, while it holds {@code heldBytes} of its own. */
   public Waiter waiter(long heldBytes) {
-    return new Waiter(client, Waiter.REQUEST_BYTES + heldBytes, hasGone);
+    return new Waiter(sender.id().tenant(), client, Waiter.REQUEST_BYTES + heldBytes, hasGone);
   }
 
   /** Like {@link #waiter(long)}, for a call that holds its response. */

@@ -25,7 +25,7 @@ import java.util.concurrent.TimeUnit;
  * requests and responses.
  */
 final class GrpcCall implements StreamHandler, IncomingMessages.Receiver {
-  private static final AsciiString PATH = Http2Headers.PseudoHeaderName.PATH.value();
+
   private static final AsciiString TOKEN = AsciiString.cached("token");
   private static final AsciiString AUTHORIZATION = AsciiString.cached("authorization");
 
@@ -65,6 +65,9 @@ final class GrpcCall implements StreamHandler, IncomingMessages.Receiver {
   private Rpc<?, ?> method;
 
   private Credentials from;
+
+  /** The path of the call, until a request is passed on or the call ends; otherwise null. */
+  private String pathUntilDispatch;
 
   /** Whether the call counts against the limit on calls. */
   private boolean admitted;
@@ -117,6 +120,9 @@ final class GrpcCall implements StreamHandler, IncomingMessages.Receiver {
     String rawPath = headers.path() == null ? "" : headers.path().toString();
     String path = rawPath.startsWith("/") ? rawPath.substring(1) : rawPath;
     method = EtcdApi.ofGrpc(path).orElse(null);
+    pathUntilDispatch = path;
+    boolean fits = token(headers).length() + rawPath.length() <= KEPT_METADATA_BYTES_MAX;
+    from = credentials(fits ? token(headers) : "");
     if (method != null) {
       response.countAs(method);
     }
@@ -124,7 +130,7 @@ final class GrpcCall implements StreamHandler, IncomingMessages.Receiver {
       end(EtcdError.MALFORMED_TIMEOUT.status());
       return;
     }
-    if (token(headers).length() + headers.get(PATH, "").length() > KEPT_METADATA_BYTES_MAX) {
+    if (!fits) {
       end(EtcdError.HEADERS_TOO_LARGE.status());
       return;
     }
@@ -135,7 +141,6 @@ final class GrpcCall implements StreamHandler, IncomingMessages.Receiver {
       return;
     }
     if (method != null) {
-      from = credentials(headers);
       response.attributeTo(from.sender());
       if (method.streams() && !admitConnection()) {
         return;
@@ -208,9 +213,9 @@ final class GrpcCall implements StreamHandler, IncomingMessages.Receiver {
     return headers.get(TOKEN, headers.get(AUTHORIZATION, ""));
   }
 
-  private Credentials credentials(Http2Headers headers) {
+  private Credentials credentials(CharSequence header) {
     ClientAddress address = connection.client(context);
-    String token = Credentials.tokenOf(token(headers).toString());
+    String token = Credentials.tokenOf(header.toString());
     return new Credentials(
         token, address, connection.senders().ofToken(token), () -> phase == Phase.ENDED);
   }
@@ -230,6 +235,11 @@ final class GrpcCall implements StreamHandler, IncomingMessages.Receiver {
   @Override
   public boolean streams() {
     return method.streams();
+  }
+
+  @Override
+  public String tenant() {
+    return from.sender().id().tenant();
   }
 
   @Override
@@ -277,6 +287,7 @@ final class GrpcCall implements StreamHandler, IncomingMessages.Receiver {
         return;
       }
       response.describe(method, request, wantedBytes);
+      pathUntilDispatch = null;
       if (streamed == null) {
         CompletionStage<Reply> reply = server.calls().handle(method, request, from);
         if (reply instanceof LongReply longReply) {
@@ -421,6 +432,9 @@ final class GrpcCall implements StreamHandler, IncomingMessages.Receiver {
 
   @Override
   public void end(Status status) {
+    if (pathUntilDispatch != null && status.code() != Status.Code.OK) {
+      server.calls().onEndedEarly(pathUntilDispatch, from, status);
+    }
     response.end(status, clientHasEnded);
     ended();
   }
@@ -458,6 +472,7 @@ final class GrpcCall implements StreamHandler, IncomingMessages.Receiver {
   @Override
   public void ended() {
     phase = Phase.ENDED;
+    pathUntilDispatch = null;
     deadlineTimer.cancel(false);
     response.close();
     awaited.cancel(false);

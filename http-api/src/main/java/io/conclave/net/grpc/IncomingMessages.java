@@ -66,6 +66,9 @@ final class IncomingMessages {
     /** Whether the call may have more than one request. */
     boolean streams();
 
+    /** Returns the identity under which the call waits for memory. */
+    String tenant();
+
     /** Whether the client has announced that it compresses with gzip. */
     boolean usesGzip();
 
@@ -162,7 +165,9 @@ final class IncomingMessages {
     } else if (wantedBytes > TINY_BYTES && !isSmallAndWhole(data)) {
       int window = connection.receiveWindow(stream);
       int heldBytes = receiver.streams() ? window : Math.min(wantedBytes, window);
-      await(wantedBytes, new Waiter(connection, Waiter.REQUEST_BYTES + heldBytes, () -> false));
+      await(
+          wantedBytes,
+          new Waiter(receiver.tenant(), connection, Waiter.REQUEST_BYTES + heldBytes, () -> false));
     }
   }
 
@@ -266,7 +271,9 @@ final class IncomingMessages {
     inflatedBytes = size;
     long bytes = (long) size + gzip.length;
     if (size > TransferBudget.OWN_BYTES && memory.filter(held -> held.tryResize(bytes)).isEmpty()) {
-      var waiter = new Waiter(connection, Waiter.REQUEST_BYTES + gzip.length, () -> false);
+      var waiter =
+          new Waiter(
+              receiver.tenant(), connection, Waiter.REQUEST_BYTES + gzip.length, () -> false);
       // It must not wait while it holds memory. Going first keeps others from taking its place.
       Optional<Reservation> held = memory;
       memory = Optional.empty();

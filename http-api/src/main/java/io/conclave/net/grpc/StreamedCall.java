@@ -14,6 +14,11 @@ public interface StreamedCall {
   /** Handles the next request message of the client. */
   void receive(Message request);
 
+  /** Returns why the latest request was refused, in a call that takes many requests. */
+  default Optional<Status> refusal() {
+    return Optional.empty();
+  }
+
   /** Signals that the client has finished sending. It still reads responses. */
   default void clientEnds() {}
 
@@ -84,6 +89,11 @@ public interface StreamedCall {
     }
 
     @Override
+    public Optional<Status> refusal() {
+      return call.refusal();
+    }
+
+    @Override
     public void clientEnds() {
       call.clientEnds();
     }
@@ -124,6 +134,11 @@ public interface StreamedCall {
     return new StreamedCall() {
       @Override
       public void receive(Message request) {}
+
+      @Override
+      public Optional<Status> refusal() {
+        return Optional.of(status);
+      }
 
       @Override
       public Optional<Message> next() {

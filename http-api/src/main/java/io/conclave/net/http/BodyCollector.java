@@ -48,6 +48,7 @@ final class BodyCollector implements Exchange.BodyReader {
   private volatile boolean isWaiting;
 
   /**
+   * @param client see {@link Waiter#client}
    * @param connection see {@link Waiter#connection}
    * @param loop the connection's event loop
    */
@@ -55,6 +56,7 @@ final class BodyCollector implements Exchange.BodyReader {
       TransferBudget budget,
       PendingBody pending,
       int bytesMax,
+      Object client,
       Object connection,
       BooleanSupplier clientHasGone,
       Executor loop) {
@@ -63,6 +65,7 @@ final class BodyCollector implements Exchange.BodyReader {
     this.bufferBytesMax = pending.bodyBytes() < 0 ? bytesMax : (int) pending.bodyBytes();
     this.waiter =
         new Waiter(
+            client,
             connection,
             Waiter.REQUEST_BYTES + Math.min(bufferBytesMax, pending.waitingBytesMax()),
             () -> whole.isDone() || clientHasGone.getAsBoolean());

@@ -246,6 +246,7 @@ final class PekkoExchanges implements Exchanges {
   private final class CountedResponse extends ResponseAdapter {
     CountedResponse(HttpResponse response) {
       super(response);
+      account.logAccess(status());
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.conclave.net.http;
 
 import io.conclave.base.Bytes;
 import io.conclave.metrics.Metrics;
+import io.conclave.net.clients.ClientRequest;
 import io.conclave.net.wire.PendingBody;
 import io.conclave.net.wire.TransferBudget;
 import java.util.Optional;
@@ -97,6 +98,7 @@ public final class RequestBodies {
             budget,
             pending.get(),
             bytesMax,
+            ClientRequest.of(request).sender().id().tenant(),
             ClientAddress.from(request),
             ClientGone.of(request),
             loop);

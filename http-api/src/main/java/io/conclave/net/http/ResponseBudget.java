@@ -3,6 +3,7 @@ package io.conclave.net.http;
 import io.conclave.base.HeapTooSmall;
 import io.conclave.member.MemberAccess;
 import io.conclave.metrics.Metrics;
+import io.conclave.net.clients.ClientRequest;
 import io.conclave.net.wire.TransferBudget;
 import io.conclave.net.wire.TransferBudget.Reservation;
 import io.conclave.net.wire.Waiter;
@@ -97,7 +98,11 @@ public final class ResponseBudget {
       ReadMemory.Attempt<HttpResponse> again,
       Function<String, HttpResponse> refusal) {
     var waiter =
-        new Waiter(ClientAddress.from(request), 2 * Waiter.REQUEST_BYTES, ClientGone.of(request));
+        new Waiter(
+            ClientRequest.of(request).sender().id().tenant(),
+            ClientAddress.from(request),
+            2 * Waiter.REQUEST_BYTES,
+            ClientGone.of(request));
     return read(waiter, first, again, refusal);
   }
 

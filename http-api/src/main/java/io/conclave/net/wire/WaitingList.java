@@ -4,10 +4,13 @@ import io.conclave.net.wire.TransferBudget.Reservation;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
-import java.util.IdentityHashMap;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedMap;
 import java.util.SequencedSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -16,9 +19,9 @@ import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
 
 /**
- * The requests that wait for memory of a {@link TransferBudget}. Their connections take turns. The
- * list reserves the memory for the request whose turn it is, and skips none, so that a large one
- * does not starve.
+ * The requests that wait for memory of a {@link TransferBudget}. Their clients take turns, and so
+ * do the connections of each client. The list reserves the memory for the request whose turn it is,
+ * and skips none, so that a large one does not starve.
  *
  * <p>Memory also becomes available without a release, when the client that holds it stalls. One
  * timer, which runs only while the list has waiters, checks for that. Before the list is full, it
@@ -34,10 +37,10 @@ final class WaitingList {
   private final Executor executor;
   private final Executor timer;
 
-  private final IdentityHashMap<Object, Line> lines = new IdentityHashMap<>();
+  private final Map<Object, Group> groups = new HashMap<>();
 
-  /** The lines in the order of their next turns. An empty one is removed when its turn comes. */
-  private final Deque<Line> turns = new ArrayDeque<>();
+  /** The groups in the order of their next turns. An empty one is removed when its turn comes. */
+  private final Deque<Group> turns = new ArrayDeque<>();
 
   /** The number of events that {@link #serve} has yet to take account of. */
   private final AtomicInteger events = new AtomicInteger();
@@ -46,13 +49,29 @@ final class WaitingList {
   private long heldBytes;
   private boolean timerRuns;
 
-  /** The waiting requests of one connection. */
-  private static final class Line {
-    private final Object connection;
-    private final SequencedSet<Entry> entries = new LinkedHashSet<>(2);
+  /** The waiting requests of one client. */
+  private static final class Group {
+    private final Object client;
 
-    private Line(Object connection) {
-      this.connection = connection;
+    /** The requests of each connection, in the order of the connections' next turns. */
+    private final SequencedMap<Identity, SequencedSet<Entry>> lines = new LinkedHashMap<>(2);
+
+    private long heldBytes;
+
+    private Group(Object client) {
+      this.client = client;
+    }
+  }
+
+  private record Identity(Object connection) {
+    @Override
+    public boolean equals(Object other) {
+      return other instanceof Identity that && connection == that.connection;
+    }
+
+    @Override
+    public int hashCode() {
+      return System.identityHashCode(connection);
     }
   }
 
@@ -85,12 +104,17 @@ final class WaitingList {
     var entry = new Entry(bytes, waiter, new CompletableFuture<>());
     boolean startsTimer;
     synchronized (this) {
-      if (waiter.heldBytes() > 0
-          && heldBytes > 0
-          && heldBytes + waiter.heldBytes() > heldBytesMax.getAsLong()) {
+      Group known = groups.get(waiter.client());
+      long ownBytes = known == null ? 0 : known.heldBytes;
+      if (!Waiter.fits(waiter.heldBytes(), ownBytes, heldBytes, heldBytesMax.getAsLong())) {
         return CompletableFuture.completedFuture(Optional.empty());
       }
-      lineOf(waiter).entries.add(entry);
+      Group group = groupOf(waiter);
+      group
+          .lines
+          .computeIfAbsent(new Identity(waiter.connection()), first -> new LinkedHashSet<>(2))
+          .add(entry);
+      group.heldBytes += waiter.heldBytes();
       heldBytes += waiter.heldBytes();
       size++;
       startsTimer = !timerRuns;
@@ -110,41 +134,50 @@ final class WaitingList {
     return entry.result;
   }
 
-  private Line lineOf(Waiter waiter) {
-    return lines.computeIfAbsent(
-        waiter.connection(),
-        connection -> {
-          var line = new Line(connection);
+  private Group groupOf(Waiter waiter) {
+    return groups.computeIfAbsent(
+        waiter.client(),
+        client -> {
+          var group = new Group(client);
           if (waiter.isRepeated()) {
-            turns.addFirst(line);
+            turns.addFirst(group);
           } else {
-            turns.addLast(line);
+            turns.addLast(group);
           }
-          return line;
+          return group;
         });
   }
 
   private synchronized void remove(Entry entry) {
-    Line line = lines.get(entry.waiter.connection());
-    if (line != null && line.entries.remove(entry)) {
+    Group group = groups.get(entry.waiter.client());
+    var connection = new Identity(entry.waiter.connection());
+    SequencedSet<Entry> line = group == null ? null : group.lines.get(connection);
+    if (line != null && line.remove(entry)) {
       heldBytes -= entry.waiter.heldBytes();
+      group.heldBytes -= entry.waiter.heldBytes();
       size--;
-      if (turns.peekFirst() == line) {
+      if (line.isEmpty()) {
+        group.lines.remove(connection);
+      } else if (group.lines.firstEntry().getValue() == line) {
+        group.lines.putLast(connection, line);
+      }
+      if (turns.peekFirst() == group) {
         turns.addLast(turns.removeFirst());
       }
     }
     if (size == 0) {
-      for (Line empty = turns.poll(); empty != null; empty = turns.poll()) {
-        lines.remove(empty.connection);
+      for (Group empty = turns.poll(); empty != null; empty = turns.poll()) {
+        groups.remove(empty.client);
       }
     }
   }
 
   private synchronized Optional<Entry> next() {
-    while (!turns.isEmpty() && turns.getFirst().entries.isEmpty()) {
-      lines.remove(turns.removeFirst().connection);
+    while (!turns.isEmpty() && turns.getFirst().lines.isEmpty()) {
+      groups.remove(turns.removeFirst().client);
     }
-    return Optional.ofNullable(turns.peekFirst()).map(line -> line.entries.getFirst());
+    return Optional.ofNullable(turns.peekFirst())
+        .map(group -> group.lines.firstEntry().getValue().getFirst());
   }
 
   /** Must be called after each release. Without waiters, it only reads one field. */
@@ -185,7 +218,7 @@ final class WaitingList {
         return;
       }
       if (heldBytes > heldBytesMax.getAsLong() / 2) {
-        turns.forEach(line -> all.addAll(line.entries));
+        turns.forEach(group -> group.lines.values().forEach(all::addAll));
       }
     }
     timer.execute(this::check);

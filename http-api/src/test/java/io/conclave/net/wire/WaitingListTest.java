@@ -79,6 +79,24 @@ final class WaitingListTest {
   }
 
   @Test
+  void aClientGetsNoMoreTurnsForItsConnections() {
+    List.of("a1", "a2", "a3").forEach(name -> add(name, new Waiter("a", name, 1, () -> false)));
+    List.of("b1", "b2").forEach(name -> add(name, new Waiter("b", this, 1, () -> false)));
+    release(5);
+    assertEquals(List.of("a1", "b1", "a2", "b2", "a3"), served);
+  }
+
+  @Test
+  void aClientThatFillsTheListLeavesRoomForOthers() {
+    var large = new WaitingList(this::reserve, () -> 160, Runnable::run, this::schedule);
+    assertFalse(large.add(1, new Waiter("a", this, 160, () -> false)).isDone());
+    assertEquals(Optional.empty(), large.add(1, new Waiter("a", this, 1, () -> false)).join());
+    assertFalse(large.add(1, new Waiter("b", this, 10, () -> false)).isDone());
+    assertFalse(large.add(1, new Waiter("c", this, 10, () -> false)).isDone());
+    assertEquals(Optional.empty(), large.add(1, new Waiter("d", this, 1, () -> false)).join());
+  }
+
+  @Test
   void aReleaseJustBeforeTheWaitIsNotMissed() {
     release(100);
     assertTrue(add(100).isDone());
@@ -99,9 +117,9 @@ final class WaitingListTest {
     var haveGone = new AtomicBoolean();
     var first = add(1);
     for (int i = 0; i < HELD_BYTES_MAX; i++) {
-      assertFalse(list.add(1, new Waiter(this, 1, haveGone::get)).isDone());
+      assertFalse(list.add(1, new Waiter(this, this, 1, haveGone::get)).isDone());
     }
-    var late = new Waiter(this, 1, () -> false);
+    var late = new Waiter(this, this, 1, () -> false);
     assertEquals(Optional.empty(), list.add(1, late).join());
     assertFalse(add(1).isDone(), "admitted work is never refused");
     haveGone.set(true);

@@ -579,7 +579,7 @@ public enum Flag {
       OBEYED_IF_VALID,
       BOOLEAN,
       "false",
-      "Whether to rotate the file of --log-outputs."),
+      "Whether to rotate the files of --log-outputs and --access-log."),
   LOG_ROTATION_CONFIG_JSON(
       Section.LOGGING,
       OBEYED_IF_VALID,
@@ -587,6 +587,25 @@ public enum Flag {
       "",
       "The rules of the rotation, as a JSON object with maxsize (in MiB, by default 100),"
           + " maxage (in days), maxbackups, localtime and compress."),
+  ACCESS_LOG(
+      Section.LOGGING,
+      OBEYED,
+      TEXT,
+      "",
+      "A file that gets one line of JSON for each request of a client. It is off by default."),
+  ACCESS_LOG_LEVEL(
+      Section.LOGGING,
+      OBEYED,
+      CHOICE,
+      "all,writes,refusals",
+      "The requests that the access log records. With writes, it also records refusals."),
+  ACCESS_LOG_PREFIXES(
+      Section.LOGGING,
+      OBEYED,
+      TEXT,
+      "",
+      "Limits the access log to failed logins and to the keys with these prefixes, separated by"
+          + " commas."),
   WARNING_UNARY_REQUEST_DURATION(
       Section.LOGGING,
       OBEYED_IF_VALID,

@@ -37,14 +37,26 @@ public final class LogFlags {
                     sandbox.explain(
                         "--log-outputs: stderr is used, because the log file cannot be opened: "
                             + StartRefused.problemOf(failed))));
+    if (values.isOn(Flag.ENABLE_LOG_ROTATION)
+        && !LogOutputs.namesFile(values.list(Flag.LOG_OUTPUTS))
+        && values.text(Flag.ACCESS_LOG).isEmpty()) {
+      log.warn("--enable-log-rotation has no effect: --log-outputs names no file");
+    }
     LogOutputs.use(outputs);
     log.release(outputs, level(values));
     for (String name : values.list(Flag.LOG_OUTPUTS)) {
       String file = name.replaceFirst("^file://", "");
-      if (file.startsWith("/") && sandbox.isDeletedAtStop(Path.of(file))) {
-        String problem = "--log-outputs: " + file + " is deleted when the service stops";
-        log.errorAlsoOnStderr(sandbox.explain(problem));
+      if (file.startsWith("/")) {
+        warnIfDeletedAtStop("--log-outputs", Path.of(file), log);
       }
+    }
+  }
+
+  static void warnIfDeletedAtStop(String flag, Path file, StartupLog log) {
+    Sandbox sandbox = Sandbox.ofThisProcess();
+    if (sandbox.isDeletedAtStop(file)) {
+      String problem = flag + ": " + file + " is deleted when the service stops";
+      log.errorAlsoOnStderr(sandbox.explain(problem));
     }
   }
 

@@ -5,8 +5,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -18,6 +22,7 @@ import java.time.format.DateTimeParseException;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
@@ -36,11 +41,26 @@ public final class LogFile implements LogOutputs.Output {
   private final Path file;
   private final Optional<Rotation> rotation;
   private final InstantSource clock;
+  private final boolean isPrivate;
+  private final Runner cleanups;
   private final String stem;
   private final String extension;
 
   /** A stream and not a channel, which an interrupt of the writing thread would close. */
   private FileOutputStream out;
+
+  /** The identity of the open file, or null if the file system has none. */
+  private Object openKey;
+
+  /** Work on files. */
+  interface Step {
+    void run() throws IOException;
+  }
+
+  /** Runs a step, at once or on another thread. */
+  interface Runner {
+    void run(Step step) throws IOException;
+  }
 
   /**
    * The settings of {@code --log-rotation-config-json}.
@@ -62,6 +82,22 @@ public final class LogFile implements LogOutputs.Output {
 
   /** Opens the file. As in etcd, a missing directory is created only for a file that is rotated. */
   LogFile(Path file, Optional<Rotation> rotation, InstantSource clock) throws IOException {
+    this(file, rotation, clock, false, Step::run);
+  }
+
+  /**
+   * @param isPrivate whether new files are hidden from users outside the owner's group
+   * @param cleanups deletes and compresses rotated files
+   */
+  LogFile(
+      Path file,
+      Optional<Rotation> rotation,
+      InstantSource clock,
+      boolean isPrivate,
+      Runner cleanups)
+      throws IOException {
+    this.isPrivate = isPrivate;
+    this.cleanups = cleanups;
     this.file = file.toAbsolutePath();
     this.rotation = rotation;
     this.clock = clock;
@@ -73,7 +109,7 @@ public final class LogFile implements LogOutputs.Output {
     if (rotation.isPresent() && directory != null && !Files.isDirectory(directory)) {
       Files.createDirectories(directory);
     }
-    this.out = new FileOutputStream(this.file.toFile(), true);
+    open();
   }
 
   @Override
@@ -81,22 +117,72 @@ public final class LogFile implements LogOutputs.Output {
     byte[] bytes = text.getBytes(UTF_8);
     try {
       if (rotation.isPresent()) {
-        // The size is read each time, because another program may truncate or delete the file.
-        long size = file.toFile().length();
-        if (!Files.exists(file)) {
-          reopen();
-        } else if (size > 0 && size + bytes.length > rotation.get().bytesMax()) {
-          rotate(rotation.get());
-        }
+        prepareFor(bytes.length);
       }
     } finally {
       out.write(bytes);
     }
   }
 
+  /**
+   * Rotates the file if it has no room for {@code bytes}. The path is examined each time, because
+   * another program may truncate, rename or delete the file.
+   */
+  void prepareFor(int bytes) throws IOException {
+    BasicFileAttributes now;
+    try {
+      now = Files.readAttributes(file, BasicFileAttributes.class);
+    } catch (NoSuchFileException gone) {
+      reopen();
+      return;
+    }
+    if (!Objects.equals(now.fileKey(), openKey)) {
+      reopen();
+    } else if (rotation.isPresent()
+        && now.size() > 0
+        && now.size() + bytes > rotation.get().bytesMax()) {
+      rotate(rotation.get());
+    }
+  }
+
+  /** Appends lines. If the disk takes only a part of them, that part is removed again. */
+  void appendWhole(byte[] lines) throws IOException {
+    long size = out.getChannel().size();
+    try {
+      out.write(lines);
+    } catch (IOException failed) {
+      if (out.getChannel().size() > size) {
+        out.getChannel().truncate(size);
+      }
+      throw failed;
+    }
+  }
+
+  void close() throws IOException {
+    out.close();
+  }
+
+  private void open() throws IOException {
+    out = create(file, true);
+    openKey = Files.readAttributes(file, BasicFileAttributes.class).fileKey();
+  }
+
+  private FileOutputStream create(Path path, boolean appends) throws IOException {
+    if (isPrivate && path.getFileSystem().supportedFileAttributeViews().contains("posix")) {
+      try {
+        Files.createFile(
+            path,
+            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-r-----")));
+      } catch (FileAlreadyExistsException keepsItsMode) {
+        // An operator or logrotate has chosen who may read it.
+      }
+    }
+    return new FileOutputStream(path.toFile(), appends);
+  }
+
   private void reopen() throws IOException {
     FileOutputStream before = out;
-    out = new FileOutputStream(file.toFile(), true);
+    open();
     before.close();
   }
 
@@ -105,6 +191,10 @@ public final class LogFile implements LogOutputs.Output {
     Path backup = file.resolveSibling(stem + TIME.format(now.atZone(rules.zone())) + extension);
     Files.move(file, backup);
     reopen();
+    cleanups.run(() -> cleanUp(rules, now));
+  }
+
+  private synchronized void cleanUp(Rotation rules, Instant now) throws IOException {
     List<Backup> backups = backups(rules);
     for (int i = 0; i < backups.size(); i++) {
       Backup old = backups.get(i);
@@ -142,8 +232,8 @@ public final class LogFile implements LogOutputs.Output {
     }
   }
 
-  private static void compress(Path plain) throws IOException {
-    try (OutputStream to = new FileOutputStream(plain + GZIP);
+  private void compress(Path plain) throws IOException {
+    try (OutputStream to = create(Path.of(plain + GZIP), false);
         OutputStream zipped = new GZIPOutputStream(to)) {
       Files.copy(plain, zipped);
     }

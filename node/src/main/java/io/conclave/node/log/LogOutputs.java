@@ -79,22 +79,17 @@ public final class LogOutputs {
       StartupLog log,
       Consumer<IOException> unwritable) {
     List<Output> outputs = new ArrayList<>();
-    boolean namesFile = false;
+
     for (String name : names.stream().map(LogOutputs::canonical).distinct().toList()) {
       outputs.add(
           switch (name) {
             case STDERR_NAME -> STDERR;
             case "stdout" -> STDOUT;
             case "systemd/journal" -> journal(Journal.SOCKET, log);
-            default -> {
-              namesFile = true;
-              yield file(name, rotation, unwritable);
-            }
+            default -> file(name, rotation, unwritable);
           });
     }
-    if (rotation.isPresent() && !namesFile) {
-      log.warn("--enable-log-rotation has no effect: --log-outputs names no file");
-    }
+
     if (outputs.isEmpty()) {
       outputs.add(STDERR);
     }
@@ -123,6 +118,21 @@ public final class LogOutputs {
   /** Writes lines to stderr, whatever the outputs are. */
   public static void printToStderr(char level, String text) {
     System.err.print(StandardStream.ERR.format(Priority.ofLevel(level), text));
+  }
+
+  /** Whether one of these outputs is a file. */
+  public static boolean namesFile(List<String> names) {
+    return names.stream()
+        .map(LogOutputs::canonical)
+        .anyMatch(name -> !List.of(STDERR_NAME, "stdout", "systemd/journal").contains(name));
+  }
+
+  /** Returns the absolute path of an output, which for a standard stream is its device. */
+  public static Path fileOf(String name) {
+    return switch (canonical(name)) {
+      case STDERR_NAME, "stdout" -> Path.of("/dev", canonical(name));
+      default -> Path.of(canonical(name)).toAbsolutePath().normalize();
+    };
   }
 
   private static String canonical(String name) {

@@ -140,6 +140,50 @@ final class ManualTest {
   }
 
   @Test
+  void aTenantIsSetUpFoundRestoredAndRemoved() throws Exception {
+    List<String> commands = commandsOf("docs/operate/tenants.md");
+    try (MemberProcess member = MemberProcess.prepare(LaunchCommand.member(), "one", home)) {
+      member.start(List.of("--access-log=" + home.resolve("access.log"), "--bcrypt-cost=4"));
+      member.awaitReady();
+      String script =
+          """
+          export ETCDCTL_API=3
+          conclavectl() { command conclavectl --command-timeout 60s "$@"; }
+          conclavectl user add root:R00t
+          conclavectl auth enable
+          export ETCDCTL_USER=root:R00t
+          %s
+          conclavectl user add blue-login:p
+          conclavectl user grant-role blue-login blue
+          blue() { ETCDCTL_USER=blue-login:p conclavectl "$@"; }
+          conclavectl put /blue0 other
+          refused blue get /blue0
+          blue put /blue/a 1
+          %s
+          since=$(conclavectl get /blue/a -w fields | sed -n 's/"ModRevision" : //p')
+          blue del --prefix /blue/
+          %s
+          [ "$(blue get /blue/a --print-value-only)" = 1 ]
+          %s
+          refused blue get /blue/a
+          [ "$(conclavectl get --prefix / --keys-only)" = /blue0 ]
+          """;
+      String undo =
+          commands
+              .get(2)
+              .replace("--since 10m", "--since $((since + 1)) --yes")
+              .replace("--by blue", "--by blue-login");
+      String output =
+          type(
+              member,
+              script
+                  .formatted(commands.get(0), commands.get(1), undo, commands.get(3))
+                  .replace("/var/log/conclave/", ""));
+      assertTrue(output.contains("\"key\":\"/blue0\"}],\"result\":\"refused\""), output);
+    }
+  }
+
+  @Test
   void usersGetTheirRightsAndALostPasswordIsReplaced() throws Exception {
     List<String> commands = commandsOf("docs/operate/users.md");
     List<MatchResult> rows = RIGHTS.matcher(page("docs/operate/users.md")).results().toList();

@@ -1,6 +1,7 @@
 package io.conclave.api.v3.gateway;
 
 import io.conclave.api.EtcdVersion;
+import io.conclave.api.KeyAccess;
 import io.conclave.base.Bytes;
 import io.conclave.json.JsonBytes;
 import io.conclave.metrics.GrpcMetrics;
@@ -143,6 +144,7 @@ public final class GatewayRoute {
     String token = token(request);
     ClientRequest account = ClientRequest.of(request);
     account.setToken(token);
+    account.skipAccessLine();
     return new Credentials(token, client, account.sender(), ClientGone.of(request));
   }
 
@@ -169,15 +171,15 @@ public final class GatewayRoute {
       Optional<RequestBody> body,
       HttpRequest request,
       Consumer<StreamedCall> opened) {
+    ClientRequest account = ClientRequest.of(request);
+    account.setToken(token(request));
     if (body.isEmpty()) {
       return failed(EtcdError.TOO_MANY_REQUESTS.status());
     }
     if (body.get().length() > JSON_GROWTH * requestBytesMax) {
-      return tooLarge();
+      return tooLarge(request);
     }
     if (CallTraits.waits(call)) {
-      ClientRequest account = ClientRequest.of(request);
-      account.setToken(token(request));
       account.markWaiting();
     }
     ReadLimits reading = limits.forRequest();
@@ -188,7 +190,7 @@ public final class GatewayRoute {
       }
       Message parsed = parser.first(call.request(), body.get().bytes(), reading);
       if (parsed.encodedBytes() > requestBytesMax) {
-        return tooLarge();
+        return tooLarge(request);
       }
       CompletionStage<Reply> reply = handleCounted(call, parsed, request);
       if (reply instanceof LongReply longReply) {
@@ -240,8 +242,8 @@ public final class GatewayRoute {
     };
   }
 
-  private CompletionStage<HttpResponse> tooLarge() {
-    return failed(EtcdError.REQUEST_TOO_LARGE.status());
+  private CompletionStage<HttpResponse> tooLarge(HttpRequest request) {
+    return KeyAccess.refused(request, failed(EtcdError.REQUEST_TOO_LARGE.status()));
   }
 
   private CompletionStage<HttpResponse> failed(Status status) {

@@ -1,0 +1,116 @@
+package io.conclave.net.access;
+
+import io.conclave.base.Bytes;
+import io.conclave.json.JsonBytes;
+import io.netty.util.NetUtil;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.Base64;
+import java.util.HexFormat;
+import java.util.Locale;
+
+/** Formats the lines of the access log. Not thread-safe. */
+final class AccessJson {
+  private static final DateTimeFormatter TIME =
+      DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.", Locale.ROOT).withZone(ZoneOffset.UTC);
+
+  private final JsonBytes json = new JsonBytes(1 << 10);
+  private long second = -1;
+  private String secondText = "";
+
+  void write(AccessLine line) {
+    begin(line.timeMillis);
+    field("user", Bytes.utf8(line.user));
+    json.raw(",\"address\":\"").raw(NetUtil.toAddressString(line.address)).raw('"');
+    field("call", line.call);
+    json.raw(",\"keys\":[");
+    for (int i = 0; i < line.keys.size(); i++) {
+      write(i == 0 ? "{" : ",{", line.keys.get(i));
+    }
+    json.raw(']');
+    line.arguments.forEach(argument -> field(argument.field(), argument.text()));
+    line.succeeded.ifPresent(held -> json.raw(",\"succeeded\":").raw(held.toString()));
+    json.raw(
+        switch (line.result) {
+          case OK -> ",\"result\":\"ok";
+          case REFUSED -> ",\"result\":\"refused";
+          case FAILED -> ",\"result\":\"failed";
+        });
+    json.raw("\",\"status\":\"").raw(line.status).raw('"');
+    if (!line.error.isEmpty()) {
+      field("error", Bytes.utf8(line.error));
+    }
+    json.raw(",\"revision\":").number(line.revision).raw("}\n");
+  }
+
+  private void write(String opening, AccessLine.Keys keys) {
+    json.raw(opening).raw("\"op\":\"").raw(keys.operation()).raw('"');
+    field("key", keys.range().key());
+    if (!keys.range().isOneKey()) {
+      field("range_end", keys.range().end());
+    }
+    if (!keys.branch().isEmpty()) {
+      json.raw(",\"branch\":\"").raw(keys.branch()).raw('"');
+    }
+    json.raw('}');
+  }
+
+  /** Writes the line that stands in the place of lost ones. */
+  void writeLoss(long timeMillis, long lines) {
+    begin(timeMillis);
+    json.raw(",\"lost\":").number(lines).raw("}\n");
+  }
+
+  private void begin(long timeMillis) {
+    if (timeMillis / 1000 != second) {
+      second = timeMillis / 1000;
+      secondText = TIME.format(Instant.ofEpochSecond(second));
+    }
+    json.raw("{\"time\":\"").raw(secondText).padded(timeMillis % 1000, 3).raw("Z\"");
+  }
+
+  /** Bytes that are not UTF-8 also get a second field, which has them exactly. */
+  private void field(String name, Bytes text) {
+    json.raw(",\"").raw(name).raw("\":\"");
+    if (isPrintableAscii(text)) {
+      json.escaped(text).raw('"');
+      return;
+    }
+    String decoded = text.utf8();
+    decoded.codePoints().forEach(this::write);
+    json.raw('"');
+    if (!Bytes.utf8(decoded).equals(text)) {
+      String exact = Base64.getEncoder().encodeToString(text.toArray());
+      json.raw(",\"").raw(name).raw("_base64\":\"").raw(exact).raw('"');
+    }
+  }
+
+  /** JSON allows some characters that end a line for other readers, or control a terminal. */
+  private void write(int codePoint) {
+    String text = Character.toString(codePoint);
+    if (Character.isISOControl(codePoint) || Character.getType(codePoint) == Character.FORMAT) {
+      text.chars().forEach(unit -> json.raw("\\u").raw(HexFormat.of().toHexDigits((char) unit)));
+    } else {
+      json.escaped(Bytes.utf8(text));
+    }
+  }
+
+  private static boolean isPrintableAscii(Bytes text) {
+    for (int i = 0; i < text.length(); i++) {
+      if (text.at(i) < ' ' || text.at(i) > '~') {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  int length() {
+    return json.length();
+  }
+
+  /** Returns the lines that were written since the last call. */
+  Bytes drain() {
+    return json.drain();
+  }
+}

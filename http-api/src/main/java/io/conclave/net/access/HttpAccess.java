@@ -1,0 +1,112 @@
+package io.conclave.net.access;
+
+import io.conclave.base.Bytes;
+import io.conclave.keyspace.command.KeyEvent;
+import io.conclave.keyspace.command.V2Error;
+import io.conclave.keyspace.key.KeyPath;
+import io.conclave.keyspace.key.KeyRange;
+import io.conclave.net.access.AccessLine.Result;
+import java.net.InetAddress;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Collects the {@link AccessLine} of an HTTP request. The keys come from the path, so that a
+ * request has them even if it is refused before its route. Neither the query nor the body is read,
+ * because they hold values. Not thread-safe.
+ */
+public final class HttpAccess {
+  private static final List<Bytes> KEY_ROUTES =
+      Stream.of("/v2/keys", "/v1/keys", "/v1/get", "/v1/watch").map(Bytes::utf8).toList();
+  private static final Bytes V1_WATCH = KEY_ROUTES.getLast();
+  private static final Bytes BACKUP = Bytes.utf8("/v2/backup");
+  private static final Bytes GATEWAY = Bytes.utf8("/v3");
+  private static final Bytes SLASH = Bytes.utf8("/");
+  private static final Set<String> READS = Set.of("GET", "HEAD", "OPTIONS");
+  private static final Set<Integer> REFUSALS = Set.of(401, 403, 413, 421, 429, 503);
+
+  private final AccessLine line;
+  private Optional<KeyPath> key = Optional.empty();
+  private String operation;
+  private boolean coversSubtree;
+  private Optional<V2Error.Code> error = Optional.empty();
+  private boolean isOverloaded;
+
+  public HttpAccess(String method, Bytes path) {
+    Bytes route = path;
+    for (Bytes known : KEY_ROUTES) {
+      if (path.startsWith(known)
+          && (path.length() == known.length() || path.at(known.length()) == '/')) {
+        route = known;
+        key = Optional.of(KeyPath.of(path.slice(known.length(), path.length())));
+      }
+    }
+    boolean watches = route.equals(V1_WATCH);
+    boolean isWrite = !READS.contains(method) && !watches;
+    line = new AccessLine(Bytes.utf8(method + " ").concat(route), isWrite);
+    operation = watches ? "watch" : !isWrite ? "get" : method.equals("DELETE") ? "delete" : "put";
+    coversSubtree = watches;
+    if (path.equals(BACKUP)) {
+      line.addKeys(operation, KeyRange.ALL, "");
+    } else if (isWrite && path.startsWith(GATEWAY)) {
+      line.markUnknownKeys(); // A call that is carried out has a line of its own.
+    }
+  }
+
+  /** Adds what only the parsed request of v2 tells. */
+  public void describe(boolean isWatch, boolean isRecursive) {
+    operation = isWatch ? "watch" : operation;
+    coversSubtree = isRecursive;
+  }
+
+  /** Records the result of a read or write. A directory stands for the keys below it. */
+  public void succeeded(KeyEvent event) {
+    line.setRevision(event.index());
+    key = Optional.of(event.key());
+    coversSubtree = event.node().dir();
+  }
+
+  /** Records an error without its cause, which may quote values. */
+  public void failed(V2Error why) {
+    line.setRevision(why.index());
+    error = Optional.of(why.code());
+  }
+
+  /** Records a refusal at a limit, which has no status of its own. */
+  public void markOverloaded() {
+    isOverloaded = true;
+  }
+
+  public void failedLogin(Bytes name) {
+    if (!line.isFailedLogin) { // A connection beyond the limit has its password checked twice.
+      line.markFailedLogin();
+      line.addArgument("name", name);
+    }
+  }
+
+  /** Returns the complete line. */
+  public AccessLine end(String user, InetAddress address, int status) {
+    line.setClient(user, address);
+    key.ifPresent(this::addKeys);
+    boolean isRefused =
+        isOverloaded
+            || error.map(V2Error.Code.QUOTA_EXCEEDED::equals).orElse(REFUSALS.contains(status));
+    line.end(
+        status < 400 ? Result.OK : isRefused ? Result.REFUSED : Result.FAILED,
+        Integer.toString(status),
+        error.map(V2Error.Code::message).orElse(""));
+    return line;
+  }
+
+  private void addKeys(KeyPath path) {
+    if (!path.isRoot()) {
+      line.addKeys(operation, KeyRange.of(path.bytes()), "");
+    }
+    if (coversSubtree || path.isRoot()) {
+      Bytes prefix = path.isRoot() ? SLASH : path.bytes().concat(SLASH);
+      line.addKeys(operation, KeyRange.withPrefix(prefix), "");
+    }
+  }
+}

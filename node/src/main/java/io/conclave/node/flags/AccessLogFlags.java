@@ -1,0 +1,57 @@
+package io.conclave.node.flags;
+
+import io.conclave.base.Bytes;
+import io.conclave.net.access.AccessFilter;
+import io.conclave.net.access.AccessLog;
+import io.conclave.node.log.AccessLogFile;
+import io.conclave.node.log.LogFile;
+import io.conclave.node.log.LogOutputs;
+import io.conclave.node.log.StartupLog;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+
+/** The flags of the access log. */
+public record AccessLogFlags(Path file, AccessFilter filter, Optional<LogFile.Rotation> rotation) {
+  static Optional<AccessLogFlags> of(FlagValues values, StartupLog log) throws StartRefused {
+    String name = values.text(Flag.ACCESS_LOG);
+    if (name.isEmpty()) {
+      for (Flag flag : List.of(Flag.ACCESS_LOG_LEVEL, Flag.ACCESS_LOG_PREFIXES)) {
+        if (values.isGiven(flag)) {
+          log.warn("--%s has no effect: --access-log names no file".formatted(flag.flagName()));
+        }
+      }
+      return Optional.empty();
+    }
+    Path file = LogOutputs.fileOf(name);
+    for (String output : values.list(Flag.LOG_OUTPUTS)) {
+      if (LogOutputs.fileOf(output).equals(file)) {
+        throw StartRefused.flags("--access-log and --log-outputs must not name the same file");
+      }
+    }
+    var filter =
+        new AccessFilter(
+            AccessFilter.Level.valueOf(values.text(Flag.ACCESS_LOG_LEVEL).toUpperCase(Locale.ROOT)),
+            values.list(Flag.ACCESS_LOG_PREFIXES).stream().map(Bytes::utf8).toList());
+    // The warnings about the rotation come with the member's own log.
+    return Optional.of(
+        new AccessLogFlags(file, filter, LogFlags.rotation(values, StartupLog.silent())));
+  }
+
+  /** Refuses the start if the file cannot be written, so that no request goes unrecorded. */
+  public void check(StartupLog log) throws StartRefused {
+    try {
+      new AccessLogFile(file, rotation).probe();
+    } catch (IOException failed) {
+      throw StartRefused.because(
+          "--access-log: the file cannot be opened: %s", StartRefused.problemOf(failed));
+    }
+    LogFlags.warnIfDeletedAtStop("--access-log", file, log);
+  }
+
+  public AccessLog.Settings settings() {
+    return new AccessLog.Settings(filter, new AccessLogFile(file, rotation));
+  }
+}

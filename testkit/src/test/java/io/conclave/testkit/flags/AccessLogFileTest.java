@@ -1,0 +1,138 @@
+package io.conclave.testkit.flags;
+
+import static io.conclave.testkit.flags.FlaggedMember.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.conclave.net.grpc.DeleteRangeRequest;
+import io.conclave.net.grpc.KvService;
+import io.conclave.net.grpc.PutRequest;
+import io.conclave.net.grpc.RangeRequest;
+import io.conclave.testkit.process.LaunchCommand;
+import io.conclave.testkit.process.MemberProcess;
+import io.conclave.testkit.process.ProcessCluster;
+import io.conclave.testkit.wire.GrpcClient;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The flags and the file of the access log, with a real member. */
+@Tag("campaign")
+@Timeout(600)
+final class AccessLogFileTest {
+  private static final String LOST = "conclave_access_log_lost_lines_total";
+
+  @TempDir private Path home;
+  private MemberProcess member;
+
+  @BeforeEach
+  void prepare() throws IOException {
+    member = MemberProcess.prepare(LaunchCommand.member(), "one", home);
+  }
+
+  @AfterEach
+  void stop() {
+    member.close();
+  }
+
+  private GrpcClient start(String... flags) throws Exception {
+    member.start(List.of(flags));
+    member.awaitReady();
+    return new GrpcClient(member.clientUrl().getPort());
+  }
+
+  private static void put(GrpcClient client, String key) throws IOException {
+    client.call(KvService.PUT, new PutRequest().key(key));
+  }
+
+  @Test
+  void theLevelAndThePrefixesChooseTheLines() throws Exception {
+    Path file = home.resolve("access");
+    try (var client =
+        start(
+            "--access-log=" + file, "--access-log-level=writes", "--access-log-prefixes=/a/,/c/")) {
+      put(client, "/b/1");
+      put(client, "/c/1");
+      client.call(KvService.RANGE, new RangeRequest().key("/c/1"));
+      client.call(KvService.DELETE_RANGE, new DeleteRangeRequest().key("/").rangeEnd("/a/"));
+      client.call(KvService.DELETE_RANGE, new DeleteRangeRequest().key("/").rangeEnd("/b"));
+    }
+    member.terminate();
+    assertEquals(
+        List.of(List.of("put /c/1"), List.of("delete /../b")),
+        new AccessLines(file).all().stream().map(AccessLines::keys).toList());
+  }
+
+  @Test
+  void theLogFollowsLogrotateAndItsOwnRotation() throws Exception {
+    Path file = Files.createDirectory(home.resolve("logs")).resolve("access.log");
+    try (var client =
+        start(
+            "--access-log=" + file,
+            "--enable-log-rotation",
+            "--log-rotation-config-json={\"maxsize\":1}")) {
+      put(client, "/first");
+      new AccessLines(file).skipThrough(KvService.PUT.path());
+      Files.move(file, home.resolve("rotated"));
+      Files.write(file, new byte[0]);
+      put(client, "/second");
+      JsonNode line = new AccessLines(file).next(KvService.PUT.path(), "ok");
+      assertEquals(List.of("put /second"), AccessLines.keys(line));
+      for (int i = 0; i < 99; i++) {
+        put(client, "/" + "k".repeat(30_000));
+      }
+    }
+    member.terminate();
+    int lines = 0;
+    try (Stream<Path> files = Files.list(home.resolve("logs"))) {
+      for (Path each : files.toList()) {
+        assertTrue(Files.size(each) <= 1 << 20);
+        lines += new AccessLines(each).all().size();
+      }
+    }
+    assertEquals(100, lines);
+  }
+
+  private long lost() {
+    Matcher metric =
+        Pattern.compile("\n" + LOST + " (\\d+)").matcher(ProcessCluster.ask(member, "/metrics"));
+    assertTrue(metric.find());
+    return Long.parseLong(metric.group(1));
+  }
+
+  /** A pipe without a reader blocks as a hung disk does. */
+  @Test
+  void aBlockedFileDelaysNoRequestAndItsLostLinesAreCounted() throws Exception {
+    Path pipe = home.resolve("pipe");
+    assertEquals(0, new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor());
+    try (var client = start("--access-log=" + pipe)) {
+      while (lost() == 0) {
+        for (int i = 0; i < 100; i++) {
+          client.call(KvService.RANGE, new RangeRequest().key("k".repeat(30_000)));
+        }
+      }
+      await("a warning", () -> member.log().contains("the access log has lost lines"));
+      try (Stream<String> lines = Files.lines(pipe)) {
+        assertTrue(lines.anyMatch(line -> line.contains("\"lost\":")));
+      }
+    }
+  }
+
+  @Test
+  void aFileThatCannotBeOpenedRefusesTheStart() throws Exception {
+    member.start(List.of("--access-log=" + home.resolve("missing/access")));
+    assertEquals(1, member.awaitExit(ProcessCluster.PATIENCE).orElseThrow());
+    assertTrue(member.log().contains("--access-log: the file cannot be opened"), member::log);
+  }
+}
