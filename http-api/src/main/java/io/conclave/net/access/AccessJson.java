@@ -15,9 +15,9 @@ final class AccessJson {
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.", Locale.ROOT).withZone(ZoneOffset.UTC);
 
-  private final JsonBytes json = new JsonBytes(1 << 10);
+  private final JsonBytes json = new JsonBytes(16 << 10);
   private long second = -1;
-  private String secondText = "";
+  private Bytes secondText = Bytes.EMPTY;
 
   void write(AccessLine line) {
     begin(line.timeMillis);
@@ -65,14 +65,14 @@ final class AccessJson {
   private void begin(long timeMillis) {
     if (timeMillis / 1000 != second) {
       second = timeMillis / 1000;
-      secondText = TIME.format(Instant.ofEpochSecond(second));
+      secondText = Bytes.utf8("{\"time\":\"" + TIME.format(Instant.ofEpochSecond(second)));
     }
-    json.raw("{\"time\":\"").raw(secondText).padded(timeMillis % 1000, 3).raw("Z\"");
+    json.raw(secondText).padded(timeMillis % 1000, 3).raw("Z\"");
   }
 
   /** Bytes that are not UTF-8 also get a second field, which has them exactly. */
   private void field(String name, Bytes text) {
-    json.raw(",\"").raw(name).raw("\":\"");
+    json.raw(',').raw('"').raw(name).raw('"').raw(':').raw('"');
     if (isPrintableAscii(text)) {
       json.escaped(text).raw('"');
       return;
@@ -97,8 +97,8 @@ final class AccessJson {
   }
 
   private static boolean isPrintableAscii(Bytes text) {
-    for (int i = 0; i < text.length(); i++) {
-      if (text.at(i) < ' ' || text.at(i) > '~') {
+    for (byte each : text.unsafeArray()) {
+      if (each < ' ' || each > '~') {
         return false;
       }
     }

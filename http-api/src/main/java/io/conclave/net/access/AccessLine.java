@@ -34,7 +34,7 @@ public final class AccessLine {
 
   final Bytes call;
   final List<Keys> keys = new ArrayList<>(2);
-  final List<Argument> arguments = new ArrayList<>(0);
+  final List<Argument> arguments = new ArrayList<>();
   InetAddress address = InetAddress.getLoopbackAddress();
   String user = "";
   boolean isWrite;

@@ -300,7 +300,8 @@ final class GrpcResponseWriter {
         begun = true;
         write(HEAD, false);
       }
-      countSentBytes(piece.get().remaining());
+      int bytes = piece.get().remaining();
+      countSentBytes(bytes);
       queued = true;
       write(Unpooled.wrappedBuffer(piece.get()), bodyOrNull::recordProgress)
           .addListener(
@@ -308,6 +309,10 @@ final class GrpcResponseWriter {
                 queued = false;
                 connection.tasks().add(sendingPiece);
               });
+      if (bytes > PIECE_BYTES_MAX) {
+        // Encrypting the pieces of all streams in one flush would keep other connections waiting.
+        connection.flush(context);
+      }
     } else if (!queued && bodyOrNull.state() == StreamedBody.State.WHOLE) {
       countMessage();
       closeBody();
