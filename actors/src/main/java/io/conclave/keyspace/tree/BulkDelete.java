@@ -152,9 +152,6 @@ public final class BulkDelete {
 
   /** Splits the children of a directory. Its own key stays. */
   private static Split split(Directory directory, Selection selection) {
-    if (selection.equals(ALL) && directory.isLoose() && directory.hasOnlyFiles()) {
-      return new Split(directory.withAll(List.of()), directory.withOwn(null));
-    }
     List<Change> changes = new ArrayList<>();
     List<Node> deleted = new ArrayList<>();
     selection.forEachCandidate(

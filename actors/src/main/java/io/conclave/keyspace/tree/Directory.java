@@ -123,15 +123,6 @@ public final class Directory extends Node {
     return empty(name, index, Deadline.NEVER, true);
   }
 
-  boolean hasOnlyFiles() {
-    for (Object entry : children) {
-      if (entry instanceof Directory) {
-        return false;
-      }
-    }
-    return true;
-  }
-
   boolean isLoose() {
     return loose;
   }
