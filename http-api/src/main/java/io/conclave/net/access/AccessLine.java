@@ -53,7 +53,7 @@ public final class AccessLine {
   public AccessLine(Bytes call, boolean isWrite) {
     this.call = call;
     this.isWrite = isWrite;
-    this.bytes = 2 * OBJECT_BYTES + call.length();
+    this.bytes = 2L * OBJECT_BYTES + call.length();
   }
 
   public void setClient(String name, InetAddress from) {
@@ -70,7 +70,7 @@ public final class AccessLine {
 
   public void addArgument(String field, Bytes text) {
     arguments.add(new Argument(field, text.trimmed()));
-    bytes += OBJECT_BYTES + text.length();
+    bytes += (long) OBJECT_BYTES + text.length();
   }
 
   public void markWrite() {
