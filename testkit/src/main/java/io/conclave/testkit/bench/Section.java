@@ -16,6 +16,7 @@ enum Section {
   COMMAND_LINE,
   REQUESTS,
   RESTART,
+  V3_RESTART,
   ROLLING_RESTART,
   EVERYDAY,
   WATCHES,
@@ -43,7 +44,7 @@ enum Section {
    */
   boolean needsEtcd35() {
     return switch (this) {
-      case FIRST_SECONDS, RESTART, TLS, LARGE_PUTS, FAILOVER, COPY, USAGE, KIT -> false;
+      case FIRST_SECONDS, RESTART, TLS, LARGE_PUTS, COPY, USAGE, KIT -> false;
       default -> true;
     };
   }
@@ -64,6 +65,7 @@ enum Section {
       case COMMAND_LINE -> commands.commandLine();
       case REQUESTS -> requests.oneMember();
       case RESTART -> new RestartSection(servers, scale).measure(origin);
+      case V3_RESTART -> new V3RestartSection(servers, scale).measure(origin);
       case ROLLING_RESTART -> RollingRestart.section(servers, scale, origin);
       case EVERYDAY -> requests.everyday();
       case WATCHES -> requests.watches();

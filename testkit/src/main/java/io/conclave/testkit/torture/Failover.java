@@ -1,7 +1,6 @@
 package io.conclave.testkit.torture;
 
 import io.conclave.testkit.process.ProcessCluster;
-import io.conclave.testkit.wire.JsonResponse;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
 import java.io.IOException;
@@ -26,6 +25,9 @@ final class Failover {
   private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(10);
   private static final int BETWEEN_ATTEMPTS_MILLIS = 20;
   private static final int SETTLE_MILLIS = 1_500;
+
+  /** A put of the key {@code /failover}, for the JSON gateway of v3. */
+  private static final String PUT = "{\"key\":\"L2ZhaWxvdmVy\",\"value\":\"MQ==\"}";
 
   private final TortureCluster cluster;
   private final Consumer<String> progress;
@@ -94,8 +96,8 @@ final class Failover {
 
   private static void attempt(URI survivor, CompletableFuture<Long> written) {
     try {
-      WireRequest put = WireRequest.form("PUT", "/v2/keys/torture-failover", "value=1");
-      if (JsonResponse.of(WireConnection.exchange(survivor, put, RESPONSE_TIMEOUT)).isDone()) {
+      WireRequest put = WireRequest.form("POST", "/v3/kv/put", PUT);
+      if (WireConnection.exchange(survivor, put, RESPONSE_TIMEOUT).status() == 200) {
         written.complete(System.nanoTime());
       }
     } catch (IOException notYet) {

@@ -24,7 +24,7 @@ enum Server {
           : LaunchCommand.member(flags).under(List.of("env", "ETCD_HOLD_VERSION=true"));
     }
   },
-  /** The etcd on the PATH, 3.4 or older; its links can't be cut, its processes can be killed. */
+  /** The etcd on the PATH, 3.4 or 3.5; its links can't be cut, its processes can be killed. */
   ETCD {
     @Override
     LaunchCommand command(int member, TorturePlan plan) {

@@ -77,10 +77,16 @@ public record Pages(Path root) {
     Headline.find(tables, "rolling-restart", FAILED_CALLS)
         .ifPresent(
             found ->
-                figures.add(cells("Failed calls: rolling restart at 300 calls a second", found)));
+                figures.add(
+                    cells(
+                        "Failed calls of 3 members: rolling restart at 300 calls a second",
+                        found)));
     for (FaultHeadline fault : FaultHeadline.IN_README) {
       Headline.find(tables, FaultHeadline.SECTION, fault.failedCalls())
-          .ifPresent(found -> figures.add(cells("Failed calls: " + fault.label(), found)));
+          .ifPresent(
+              found ->
+                  figures.add(
+                      cells("Failed calls of about 1,200 at 3 members: " + fault.label(), found)));
     }
     write(CHART, Chart.svg(bars));
     replace(README, "headlines", Table.markdown(figures, column -> column == 0));

@@ -40,13 +40,13 @@ final class PagesTest {
   void aSavedSectionReachesAllPagesAndKeepsTheOtherResults(@TempDir Path copy) throws IOException {
     Pages pages = PROJECT.copyTo(copy);
     Map<String, Table> expected = pages.read();
-    expected.put("restart", RESTART.forManual());
-    pages.save("restart", RESTART);
+    expected.put("v3-restart", RESTART.forManual());
+    pages.save("v3-restart", RESTART);
     assertEquals(expected, pages.read());
     String page = Files.readString(copy.resolve(Pages.PAGE));
     assertTrue(page.contains("| restart, s | 8 | 2 | 4 |\n"), page);
     assertFalse(page.contains("abcd1234"), page);
-    assertTrue(Files.readString(copy.resolve(Pages.README)).contains("keys, s | 8 | 2 |"));
+    assertTrue(Files.readString(copy.resolve(Pages.README)).contains("bytes, s | 8 | 2 |"));
     assertTrue(Files.readString(copy.resolve(Pages.CHART)).contains("\"end\">4.0×"));
   }
 
@@ -77,13 +77,14 @@ final class PagesTest {
         new Comparison(fault.latency(), false, List.of(1.0), List.of(), List.of(2.0), List.of());
     pages.save(FaultHeadline.SECTION, new Table(RESTART.origin(), "", List.of(failed, once)));
     pages.save(
-        "restart", new Table(RESTART.origin(), "", List.of(row(false, List.of(8.0), List.of()))));
+        "v3-restart",
+        new Table(RESTART.origin(), "", List.of(row(false, List.of(8.0), List.of()))));
 
     String readme = Files.readString(copy.resolve(Pages.README));
     assertTrue(readme.contains(fault.label() + " | 0 | 8 |"), readme);
     String page = Files.readString(copy.resolve(Pages.PAGE));
     assertTrue(page.contains(fault.label() + " | 0 | 8 | – | – |"), page);
-    assertFalse(readme.contains("Restart with a million keys"), readme);
+    assertFalse(readme.contains("Restart of 1 member"), readme);
   }
 
   @Test
