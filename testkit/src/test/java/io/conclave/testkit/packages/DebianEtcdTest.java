@@ -32,7 +32,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class DebianEtcdTest {
   private static final String ETCD = "/usr/bin/etcd";
   private static final String CONCLAVE = "/usr/lib/conclave/runtime/bin/java";
-  private static final String EXPORT = "/var/lib/etcd/back.db";
 
   /** Prints the keys with their values and revisions. */
   private static final String KEYS =
@@ -88,30 +87,52 @@ final class DebianEtcdTest {
   private static void moveBack(List<SystemdHost> hosts) throws Exception {
     List<String> steps = steps("back-to-etcd");
     SystemdHost leader = leader(hosts);
-    runInTurn(hosts.stream().sorted(Comparator.comparing(leader::equals)).toList(), steps.get(0));
-    leader.run(steps.get(1) + steps.get(1));
-    String export = leader.run("gzip <" + EXPORT + " | base64 -w 0");
-    for (SystemdHost host : hosts) {
-      if (!host.equals(leader)) {
-        host.run("echo " + export + " | base64 -d | gunzip >" + EXPORT);
-      }
-    }
-    assertRefused(leader, steps.get(2), "ETCD_MAX_LEARNERS=3", "take the learners out");
-    assertRefused(
+    String stop = steps.get(0);
+    String export = steps.get(1);
+    String restore = steps.get(2);
+    String start = steps.get(3);
+    assertRefused(leader, export, "etcd.service is active");
+    assertRefused(leader, "runuser -u etcd -- " + export, "Only root");
+    runInTurn(hosts.stream().sorted(Comparator.comparing(leader::equals)).toList(), stop);
+    assertRefused(leader, restore, "is missing");
+    assertRefused(leader, start, "not completely restored");
+
+    leader.run(export + export);
+    String files = leader.run("cd /var/lib/etcd; tar -cz back.db back.txt | base64 -w 0");
+    leader.run("truncate -s -1 /var/lib/etcd/back.db");
+    assertRefused(leader, restore, "is incomplete");
+    String copy = "echo " + files + " | base64 -d | tar -xz -C /var/lib/etcd";
+    leader.run(copy + "; sed -i 's/ .*/ 1/' /var/lib/etcd/back.txt");
+    assertRefused(leader, restore, "would lose writes");
+    runInTurn(hosts, copy);
+
+    assertSettingRefused(leader, restore, "ETCD_MAX_LEARNERS=3", "take the learners out");
+    assertSettingRefused(leader, restore, "ETCD_INITIAL_CLUSTER=a=http://a:2380", "of its own");
+    assertSettingRefused(
         leader,
-        steps.get(2),
+        restore,
         "ETCD_INITIAL_CLUSTER=voter=http://a:2380,voter=http://b:2380,learner=http://c:2380",
         "Remove the learner");
-    runInTurn(hosts, steps.get(2) + steps.get(2));
-    runTogether(hosts, steps.get(3));
+    runInTurn(hosts, restore + restore);
+    // An interruption between the two renames leaves no member directory.
+    leader.run("rm -r /var/lib/etcd/default/member; " + restore);
+    runTogether(hosts, start);
+    runInTurn(hosts, restore + start + "test ! -e /var/lib/etcd/back.db");
   }
 
-  private static void assertRefused(SystemdHost host, String step, String setting, String remedy)
+  /** Asserts that a command fails with this message, and leaves Conclave's data in its place. */
+  private static void assertRefused(SystemdHost host, String command, String message)
       throws Exception {
+    SystemdHost.Result result = host.attempt(command);
+    assertTrue(result.exitCode() == 1 && result.output().contains(message), result::toString);
+    host.run("test -f /var/lib/etcd/default/member/snap");
+  }
+
+  private static void assertSettingRefused(
+      SystemdHost host, String command, String setting, String message) throws Exception {
     host.run("echo " + setting + " >>/etc/default/etcd");
-    String refusal = host.attempt(step).output();
-    assertTrue(refusal.contains(remedy), refusal);
-    host.run("test -f /var/lib/etcd/default/member/snap; sed -i '$d' /etc/default/etcd");
+    assertRefused(host, command, message);
+    host.run("sed -i '$d' /etc/default/etcd");
   }
 
   private static List<String> steps(String section) throws Exception {
