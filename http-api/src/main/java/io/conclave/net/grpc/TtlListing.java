@@ -2,7 +2,8 @@ package io.conclave.net.grpc;
 
 /**
  * A range request that shows which keys expire by a v2 TTL. It passes etcd's gRPC proxy, which
- * forwards none of Conclave's own services.
+ * forwards none of Conclave's own services. Released commands use both numbers, and
+ * docs/reference/v3.md documents them, so they must not change.
  */
 public final class TtlListing {
   /** Asks for the current keys with this mark. etcd and release 1.4.0 call it a future revision. */
