@@ -317,8 +317,8 @@ public enum Flag {
       FlagKind.BOOLEAN_OR_NUMBER,
       "false",
       "Continues at a much higher revision after an import or a restore. Use it if clients have"
-          + " seen newer data than the imported data. A number sets the distance of the jump, also"
-          + " for --force-new-cluster, and 0 turns it off."),
+          + " seen newer data than the imported data. A number above 1 sets the distance of the"
+          + " jump, also for --force-new-cluster. 1 means true, and 0 turns the jump off."),
   AUTO_JOIN(
       Section.CLUSTERING,
       OBEYED,
