@@ -18,6 +18,21 @@ import java.util.List;
  *
  * <p>A member also keeps the objects of the last few megabytes of pages, so that watches that are
  * up to date neither decode nor read anything.
+ *
+ * <p>For example, three closed pages hold the revisions 1 to 100, 101 to 200 and 201 to 300. No v3
+ * key has changed at 248 or 249, and a client compacts to 250.
+ *
+ * <ul>
+ *   <li>{@link #compacted} is 250, the revision that the client has named.
+ *   <li>{@link #first} is 248, because the last dropped change is at 247. A new watch from 248 on
+ *       misses nothing.
+ *   <li>The third page is the oldest <em>kept</em> one. It counts in full in the history's size,
+ *       and a snapshot stores it, although some of its revisions are compacted.
+ *   <li>The changes up to 247 are <em>retained</em>: {@link #firstRetained} has not moved, so a
+ *       running watch can still read them.
+ *   <li>Some seconds later they are <em>released</em>. {@link #firstRetained} is then 248 too, and
+ *       the first two pages are gone.
+ * </ul>
  */
 public final class PagedHistory extends ChangeHistory {
   private static final int PAGE_BYTES_MAX = 64 << 10;

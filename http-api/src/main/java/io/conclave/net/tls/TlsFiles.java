@@ -50,7 +50,10 @@ public record TlsFiles(
     return material(content());
   }
 
-  /** Reads the current content of all files, in the order of {@link #names}. */
+  /**
+   * Reads the current content of all files. The other methods find a file by its position: the
+   * certificate and the key come first if there are any, then the CAs, then the revocation lists.
+   */
   List<PemFile> content() throws UnusableFile {
     if (certificate.isEmpty() != key.isEmpty()) {
       throw new UnusableFile(

@@ -33,12 +33,12 @@ final class TtlKeys {
 
   private TtlKeys() {}
 
-  /** Finds at least those in some ranges. */
+  /** Finds the keys with a TTL in {@code ranges}. The result may also have keys outside them. */
   static TtlKeys find(Store store, List<KeyRange> ranges) throws StoreFailure {
     return find(store, ranges, List.of());
   }
 
-  /** Finds at least those in some ranges, and among some sorted keys. */
+  /** Like {@link #find(Store, List)}, but also covers {@code keys}, which must be sorted. */
   static TtlKeys find(Store store, List<KeyRange> ranges, List<Bytes> keys) throws StoreFailure {
     var found = new TtlKeys();
     if (!store.isEtcd()) {

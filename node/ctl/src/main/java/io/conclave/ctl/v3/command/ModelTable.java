@@ -21,8 +21,18 @@ import picocli.CommandLine.Spec;
  * {@link QuickModel} builds them. The build runs it, because reading annotations takes a command
  * more time than all of its other work.
  *
- * <p>A row has a kind, the command's class, and further cells. An annotation that the table cannot
- * express is refused, so both models parse alike.
+ * <p>A row has a kind, the command's class, and these further cells, all separated by spaces:
+ *
+ * <ul>
+ *   <li>a subcommand: its name and its class;
+ *   <li>an option: its field, its names, the type of its elements, whether it is inherited, whether
+ *       it asks for help, and its converter;
+ *   <li>the positional parameters: their field and the type of their elements;
+ *   <li>a field for the command's specification or its parent: that field.
+ * </ul>
+ *
+ * <p>A field is written as {@code CLASS#NAME}, after the fields of its mixins and a slash for each.
+ * An annotation that the table cannot express is refused, so both models parse alike.
  */
 public final class ModelTable {
   /** The attributes that only the help shows. */
