@@ -67,7 +67,7 @@ final class ManualCommands {
     }
     Stream<String> lines = block.replaceAll("\\\\\n *", "").lines().map(String::strip);
     return switch (code.group(1)) {
-      case "diff", "java", "text", "xml", "yaml" -> Stream.empty();
+      case "diff", "java", "mermaid", "text", "xml", "yaml" -> Stream.empty();
       case "console" -> lines.filter(line -> line.startsWith("$ ")).map(line -> line.substring(2));
       default -> lines.filter(line -> !line.isEmpty() && !line.startsWith("#"));
     };
