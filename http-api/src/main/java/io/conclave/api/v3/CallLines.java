@@ -51,6 +51,7 @@ import java.util.function.LongFunction;
 /** Describes v3 requests and their results for the access log. */
 final class CallLines {
   private static final Bytes SLASH = Bytes.utf8("/");
+  private static final String AUTH_SERVICE = "etcdserverpb.Auth/";
 
   /** The calls that change nothing that is stored, although they are not marked as reads. */
   private static final Set<String> NO_WRITES = Set.of("Authenticate", "Check", "Hash", "HashKV");
@@ -100,6 +101,9 @@ final class CallLines {
     var line = new AccessLine(Bytes.utf8(call.path()), isWrite);
     addKeys(line, request, "");
     addArguments(line, request);
+    if (isWrite && call.path().startsWith(AUTH_SERVICE)) {
+      line.markUnknownKeys();
+    }
     return line;
   }
 
@@ -189,7 +193,7 @@ final class CallLines {
       Object value = message.valueOrNull(field);
       String name = value == null ? null : ARGUMENTS.get(field.name());
       if (name != null && value instanceof Bytes text) {
-        line.addArgument(name, text);
+        line.addArgument(message.type().name().startsWith("AuthRole") ? "role" : name, text);
       } else if (name != null && value instanceof Long number && number != 0) {
         int radix = name.equals("at_revision") ? 10 : 16;
         line.addArgument(name, Bytes.utf8(Long.toUnsignedString(number, radix)));

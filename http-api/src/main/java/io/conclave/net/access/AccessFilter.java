@@ -7,7 +7,7 @@ import java.util.List;
 /**
  * Chooses the requests that the access log records.
  *
- * @param prefixes limits the log to failed logins and the keys with these prefixes, unless empty
+ * @param prefixes omits the requests that cannot concern keys with these prefixes, unless empty
  */
 public record AccessFilter(Level level, List<Bytes> prefixes) {
   /** Each level includes those before it. */

@@ -77,7 +77,7 @@ public final class AccessLine {
     isWrite = true;
   }
 
-  /** Marks a request that ended before its keys were read, so that it may concern any prefix. */
+  /** Marks a request that may concern any prefix: a change of rights, or one that was not read. */
   public void markUnknownKeys() {
     hasUnknownKeys = true;
   }

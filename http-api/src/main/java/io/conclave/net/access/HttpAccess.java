@@ -23,6 +23,7 @@ public final class HttpAccess {
   private static final Bytes V1_WATCH = KEY_ROUTES.getLast();
   private static final Bytes BACKUP = Bytes.utf8("/v2/backup");
   private static final Bytes GATEWAY = Bytes.utf8("/v3");
+  private static final Bytes AUTH = Bytes.utf8("/v2/auth");
   private static final Bytes SLASH = Bytes.utf8("/");
   private static final Set<String> READS = Set.of("GET", "HEAD", "OPTIONS");
   private static final Set<Integer> REFUSALS = Set.of(401, 403, 413, 421, 429, 503);
@@ -50,8 +51,8 @@ public final class HttpAccess {
     coversSubtree = watches;
     if (path.equals(BACKUP)) {
       line.addKeys(operation, KeyRange.ALL, "");
-    } else if (isWrite && path.startsWith(GATEWAY)) {
-      line.markUnknownKeys(); // A call that is carried out has a line of its own.
+    } else if (isWrite && (path.startsWith(GATEWAY) || path.startsWith(AUTH))) {
+      line.markUnknownKeys(); // A v3 call that is carried out has a line of its own instead.
     }
   }
 

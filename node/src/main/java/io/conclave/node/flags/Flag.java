@@ -595,7 +595,7 @@ public enum Flag {
       "A file that gets one line of JSON for each request of a client. It is off by default."),
   ACCESS_LOG_LEVEL(
       Section.LOGGING,
-      OBEYED,
+      OBEYED_IF_VALID,
       CHOICE,
       "all,writes,refusals",
       "The requests that the access log records. With writes, it also records refusals."),
@@ -604,8 +604,8 @@ public enum Flag {
       OBEYED,
       TEXT,
       "",
-      "Limits the access log to failed logins and to the keys with these prefixes, separated by"
-          + " commas."),
+      "Limits the access log to the keys with these prefixes, separated by commas. Failed logins"
+          + " and changes of users and roles are still logged."),
   WARNING_UNARY_REQUEST_DURATION(
       Section.LOGGING,
       OBEYED_IF_VALID,

@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.conclave.net.grpc.AuthRoleAddRequest;
+import io.conclave.net.grpc.AuthService;
 import io.conclave.net.grpc.DeleteRangeRequest;
 import io.conclave.net.grpc.KvService;
 import io.conclave.net.grpc.PutRequest;
@@ -63,6 +65,7 @@ final class AccessLogFileTest {
         start(
             "--access-log=" + file, "--access-log-level=writes", "--access-log-prefixes=/a/,/c/")) {
       put(client, "/b/1");
+      client.call(AuthService.ROLE_ADD, new AuthRoleAddRequest().name("r"));
       put(client, "/c/1");
       client.call(KvService.RANGE, new RangeRequest().key("/c/1"));
       client.call(KvService.DELETE_RANGE, new DeleteRangeRequest().key("/").rangeEnd("/a/"));
@@ -70,8 +73,9 @@ final class AccessLogFileTest {
     }
     member.terminate();
     assertEquals(
-        List.of(List.of("put /c/1"), List.of("delete /../b")),
+        List.of(List.of(), List.of("put /c/1"), List.of("delete /../b")),
         new AccessLines(file).all().stream().map(AccessLines::keys).toList());
+    assertEquals("r", new AccessLines(file).all().getFirst().path("role").asText());
   }
 
   @Test
