@@ -31,7 +31,7 @@ final class ConstrainedCaTest {
       printf 'basicConstraints=critical,CA:TRUE\\nnameConstraints=excluded;DNS:example.org\\n' >limits
       openssl x509 -x509toreq -in ca.crt -signkey ca.key -out ca.csr 2>/dev/null
       openssl x509 -req -in ca.csr -signkey ca.key -extfile limits -out limited.crt 2>/dev/null
-      ETCDCTL_API=2 "$2" --no-sync --ca-file limited.crt --timeout 60s --endpoints "$3" get /a
+      ETCDCTL_API=2 "$2" --no-sync --ca-file limited.crt --timeout 60s --total-timeout 60s --endpoints "$3" get /a
       """;
 
   @Test
