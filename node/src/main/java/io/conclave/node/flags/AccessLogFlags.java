@@ -26,18 +26,18 @@ public record AccessLogFlags(Path file, AccessFilter filter, Optional<LogFile.Ro
       return Optional.empty();
     }
     Path file = LogOutputs.fileOf(name);
-    for (String output : values.list(Flag.LOG_OUTPUTS)) {
-      if (LogOutputs.fileOf(output).equals(file)) {
-        throw StartRefused.flags("--access-log and --log-outputs must not name the same file");
-      }
+    // The warnings about the rotation come with the member's own log.
+    Optional<LogFile.Rotation> rotation = LogFlags.rotation(values, StartupLog.silent());
+    if (rotation.isPresent()
+        && values.list(Flag.LOG_OUTPUTS).stream().map(LogOutputs::fileOf).anyMatch(file::equals)) {
+      throw StartRefused.flags(
+          "with --enable-log-rotation, --access-log and --log-outputs must name different files");
     }
     var filter =
         new AccessFilter(
             AccessFilter.Level.valueOf(values.text(Flag.ACCESS_LOG_LEVEL).toUpperCase(Locale.ROOT)),
             values.list(Flag.ACCESS_LOG_PREFIXES).stream().map(Bytes::utf8).toList());
-    // The warnings about the rotation come with the member's own log.
-    return Optional.of(
-        new AccessLogFlags(file, filter, LogFlags.rotation(values, StartupLog.silent())));
+    return Optional.of(new AccessLogFlags(file, filter, rotation));
   }
 
   /** Refuses the start if the file cannot be written, so that no request goes unrecorded. */

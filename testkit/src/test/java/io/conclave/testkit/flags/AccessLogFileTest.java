@@ -134,6 +134,22 @@ final class AccessLogFileTest {
   }
 
   @Test
+  void bothLogsCanShareAFileThatIsNotRotated() throws Exception {
+    Path file = home.resolve("both");
+    try (var client = start("--access-log=" + file, "--log-outputs=stderr," + file)) {
+      put(client, "/shared");
+    }
+    member.terminate();
+    String lines = Files.readString(file);
+    assertTrue(
+        lines.contains("\"key\":\"/shared\"") && lines.contains("this member follows"), lines);
+
+    member.start(List.of("--access-log=" + file, "--log-outputs=" + file, "--enable-log-rotation"));
+    assertEquals(1, member.awaitExit(ProcessCluster.PATIENCE).orElseThrow());
+    assertTrue(member.log().contains("must name different files"), member::log);
+  }
+
+  @Test
   void aFileThatCannotBeOpenedRefusesTheStart() throws Exception {
     member.start(List.of("--access-log=" + home.resolve("missing/access")));
     assertEquals(1, member.awaitExit(ProcessCluster.PATIENCE).orElseThrow());
