@@ -95,10 +95,7 @@ final class MemberStart {
 
   /** The system's error would be "No space left on device", although the disk has free bytes. */
   private static void requireInodes(Path directory) throws StartRefused {
-    Path existing = directory.toAbsolutePath();
-    while (!Files.exists(existing) && existing.getParent() != null) {
-      existing = existing.getParent();
-    }
+    Path existing = DataDirectory.nearestExisting(directory);
     try {
       if (!DiskReserve.allowWork(DiskReserve.of(existing, 0).freeInodes())
           && Files.isWritable(existing)) {

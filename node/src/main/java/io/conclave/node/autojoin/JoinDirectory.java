@@ -130,6 +130,11 @@ public final class JoinDirectory {
                         peer instanceof JoinReport.Empty || peer instanceof JoinReport.Unknown)) {
       throw objection.get();
     }
+    if (DataDirectory.isUnused(settings)) {
+      // If the directory were created now, "mv COPY DIRECTORY" would put the copy inside it.
+      DataDirectory.requireWritable(settings);
+      return;
+    }
     try (DataDirectory directory = DataDirectory.open(settings)) {
       boolean hasRun =
           Stream.of(DataFile.WITNESS, DataFile.PINS)

@@ -170,7 +170,6 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   static DataDirectory open(DataLayout layout) throws StartRefused {
-    Path root = layout.root();
     Path member = layout.member();
     Path journal = layout.journal();
     List<FileChannel> locks = new ArrayList<>();
@@ -189,9 +188,40 @@ public final class DataDirectory implements AutoCloseable {
         throw failure;
       }
     } catch (IOException e) {
-      throw StartRefused.because(
-          "cannot write to data directory %s: %s", root, StartRefused.problemOf(e));
+      throw unwritable(layout, e);
     }
+  }
+
+  /** Returns whether no start has created the member's directory or a part of its journal. */
+  public static boolean isUnused(NodeSettings settings) throws StartRefused {
+    DataLayout layout = layoutOf(settings);
+    return !Files.exists(layout.member()) && names(layout.journal()).stream().noneMatch(SEGMENT);
+  }
+
+  /** Checks that {@link #open} could create the missing directories, but leaves none behind. */
+  public static void requireWritable(NodeSettings settings) throws StartRefused {
+    DataLayout layout = layoutOf(settings);
+    try {
+      for (Path directory : List.of(layout.member(), layout.journal())) {
+        Files.delete(Files.createTempDirectory(nearestExisting(directory), ".conclave-probe-"));
+      }
+    } catch (IOException e) {
+      throw unwritable(layout, e);
+    }
+  }
+
+  /** Returns the directory, or else the nearest of its ancestors that exists. */
+  public static Path nearestExisting(Path directory) {
+    Path existing = directory.toAbsolutePath();
+    while (!Files.exists(existing) && existing.getParent() != null) {
+      existing = existing.getParent();
+    }
+    return existing;
+  }
+
+  private static StartRefused unwritable(DataLayout layout, IOException failure) {
+    return StartRefused.because(
+        "cannot write to data directory %s: %s", layout.root(), StartRefused.problemOf(failure));
   }
 
   /**

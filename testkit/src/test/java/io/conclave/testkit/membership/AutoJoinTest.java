@@ -93,7 +93,18 @@ class AutoJoinTest {
       awaitVoter(cluster, second);
       cluster.awaitDiagnosis(first, second.name() + " set its files aside");
 
+      // A waiting member creates no directory, so its data can be moved back.
       second.kill();
+      third.kill();
+      Files.move(third.dataDirectory(), old);
+      cluster.start(third, flags);
+      awaitReason(cluster, third, "waiting for a quorum");
+      Files.move(old, third.dataDirectory());
+      assertEquals(OptionalInt.of(1), third.awaitExit(ProcessCluster.PATIENCE), third::logTail);
+      assertTrue(third.log().contains("is no longer empty"), third::logTail);
+      cluster.start(third, flags);
+      awaitVoter(cluster, third);
+
       third.kill();
       for (MemberProcess lost : List.of(second, third)) {
         DurableFiles.deleteTree(lost.dataDirectory());
