@@ -27,7 +27,7 @@ final class WriteTurns {
   /** One write. It must be passed to {@link #finish} unless it is refused. */
   record Turn(String client, long weight, long heldBytes, Runnable start) {}
 
-  /** What {@link #add} has done with a write. */
+  /** The result of {@link #add}. */
   enum Admission {
     /** The caller starts the write. */
     RUNS,

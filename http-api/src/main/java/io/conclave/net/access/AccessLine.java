@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What the access log says about one request. It has no field for a value, a password or a token.
+ * The line of one request in the access log. It has no field for a value, a password or a token.
  * One thread at a time fills it in, until it is passed to {@link AccessLog#add}.
  */
 public final class AccessLine {

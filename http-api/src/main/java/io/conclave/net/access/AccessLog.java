@@ -37,7 +37,7 @@ public final class AccessLog {
     void close() throws IOException;
   }
 
-  /** What to log, and where. */
+  /** The filter that chooses the lines, and the output that receives them. */
   public record Settings(AccessFilter filter, Output output) {}
 
   private final Settings settings;

@@ -25,7 +25,7 @@ record Headline(String section, int members, String figure, String label, String
               3,
               "16 clients, cold",
               "transactions, 16 clients, cold",
-              "The same in the first ten seconds"),
+              "Those transactions in the first ten seconds after a start"),
           new Headline("transactions", 3, "1 client", "transactions, one client, warm", ""),
           new Headline("transactions", 3, "1 client, cold", "transactions, one client, cold", ""),
           new Headline(
@@ -47,7 +47,7 @@ record Headline(String section, int members, String figure, String label, String
               3,
               "minute 1: resident MiB",
               "everyday load, first minute: memory",
-              "The same in the first minute"),
+              "That memory in the first minute, MiB"),
           new Headline(
               "everyday", 3, "minute 1: CPU, % of a core", "everyday load, first minute: CPU", ""),
           new Headline("everyday", 3, "idle: resident MiB", "memory of an idle member", ""),
