@@ -42,6 +42,14 @@ final class StatusCodecTest {
     Map<String, MemberStatus> samples = new LinkedHashMap<>();
     samples.put("plain", plain);
     samples.put("with-clients", plain.withClients(Optional.of(clients)));
+    samples.put(
+        "with-transfer",
+        new MemberStatus(
+                Role.LEADER,
+                "1.6.0",
+                Map.of(Figure.LAST_LOG_TERM, 3L, Figure.LAST_LOG_INDEX, 9L),
+                Map.of())
+            .withTransfers(Map.of(new MemberId(7), new Headway(6, 8, 30))));
 
     Map<String, Bytes> golden = GoldenValues.read("status-codec-v1.txt");
     assertEquals(

@@ -117,4 +117,20 @@ final class AccessLogTest implements AccessLog.Output {
     assertEquals(7, JSON.readTree(written.getFirst()).path("revision").asLong());
     assertEquals(2, JSON.readTree(written.getLast()).path("lost").asLong());
   }
+
+  @Test
+  void aLineKeepsItsFields() throws Exception {
+    AccessLine line = line(true, AccessLine.Result.OK, range("a", "b"));
+    line.setClient("anna", InetAddress.getByAddress(new byte[] {127, 0, 0, 1}));
+    line.timeMillis = 1;
+    line.setRevision(7);
+    var json = new AccessJson();
+    json.write(line);
+    assertEquals(
+        """
+        {"time":"1970-01-01T00:00:00.001Z","user":"anna","address":"127.0.0.1","call":"call",\
+        "keys":[{"op":"get","key":"a","range_end":"b"}],"result":"ok","status":"0","revision":7}
+        """,
+        json.drain().utf8());
+  }
 }

@@ -329,4 +329,17 @@ class EtcdExportTest {
                             node.deadline())));
     return nodes;
   }
+
+  @Test
+  void aGapKeepsItsBytes() {
+    fill(3);
+    apply(new Command.SkipIndexes(256 - tree.revision()));
+    apply(new Command.Set(KeyPath.of("/x"), Bytes.utf8("1"), false, Ttl.PERMANENT, false));
+    apply(new Command.SkipIndexes(255));
+    Map<Bytes, Bytes> own = new HashMap<>();
+    ConclaveBucket.write(tree, 1, ClusterOrigin.NEW, own::put);
+    assertEquals(
+        Bytes.copyOf(new byte[] {0, 0, 0, 0, 0, 0, 2, 0}),
+        own.get(Bytes.utf8("gaps/\0\0\0\0\0\0\1\1")));
+  }
 }

@@ -359,4 +359,21 @@ final class RestoringTest {
     var start = (Request.Start) CommandLine.read(all, Map.of(), log.log());
     return NodeSettings.from(start.values(), log.log());
   }
+
+  @ParameterizedTest
+  @CsvSource({"true, /restored/", "500, /restored=500/"})
+  void theJumpKeepsItsPlaceInTheToken(String value, String part) throws Exception {
+    String[] flags = {
+      "--restore-from=" + snapshot, "--initial-cluster-token=t", "--bump-revision=" + value
+    };
+    Restoring one = begin(flags);
+    NodeSettings given = settings(flags);
+    assertEquals(
+        Bootstrap.of(
+                given.initialCluster().members(),
+                given.name(),
+                "t" + part + one.backup().orElseThrow().mark())
+            .self(),
+        one.bootstrap().self());
+  }
 }

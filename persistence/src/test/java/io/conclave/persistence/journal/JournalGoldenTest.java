@@ -14,6 +14,7 @@ import io.conclave.persistence.disk.DiskReserve;
 import io.conclave.persistence.journal.LeveldbSegment.Event;
 import io.conclave.persistence.journal.RecordFormat.Mark;
 import io.conclave.persistence.snapshot.InPlaceLoader;
+import io.conclave.persistence.snapshot.SnapshotExport;
 import io.conclave.persistence.snapshot.SnapshotFile;
 import io.conclave.persistence.snapshot.SnapshotFixture;
 import io.conclave.persistence.snapshot.SnapshotHandle;
@@ -148,6 +149,17 @@ final class JournalGoldenTest {
           hasHandles ? Optional.of(log.beginSave(12, log.epoch())) : Optional.empty());
 
       assertGolden(name, file);
+      if (hasHandles) {
+        byte[] whole = golden("snapshot-v1-values.hex");
+        var offer = SnapshotReader.verify(Files.write(directory.resolve("whole"), whole)).offer();
+        try (var export = SnapshotExport.open(file, log)) {
+          assertEquals(offer, export.offer());
+          int size = (int) offer.sizeBytes();
+          assertEquals(
+              Bytes.copyOf(whole).slice(SnapshotFile.BEGIN, SnapshotFile.BEGIN + size),
+              export.read(0, size));
+        }
+      }
       assertEquals(
           "a".repeat(1_024) + "b".repeat(1_024),
           Files.readString(directory.resolve("values/0000000000000001.values")));

@@ -273,4 +273,12 @@ final class TransferredSnapshotsTest {
     }
     return batch.seal();
   }
+
+  @Test
+  void aDownloadKeepsItsName() {
+    assertEquals(
+        Path.of("000000000000000c-0000000000000003-0000000000000100-000000ab.download"),
+        PartialSnapshot.pathOf(
+            new SnapshotOffer(SnapshotFixture.meta(12), 256, 0xab), Path.of("")));
+  }
 }
