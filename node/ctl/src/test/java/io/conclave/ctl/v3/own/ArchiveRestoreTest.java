@@ -262,7 +262,9 @@ class ArchiveRestoreTest {
     "1.4.0,archive",
     "1.4.0,copy",
     "1.5.0,archive",
-    "1.5.0,copy"
+    "1.5.0,copy",
+    "1.6.0,archive",
+    "1.6.0,copy"
   })
   @Tag("gate")
   void aReleasedArchiveAndItsEncryptedCopyStayUsable(String version, String part)
@@ -292,7 +294,9 @@ class ArchiveRestoreTest {
     "1.4.0,archive",
     "1.4.0,copy",
     "1.5.0,archive",
-    "1.5.0,copy"
+    "1.5.0,copy",
+    "1.6.0,archive",
+    "1.6.0,copy"
   })
   @Tag("gate")
   void aReleasedArchiveKeepsItsQuotas(String version, String part) throws IOException {
