@@ -198,7 +198,10 @@ class V3CommandLineTest {
     }
     assertEquals(4, run("get /greeting").status());
     run("set greeting v2");
-    assertEquals(printed("v2\n"), run("get greeting"));
+    String note =
+        "Note: this is the key /greeting, and another one has the name that you typed. To read that"
+            + " one, set ETCDCTL_API=3.\n";
+    assertEquals(new Outcome(0, "v2\n", note), run("get greeting"));
     run("put leased v --lease " + run("lease grant 900").out().split(" ")[1]);
     assertTrue(run("get leased -o extended").out().matches("(?s).*TTL: \\d{3}\n.*"));
   }
