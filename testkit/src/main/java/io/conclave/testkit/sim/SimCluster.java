@@ -46,6 +46,10 @@ final class SimCluster {
 
   final SimClock clock = new SimClock();
   final Tally tally = new Tally();
+
+  /** Whether a fault or a trial has filled any disk. */
+  boolean diskWasFull;
+
   final SimNetwork network;
   final SafetyChecker checker = new SafetyChecker();
   final PromiseChecker promises = new PromiseChecker();

@@ -317,6 +317,7 @@ final class SimHost {
   /** Fills the disk up to its reserve: terms and votes still fit, but entries are refused. */
   void fillDisk() {
     diskHasSpace = false;
+    cluster.diskWasFull = true;
   }
 
   /** Fills the disk completely, including the reserve. */

@@ -459,10 +459,7 @@ final class SimMember implements MemberPort {
 
   @Override
   public void compacting(CompactionPolicy.Due due) {
-    cluster.compaction.checkProposal(
-        loop.applied().tree(),
-        cluster.tally.of(CountedEvent.DISK_FULL) + cluster.tally.of(CountedEvent.ALL_DISKS_FULL)
-            > 0);
+    cluster.compaction.checkProposal(loop.applied().tree(), cluster.diskWasFull);
     host.count(
         due.reason() == CompactionPolicy.Reason.RETENTION
             ? CountedEvent.COMPACTED_BY_AGE
