@@ -59,6 +59,11 @@ public final class JoinRules {
     // A follower may lag, and show an entry as unused whose member has run since.
     Optional<Running> leader = running.stream().filter(Running::leads).findFirst();
     if (leader.isPresent()) {
+      if (running.stream().anyMatch(peer -> leadsBeside(peer, leader.get()))) {
+        // Each side may admit the ticket, and one of them is about to yield.
+        return new Step.Hold(
+            Wait.JOIN_NOT_ADMITTED, "several members lead, and have yet to decide which continues");
+      }
       return leader.get().members().stream()
           .filter(entry -> isFor(entry, self))
           .<Step>map(entry -> new Step.Join(entry.id(), leader.get()))
@@ -92,6 +97,12 @@ public final class JoinRules {
     return obstacles.isEmpty()
         ? new Step.Found()
         : new Step.Hold(Wait.JOIN_LACKS_FOUNDERS, String.join("; ", obstacles));
+  }
+
+  private static boolean leadsBeside(Running peer, Running leader) {
+    return peer.leads()
+        && peer.clusterId() == leader.clusterId()
+        && !peer.self().equals(leader.self());
   }
 
   /**

@@ -68,6 +68,15 @@ final class JoinRulesTest {
   }
 
   @Test
+  void aProcessWaitsWhileTwoSidesLead() {
+    List<ClusterMember> members = List.of(new ClusterMember(TICKET, "m3", urls(3), List.of()));
+    Running first = running(1, true, members, Set.of(), List.of());
+    Running second = running(2, true, members, Set.of(), List.of());
+    assertHolds(Wait.JOIN_NOT_ADMITTED, "several members lead", next(first, second));
+    assertEquals(new Step.Join(TICKET, first), next(first, first), "one leader has two names");
+  }
+
+  @Test
   void aRemovedTicketIsRenewed() {
     assertEquals(
         new Step.RenewTicket(),

@@ -39,6 +39,16 @@ public final class TakeoverCheckTest {
   }
 
   @Test
+  @Tag("campaign")
+  void aLearnerJoinsOnlyTheSideThatContinues() {
+    check(
+        TakeoverPlan.all(3, 2).stream()
+            .filter(plan -> plan.forced().equals(List.of(0, 3)))
+            .filter(plan -> plan.firstSite() == TakeoverPlan.FirstSite.REMOVES_FORCED)
+            .toList());
+  }
+
+  @Test
   @Tag("nightly")
   @Timeout(value = 2, unit = TimeUnit.HOURS)
   void allTakeoversOfOneOrTwoMembers() {
