@@ -114,6 +114,13 @@ public record Pins(
     return refusals.containsValue(IdentityRefusal.REMOVED);
   }
 
+  /** Returns the pins of a member that has accepted its removal by {@code remover}. */
+  public Pins removedBy(MemberId remover) {
+    Map<MemberId, IdentityRefusal> standing = new TreeMap<>(refusals);
+    standing.put(remover, IdentityRefusal.REMOVED);
+    return withRefusals(standing);
+  }
+
   public Pins withoutRefusals() {
     return withRefusals(Map.of());
   }

@@ -49,14 +49,15 @@ public final class RejoinRules {
   /**
    * What a member's log says about it.
    *
+   * @param last the last configuration
    * @param isListed whether the log has reached the entry that added the member
    * @param writeMillis the time of the newest write
    */
-  public record Log(boolean isListed, boolean isStandby, long writeMillis) {
-    public static final Log OF_VOTER = new Log(true, false, 0);
+  public record Log(Membership last, boolean isListed, boolean isStandby, long writeMillis) {
+    public static final Log OF_VOTER = new Log(Membership.EMPTY, true, false, 0);
 
     public static Log of(Membership last, MemberId self, long writeMillis) {
-      return new Log(last.member(self).isPresent(), last.isStandby(self), writeMillis);
+      return new Log(last, last.member(self).isPresent(), last.isStandby(self), writeMillis);
     }
   }
 
@@ -105,6 +106,32 @@ public final class RejoinRules {
                             || needsVote(leader, self, writes.get()))
         ? Step.JOIN
         : Step.AWAIT_SETTLEMENT;
+  }
+
+  /**
+   * Returns the leader whose removal a waiting member must store, so that it never votes again. The
+   * waiting voters of a lost site could otherwise restart as a quorum, and overrule the side that
+   * has continued at a moment when that side lacks its own.
+   */
+  public static Optional<MemberId> removerToStore(Stored self, Collection<JoinReport> reports) {
+    if (self.hasYielded() || next(self, reports) != Step.AWAIT_SETTLEMENT) {
+      return Optional.empty();
+    }
+    return JoinRules.running(reports).stream()
+        .filter(peer -> peer.leads() && hasRemoved(peer, self) && hasTakenOver(peer, self))
+        .map(Running::self)
+        .findFirst();
+  }
+
+  /**
+   * Only a forced start removes a quorum. It is not final if it is unwritten, or if the member's
+   * side has removed the other one too.
+   */
+  private static boolean hasTakenOver(Running leader, Stored member) {
+    Membership own = member.log().get().last();
+    return own.voters().stream().filter(leader.removed()::contains).count() >= own.quorum()
+        && leader.unwrittenSinceMillis() == 0
+        && leader.members().stream().noneMatch(entry -> own.isRemoved(entry.id()));
   }
 
   /** An objector that has restarted may have another directory now, and need this vote. */

@@ -91,6 +91,28 @@ final class RejoinRulesTest {
     assertEquals(step, RejoinRules.next(directory(words(own)), reports(peers)));
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          writes         | leader removed               | true
+          writes later   | leader removed reported      | true
+          writes yielded | leader removed               | false
+          writes         | leader removed unwritten     | false
+          writes         | leader removed undeclared    | false
+          writes         | leader removed, leader lists | false
+          writes         | removed                      | false
+          writes refused | leader lists                 | false
+          writes third   | leader removed               | false
+          writes forced  | leader removed               | false
+          """)
+  void aWaitingMemberStoresOnlyAFinalRemoval(String own, String peers, boolean stores) {
+    assertEquals(
+        stores ? Optional.of(new MemberId(1)) : Optional.empty(),
+        RejoinRules.removerToStore(directory(words(own)), reports(peers)));
+  }
+
   @Test
   void aMemberWithoutPeersLeaves() {
     assertEquals(Step.LEAVE, RejoinRules.next(directory(words("refused")), List.of()));
@@ -124,7 +146,7 @@ final class RejoinRulesTest {
     Membership without = MemberLog.founders(2);
     Membership with =
         without.after(new Membership.Change.Add(Membership.Member.standby(SELF, urls(3))));
-    assertEquals(new Log(true, true, 5), Log.of(with, SELF, 5));
+    assertEquals(new Log(with, true, true, 5), Log.of(with, SELF, 5));
     assertFalse(Log.of(without, SELF, 5).isListed());
   }
 
@@ -140,9 +162,23 @@ final class RejoinRulesTest {
         () -> is.contains("writes") ? Optional.of(writesUpTo(SELF, 9)) : Optional.empty(),
         () ->
             new Log(
+                configuration(is),
                 !is.contains("unlisted"),
                 is.contains("standby"),
                 TAKEOVER_MILLIS + (is.contains("later") ? 1 : -1)));
+  }
+
+  /** It is the only voter, a {@code third} one, or was {@code forced} away from the two others. */
+  private static Membership configuration(List<String> is) {
+    Membership three = MemberLog.founders(3);
+    if (is.contains("third")) {
+      return three;
+    }
+    return is.contains("forced")
+        ? three
+            .after(new Membership.Change.Remove(new MemberId(1)))
+            .after(new Membership.Change.Remove(new MemberId(2)))
+        : Membership.of(List.of(three.member(SELF).orElseThrow()));
   }
 
   private static List<JoinReport> reports(String peers) {

@@ -23,9 +23,11 @@ import io.conclave.node.flags.StartRefused;
 import io.conclave.node.log.StartupLog;
 import io.conclave.persistence.backup.StoredLog;
 import io.conclave.raft.core.JournalDamage;
+import io.conclave.raft.core.MemberId;
 import io.conclave.settings.InvalidSettings;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.Optional;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 
@@ -49,6 +51,7 @@ public final class RefusedStart {
   private final RejoinRules.Stored stored;
   private Optional<Conflict> writes = Optional.empty();
   private boolean hasReadJournal;
+  private boolean knowsRemoval;
   private RejoinRules.Log logFacts = RejoinRules.Log.OF_VOTER;
   private volatile Step step;
 
@@ -116,9 +119,26 @@ public final class RefusedStart {
     }
   }
 
-  private void decide() {
-    Step next = RejoinRules.next(stored, protocol.survey().values());
+  private void decide() throws StartRefused {
+    Collection<JoinReport> reports = protocol.survey().values();
+    Step next = RejoinRules.next(stored, reports);
     step = next.replacesStart() && hasSuccessor() ? Step.LEAVE : next;
+    if (step == Step.AWAIT_SETTLEMENT && !knowsRemoval) {
+      directory.refuseIfExchanged();
+      RejoinRules.removerToStore(stored, reports).ifPresent(this::storeRemoval);
+    }
+  }
+
+  private void storeRemoval(MemberId remover) {
+    knowsRemoval = true;
+    try {
+      new PinFile(directory).save(pins.removedBy(remover));
+    } catch (IOException e) {
+      log.warn(
+          ("cannot record that member %s has removed this one, so start this one again only while"
+                  + " the cluster has a leader: %s")
+              .formatted(remover, StartRefused.problemOf(e)));
+    }
   }
 
   private boolean hasSuccessor() {

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.member.recovery.Wait;
 import io.conclave.repairs.ExpectsRepair;
 import io.conclave.testkit.commands.Etcdctl;
 import io.conclave.testkit.commands.Etcdctl.Printed;
@@ -62,6 +63,42 @@ final class TakeoverTest {
       assertEquals(List.of(east.name()), voters(east));
       assertTrue(ctl(east, "watch order --rev " + (seen + 1)).output().contains("compacted"));
       assertFalse(succeed(east, "overruled list").contains("may have writes"));
+    }
+  }
+
+  @Test
+  @ExpectsRepair("files_set_aside")
+  void anOverruledSiteDoesNotServeAgainWhileTheOtherIsDown() throws Exception {
+    try (var sites = ProcessCluster.prepare(LaunchCommand.member(), 1, home)) {
+      setUp(sites);
+      MemberProcess east = sites.member(1);
+      List<MemberProcess> west = sites.others(east);
+      east.pause();
+      takeOver(sites);
+      succeed(west.getFirst(), "put order west");
+      stop(west);
+      east.resume();
+      sites.awaitFact("a write", () -> ctl(east, "put order east").status() == 0);
+      east.kill();
+      for (MemberProcess member : west) {
+        start(sites, member);
+      }
+      sites.awaitFact("a leader", () -> ctl(west.getFirst(), "get order").status() == 0);
+      start(sites, east);
+      awaitWait(sites, east, Wait.HOLDS_OVERRULED_WRITES);
+
+      stop(sites.members());
+      start(sites, east);
+      awaitWait(sites, east, Wait.REJOIN_LACKS_LEADER);
+      for (MemberProcess member : west) {
+        start(sites, member);
+      }
+      awaitWait(sites, east, Wait.HOLDS_OVERRULED_WRITES);
+      sites.awaitFact(
+          "the conflict",
+          () -> ctl(west.getFirst(), "overruled list").output().contains("may have writes"));
+      succeed(west.getFirst(), "overruled give-up");
+      sites.awaitFact("a copy", () -> ctl(east, "get order").output().equals("order\nwest\n"));
     }
   }
 
@@ -142,6 +179,18 @@ final class TakeoverTest {
     flags.addAll(List.of("--initial-cluster-state", "existing"));
     flags.addAll(List.of(further));
     member.start(flags);
+  }
+
+  private static void stop(List<MemberProcess> members) throws Exception {
+    for (MemberProcess member : members) {
+      member.kill();
+    }
+  }
+
+  private static void awaitWait(ProcessCluster sites, MemberProcess member, Wait state)
+      throws Exception {
+    sites.awaitFact(
+        state.label(), () -> ProcessCluster.ask(member, "/readyz").contains(state.advice()));
   }
 
   private static List<String> voters(MemberProcess member) {

@@ -11,6 +11,7 @@ import io.conclave.member.recovery.JoinRules.Step;
 import io.conclave.member.recovery.RejoinRules;
 import io.conclave.raft.core.MemberId;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -130,7 +131,7 @@ final class JoiningMachines {
 
   private RejoinRules.Step rejoinStep(int place) {
     Volume volume = machines.volumes.get(place);
-    return RejoinRules.next(
+    var stored =
         new RejoinRules.Stored(
             volume.clusterId,
             volume.member,
@@ -143,8 +144,12 @@ final class JoiningMachines {
                 RejoinRules.Log.of(
                     volume.log().membership(),
                     volume.member,
-                    volume.pins.newestWriteMillis(volume.log(), volume.snapshotTree))),
-        survey(place).values());
+                    volume.pins.newestWriteMillis(volume.log(), volume.snapshotTree)));
+    Collection<JoinReport> reports = survey(place).values();
+    RejoinRules.Step step = RejoinRules.next(stored, reports);
+    RejoinRules.removerToStore(stored, reports)
+        .ifPresent(remover -> volume.pins = volume.pins.removedBy(remover));
+    return step;
   }
 
   private Optional<Conflict> writes(int place) {
