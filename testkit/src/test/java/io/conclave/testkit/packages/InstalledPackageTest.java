@@ -124,6 +124,14 @@ final class InstalledPackageTest {
   }
 
   @Test
+  void theServiceWritesAnAccessLogWhereTheManualPutsIt() throws Exception {
+    host.run("echo ETCD_ACCESS_LOG=/var/log/conclave/access.log >>/etc/default/conclave");
+    host.run("systemctl start conclave");
+    host.await("etcdctl put logged-key hello");
+    assertContains("logged-key", host.await("grep logged-key /var/log/conclave/access.log"));
+  }
+
+  @Test
   void anInvalidVariableIsNotRetried() throws Exception {
     host.run("echo ETCD_HEARTBEAT_INTERVAL=often >>/etc/default/conclave");
     assertNotEquals(0, host.attempt("systemctl start conclave").exitCode());
