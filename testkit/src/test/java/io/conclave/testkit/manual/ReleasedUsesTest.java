@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.conclave.persistence.disk.DurableFiles;
 import io.conclave.programs.Needs;
 import io.conclave.programs.Program;
+import io.conclave.repairs.ExpectsRepair;
 import io.conclave.testkit.process.ReleasedBuild;
 import io.conclave.testkit.process.ShellScript;
 import java.io.IOException;
@@ -42,6 +43,7 @@ import org.junit.jupiter.params.provider.MethodSource;
   Program.GPG_AGENT
 })
 final class ReleasedUsesTest {
+  private static final String TAKEOVER_DEMO = "deploy/demo/two-sites";
   private static final Path SCRIPTS = Path.of("src/test/resources/manual/released");
 
   // The release has its own scripts for these pages.
@@ -68,7 +70,10 @@ final class ReleasedUsesTest {
 
   static List<Path> demos() throws IOException {
     try (Stream<Path> files = Files.list(release.resolve("deploy/demo"))) {
-      return files.filter(file -> !file.toString().endsWith(".sh")).sorted().toList();
+      return files
+          .filter(file -> !file.toString().endsWith(".sh") && !file.endsWith(TAKEOVER_DEMO))
+          .sorted()
+          .toList();
     }
   }
 
@@ -87,6 +92,13 @@ final class ReleasedUsesTest {
     ShellScript.Outcome outcome = ShellScript.run(List.of(demo.toString()), home, variables);
     assertEquals(0, outcome.exitCode(), outcome::output);
     assertTrue(outcome.output().lines().toList().getLast().startsWith("OK: "), outcome::output);
+  }
+
+  /** The other members rejoin after the forced start, so they set their files aside. */
+  @Test
+  @ExpectsRepair("files_set_aside")
+  void aSecondSiteStillTakesOver() throws Exception {
+    whatADemoClaimedStillHolds(release.resolve(TAKEOVER_DEMO));
   }
 
   @Test
