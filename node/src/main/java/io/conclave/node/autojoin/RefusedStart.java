@@ -51,7 +51,9 @@ public final class RefusedStart {
   private final RejoinRules.Stored stored;
   private Optional<Conflict> writes = Optional.empty();
   private boolean hasReadJournal;
-  private boolean knowsRemoval;
+  private Optional<MemberId> remover = Optional.empty();
+  private boolean hasStoredRemoval;
+  private boolean hasWarnedOfRemoval;
   private RejoinRules.Log logFacts = RejoinRules.Log.OF_VOTER;
   private volatile Step step;
 
@@ -123,21 +125,28 @@ public final class RefusedStart {
     Collection<JoinReport> reports = protocol.survey().values();
     Step next = RejoinRules.next(stored, reports);
     step = next.replacesStart() && hasSuccessor() ? Step.LEAVE : next;
-    if (step == Step.AWAIT_SETTLEMENT && !knowsRemoval) {
+    if (step == Step.AWAIT_SETTLEMENT && remover.isEmpty()) {
+      remover = RejoinRules.removerToStore(stored, reports);
+    }
+    if (remover.isPresent() && !hasStoredRemoval) {
       directory.refuseIfExchanged();
-      RejoinRules.removerToStore(stored, reports).ifPresent(this::storeRemoval);
+      storeRemoval(remover.get());
     }
   }
 
-  private void storeRemoval(MemberId remover) {
-    knowsRemoval = true;
+  private void storeRemoval(MemberId leader) {
     try {
-      new PinFile(directory).save(pins.removedBy(remover));
+      new PinFile(directory).save(pins.removedBy(leader));
+      hasStoredRemoval = true;
+      log.info("recorded that member %s has removed this one".formatted(leader));
     } catch (IOException e) {
-      log.warn(
-          ("cannot record that member %s has removed this one, so start this one again only while"
-                  + " the cluster has a leader: %s")
-              .formatted(remover, StartRefused.problemOf(e)));
+      if (!hasWarnedOfRemoval) {
+        hasWarnedOfRemoval = true;
+        log.warn(
+            ("cannot record that member %s has removed this one. This one keeps trying. Until it"
+                    + " succeeds, start it again only while the cluster has a leader: %s")
+                .formatted(leader, StartRefused.problemOf(e)));
+      }
     }
   }
 

@@ -13,6 +13,7 @@ import io.conclave.testkit.process.MemberProcess;
 import io.conclave.testkit.process.ProcessCluster;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -84,10 +85,17 @@ final class TakeoverTest {
         start(sites, member);
       }
       sites.awaitFact("a leader", () -> ctl(west.getFirst(), "get order").status() == 0);
+      // A directory in place of the temporary file makes the first attempts to save the pins fail.
+      Path obstacle = Files.createDirectory(east.dataDirectory().resolve("member/pins.tmp"));
       start(sites, east);
       awaitWait(sites, east, Wait.HOLDS_OVERRULED_WRITES);
+      sites.awaitFact("a warning", () -> east.log().contains("cannot record that member"));
+      stop(west);
+      awaitWait(sites, east, Wait.REJOIN_LACKS_LEADER);
+      Files.delete(obstacle);
+      sites.awaitFact("the stored removal", () -> east.log().contains("recorded that member"));
 
-      stop(sites.members());
+      east.kill();
       start(sites, east);
       awaitWait(sites, east, Wait.REJOIN_LACKS_LEADER);
       for (MemberProcess member : west) {
