@@ -296,7 +296,7 @@ final class MemberStart {
       DataDirectory directory, NodeSettings settings, StartupLog log) throws StartRefused {
     try {
       return RestartChecks.address(
-          settings, directory, JoinDirectory.mayRunBesideForced(settings, directory), log);
+          settings, directory, JoinDirectory.mayRunBesideForced(settings, directory, log), log);
     } catch (IOException e) {
       throw StartRefused.because("cannot write the peers' URLs: %s", StartRefused.problemOf(e));
     }

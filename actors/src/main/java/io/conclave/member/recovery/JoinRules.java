@@ -116,6 +116,13 @@ public final class JoinRules {
         && (member.isBlocked() || member.isOrphanedStandby());
   }
 
+  /** Whether a peer may prevent a forced start only because it has yet to miss its leader. */
+  public static boolean mayFollowLostLeader(Collection<JoinReport> peers) {
+    List<Running> running = running(peers);
+    return running.stream().noneMatch(Running::leads)
+        && running.stream().anyMatch(peer -> !mayForceBeside(peer, Set.of()));
+  }
+
   /**
    * Whether a standby is so far ahead that it should be forced instead. Standbys differ by the
    * entries that were under way, and a stopped member's note of its commit index is a second old.

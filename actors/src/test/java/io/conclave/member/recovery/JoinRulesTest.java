@@ -125,6 +125,16 @@ final class JoinRulesTest {
   }
 
   @Test
+  void aForcedStartAsksAgainOnlyIfAPeerObjectsAndNoLeaderResponds() {
+    JoinReport follower = stranded(false, false, 0);
+    JoinReport silent = new Unknown("timeout");
+    JoinReport leader = running(2, true, FOUNDERS, Set.of(), List.of());
+    assertTrue(JoinRules.mayFollowLostLeader(List.of(follower, silent)));
+    assertFalse(JoinRules.mayFollowLostLeader(List.of(follower, leader)));
+    assertFalse(JoinRules.mayFollowLostLeader(List.of(stranded(false, true, 0), silent)));
+  }
+
+  @Test
   void aRefusedMemberMayNotBeForcedBesideAPeer() {
     assertFalse(JoinRules.mayForceBeside(stranded(true, true, 0), Set.of(new MemberId(1))));
   }

@@ -10,6 +10,7 @@ import io.conclave.node.directory.PeerUrls;
 import io.conclave.node.directory.PinFile;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
+import io.conclave.node.log.StartupLog;
 import io.conclave.persistence.disk.DataFile;
 import io.conclave.persistence.disk.DurableFiles;
 import io.conclave.persistence.journal.WitnessNote;
@@ -38,7 +39,8 @@ public final class JoinDirectory {
    * @throws StartRefused if a standby runs that has clearly more data
    */
   public static Predicate<List<String>> mayRunBesideForced(
-      NodeSettings settings, DataDirectory directory) throws IOException, StartRefused {
+      NodeSettings settings, DataDirectory directory, StartupLog log)
+      throws IOException, StartRefused {
     if (settings.autoJoin().isEmpty() || !OneTimeFlags.forces(settings)) {
       return urls -> false;
     }
@@ -52,7 +54,7 @@ public final class JoinDirectory {
         PeerUrls.read(directory.member()).orElse(PeerUrls.NONE).byMember().values()) {
       peers.put(String.join(",", urls), urls);
     }
-    Map<String, JoinReport> reports = new JoinProtocol(settings).askAll(peers);
+    Map<String, JoinReport> reports = settledReports(settings, peers, log);
     for (Map.Entry<String, JoinReport> report : reports.entrySet()) {
       if (report.getValue() instanceof JoinReport.Running peer
           && JoinRules.isBetterToForce(peer, commit)) {
@@ -69,6 +71,20 @@ public final class JoinDirectory {
                 reports.getOrDefault(
                     String.join(",", urls), new JoinReport.Unknown("it was not asked")),
                 objectors);
+  }
+
+  /** Asks the peers, twice if necessary: a member misses its leader within two timeouts. */
+  private static Map<String, JoinReport> settledReports(
+      NodeSettings settings, Map<String, List<String>> peers, StartupLog log) throws StartRefused {
+    var protocol = new JoinProtocol(settings);
+    Map<String, JoinReport> reports = protocol.askAll(peers);
+    if (!JoinRules.mayFollowLostLeader(reports.values())) {
+      return reports;
+    }
+    log.info(
+        "waiting two election timeouts, because a running member may not have missed its leader");
+    EmptyStart.pause(settings.electionTimeout().multipliedBy(2));
+    return protocol.askAll(peers);
   }
 
   /** Returns the peer URLs that the member's files know, also those that were set aside. */

@@ -110,6 +110,30 @@ final class TakeoverTest {
     }
   }
 
+  @Test
+  @ExpectsRepair("files_set_aside")
+  void aLearnerIsForcedBeforeTheOtherMissesItsLeader() throws Exception {
+    try (var sites = ProcessCluster.prepare(LaunchCommand.member(), 1, home)) {
+      setUp(sites);
+      MemberProcess forced = sites.member(2);
+      MemberProcess other = sites.member(3);
+      forced.terminate();
+      other.kill();
+      start(sites, other, "--election-timeout=6000");
+      sites.awaitFact("a leader", () -> ctl(other, "get shared").status() == 0);
+
+      sites.member(1).pause();
+      start(sites, forced, FORCE, "--election-timeout=6000");
+      sites.awaitFact(
+          "two voters",
+          () -> {
+            forced.requireAlive();
+            return voters(forced).equals(List.of(forced.name(), other.name()));
+          });
+      assertEquals("shared\n1\n", succeed(forced, "get shared"));
+    }
+  }
+
   /** The drill runs on a copy beside the real cluster, and includes the loss of a lock. */
   @Test
   @ExpectsRepair("files_set_aside")
