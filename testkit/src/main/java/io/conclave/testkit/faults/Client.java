@@ -14,7 +14,9 @@ import io.conclave.testkit.wire.GrpcClient;
 import io.conclave.testkit.wire.GrpcStream;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
+import java.util.Collection;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 
 /** A v3 client of one member, whose calls report only whether they succeeded. Thread-safe. */
 final class Client implements AutoCloseable {
@@ -26,6 +28,9 @@ final class Client implements AutoCloseable {
   private final GrpcClient connection;
   private volatile long eventNanos = System.nanoTime();
   private volatile boolean hasWatchEnded;
+
+  /** When the newest acknowledged put of the watched key began. */
+  private final AtomicLong putNanos = new AtomicLong(eventNanos);
 
   Client(Host host) throws IOException {
     connection = new GrpcClient(host.url(Host.CLIENT_PORT), HostedCluster.TIMEOUT, 1 << 20);
@@ -41,7 +46,12 @@ final class Client implements AutoCloseable {
   }
 
   boolean put() {
-    return put(KEY, VALUE_BYTES);
+    long begun = System.nanoTime();
+    boolean succeeded = put(KEY, VALUE_BYTES);
+    if (succeeded) {
+      putNanos.accumulateAndGet(begun, Math::max);
+    }
+    return succeeded;
   }
 
   boolean put(String key, int bytes) {
@@ -92,6 +102,11 @@ final class Client implements AutoCloseable {
   /** Whether the watch has had neither an event nor an error for the timeout of a call. */
   boolean isWatchSilent() {
     return !hasWatchEnded && System.nanoTime() - eventNanos > HostedCluster.TIMEOUT.toNanos();
+  }
+
+  /** Whether one of the writers has made a put that began after the watch's last event. */
+  boolean isEventDue(Collection<Client> writers) {
+    return writers.stream().anyMatch(writer -> writer.putNanos.get() > eventNanos);
   }
 
   boolean hasWatchEnded() {

@@ -43,6 +43,7 @@ record Observation(List<Member> members, Statement doctor, Set<String> alerts) {
       boolean writes,
       boolean reads,
       boolean isWatchSilent,
+      boolean isEventDue,
       boolean hasWatchEnded,
       Set<Probe> passed,
       Statement page) {
@@ -56,9 +57,12 @@ record Observation(List<Member> members, Statement doctor, Set<String> alerts) {
     try (ExecutorService threads = Executors.newCachedThreadPool()) {
       Future<Statement> doctor = threads.submit(() -> Statement.ofDoctor(cluster));
       Future<Set<String>> alerts = threads.submit(() -> Alerts.firing(cluster));
+      List<Client> due =
+          clients.values().stream().filter(client -> client.isEventDue(clients.values())).toList();
       List<Future<Member>> pending = new ArrayList<>();
       clients.forEach(
-          (host, client) -> pending.add(threads.submit(() -> at(host, client, threads))));
+          (host, client) ->
+              pending.add(threads.submit(() -> at(host, client, due.contains(client), threads))));
       List<Member> members = new ArrayList<>();
       for (Future<Member> member : pending) {
         members.add(member.get());
@@ -67,7 +71,7 @@ record Observation(List<Member> members, Statement doctor, Set<String> alerts) {
     }
   }
 
-  private static Member at(Host host, Client client, ExecutorService threads)
+  private static Member at(Host host, Client client, boolean isEventDue, ExecutorService threads)
       throws InterruptedException, ExecutionException {
     boolean isWatchSilent = client.isWatchSilent();
     Future<Boolean> writes = threads.submit(() -> client.put());
@@ -76,7 +80,14 @@ record Observation(List<Member> members, Statement doctor, Set<String> alerts) {
     Set<Probe> passed =
         Stream.of(Probe.values()).filter(probe -> probe.passesAt(host)).collect(Collectors.toSet());
     return new Member(
-        host, writes.get(), reads.get(), isWatchSilent, client.hasWatchEnded(), passed, page);
+        host,
+        writes.get(),
+        reads.get(),
+        isWatchSilent,
+        isEventDue,
+        client.hasWatchEnded(),
+        passed,
+        page);
   }
 
   boolean commits() {

@@ -61,7 +61,7 @@ final class Verdicts {
     if (kind == Kind.BACKLOG || hit.isEmpty()) {
       expect(!member.hasWatchEnded(), watch + " has ended without need");
     }
-    if (kind != Kind.BACKLOG && (seen.commits() || !member.reads())) {
+    if (kind != Kind.BACKLOG && ((seen.commits() && member.isEventDue()) || !member.reads())) {
       expect(!member.isWatchSilent(), watch + " gets neither events nor an error");
     }
   }
