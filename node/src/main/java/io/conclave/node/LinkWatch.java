@@ -60,7 +60,7 @@ record LinkWatch(
         .forEach(
             (id, texts) -> {
               if (!id.equals(published.view().get().self())
-                  && MemberUrl.problemOf(texts).isEmpty()) {
+                  && !MemberUrl.parseReachable(texts).isEmpty()) {
                 boolean isInDoubt =
                     !published.hasWorkingLeader()
                         || published.fitness().get().stuck().contains(id)

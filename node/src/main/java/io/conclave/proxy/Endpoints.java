@@ -84,12 +84,13 @@ final class Endpoints implements AutoCloseable {
       JSON.readTree(Files.readAllBytes(file))
           .path(PEER_URLS)
           .forEach(url -> urls.add(url.asText()));
-      Optional<String> problem = MemberUrl.problemOf(urls);
-      if (problem.isPresent()) {
+      List<MemberUrl> valid = MemberUrl.parseReachable(urls);
+      if (valid.isEmpty()) {
         throw StartRefused.because(
-            "%s: %s; delete the file to use --initial-cluster instead", file, problem.get());
+            "%s: %s; delete the file to use --initial-cluster instead",
+            file, MemberUrl.problemOf(urls).orElseThrow());
       }
-      return Optional.of(MemberUrl.parse(urls));
+      return Optional.of(valid);
     } catch (NoSuchFileException first) {
       return Optional.empty();
     } catch (IOException unreadable) {
@@ -171,8 +172,9 @@ final class Endpoints implements AutoCloseable {
     if (!found.isEmpty()) {
       update(found);
     }
-    if (MemberUrl.problemOf(peers).isEmpty()) {
-      savePeerUrls(MemberUrl.parse(peers));
+    List<MemberUrl> valid = MemberUrl.parseReachable(peers);
+    if (!valid.isEmpty()) {
+      savePeerUrls(valid);
     }
   }
 

@@ -101,7 +101,10 @@ public final class MachinesRoute {
    * of that time.
    */
   private static String address(List<String> urls, String legacyPort, Optional<String> host) {
-    List<MemberUrl> all = MemberUrl.parse(urls);
+    List<MemberUrl> all = MemberUrl.parseStored(urls);
+    if (all.isEmpty()) {
+      return urls.getFirst();
+    }
     return all.stream()
         .filter(url -> url.port().equals(legacyPort) && url.host().equals("localhost"))
         .map(url -> "0.0.0.0:" + legacyPort)

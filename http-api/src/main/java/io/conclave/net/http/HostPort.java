@@ -10,7 +10,7 @@ import java.util.Optional;
  */
 public record HostPort(String host, String port) {
   /** Characters that are invalid in a host, in addition to spaces and control characters. */
-  private static final String NOT_IN_HOSTS = "\"<>\\^`{|}";
+  private static final String NOT_IN_HOSTS = "\"<>\\^`{|}[],";
 
   /** Parses {@code text}. Returns empty if it has no port, or an IPv6 address without brackets. */
   public static Optional<HostPort> parse(String text) {
@@ -30,12 +30,18 @@ public record HostPort(String host, String port) {
 
   /**
    * Whether the host has only valid characters. A percent sign is allowed only in an IPv6 address,
-   * for its zone.
+   * for its zone. Half of a surrogate pair is invalid, because it cannot be stored as UTF-8.
    */
   boolean isHost() {
     boolean named = !host.contains(":");
-    return host.chars()
-        .noneMatch(c -> c <= ' ' || c == 0x7f || NOT_IN_HOSTS.indexOf(c) >= 0 || named && c == '%');
+    return host.codePoints()
+        .noneMatch(
+            c ->
+                c <= ' '
+                    || c == 0x7f
+                    || NOT_IN_HOSTS.indexOf(c) >= 0
+                    || (named && c == '%')
+                    || Character.getType(c) == Character.SURROGATE);
   }
 
   @Override

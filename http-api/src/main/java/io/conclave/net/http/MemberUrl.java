@@ -49,7 +49,7 @@ public record MemberUrl(String scheme, String host, String port) implements Comp
 
   /** Like {@link #problemOfList}, but also accepts Unix sockets. */
   public static Optional<String> problemOfClientList(String list) {
-    return problemOf(items(list), url -> isUnix(url) ? problemOfUnix(url) : problem(url));
+    return problemOf(items(list), MemberUrl::problemOfAny);
   }
 
   /** Whether the comma-separated {@code list} names a Unix socket. */
@@ -89,6 +89,19 @@ public record MemberUrl(String scheme, String host, String port) implements Comp
   /** Parses valid URLs, and sorts them by their text. */
   public static List<MemberUrl> parse(List<String> urls) {
     return urls.stream().map(url -> parse(url.strip())).sorted().toList();
+  }
+
+  /**
+   * Parses and sorts the URLs of a member list, and skips the invalid ones. Releases up to 1.6.0
+   * stored some URLs that they could not read back, and those must not stop a start.
+   */
+  public static List<MemberUrl> parseStored(List<String> urls) {
+    return parse(urls.stream().filter(url -> problemOfAny(url.strip()).isEmpty()).toList());
+  }
+
+  /** Like {@link #parseStored}, without Unix sockets, which another machine cannot reach. */
+  public static List<MemberUrl> parseReachable(List<String> urls) {
+    return parseStored(urls).stream().filter(url -> !url.isUnix()).toList();
   }
 
   /** Joins URLs with commas. */
@@ -200,6 +213,10 @@ public record MemberUrl(String scheme, String host, String port) implements Comp
     return rest.length() > "//".length() + authority.length()
         ? Optional.of("URL must not contain a path: " + url)
         : Optional.empty();
+  }
+
+  private static Optional<String> problemOfAny(String url) {
+    return isUnix(url) ? problemOfUnix(url) : problem(url);
   }
 
   private static Optional<String> problemOfUnix(String url) {

@@ -43,7 +43,9 @@ final class MemberUrlTest {
     "http://%zz:1",
     "http://a b:1",
     "http://a|b:1",
-    "http://a^:1"
+    "http://a^:1",
+    "http://[127.0.0.1]]:1",
+    "http://[[::1]]:1"
   })
   void whatIsNoUrlAtAllIsAParseProblem(String url) {
     assertTrue(MemberUrl.problemOfList(url).orElseThrow().startsWith("parse " + url + ": "));

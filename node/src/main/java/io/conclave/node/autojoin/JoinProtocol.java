@@ -163,7 +163,7 @@ final class JoinProtocol {
                 .flatMap(Optional::stream)
                 .anyMatch(own -> MessageDigest.isEqual(Bytes.utf8(own).toArray(), given))
             : settings.peerTls().verifiesWithCa()
-                && MemberUrl.parse(urls).stream().allMatch(MemberUrl::isHttps);
+                && MemberUrl.parseReachable(urls).stream().allMatch(MemberUrl::isHttps);
     return Optional.of(new Candidate(process, proven));
   }
 
@@ -196,11 +196,10 @@ final class JoinProtocol {
   }
 
   private Signed fetch(List<String> peerUrls, String target) {
-    Optional<String> invalid = MemberUrl.problemOf(peerUrls);
-    if (invalid.isPresent()) {
-      return unknown(invalid.get());
+    List<MemberUrl> urls = MemberUrl.parseReachable(peerUrls);
+    if (urls.isEmpty()) {
+      return unknown(MemberUrl.problemOf(peerUrls).orElseThrow());
     }
-    List<MemberUrl> urls = MemberUrl.parse(peerUrls);
     List<String> problems = new ArrayList<>();
     var client = new RemoteCluster.Client(TIMEOUT, settings.peerTls(), problems::add);
     return client

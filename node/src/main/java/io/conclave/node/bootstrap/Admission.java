@@ -116,9 +116,10 @@ final class Admission {
 
   private void add(RemoteCluster running) throws StartRefused {
     List<MemberUrl> peerUrls =
-        MemberUrl.parse(
+        MemberUrl.parseStored(
             running.members().stream().flatMap(member -> member.peerUrls().stream()).toList());
-    if (!seedUrls.stream().allMatch(Admission::isLoopback)
+    if (!peerUrls.isEmpty()
+        && !seedUrls.stream().allMatch(Admission::isLoopback)
         && peerUrls.stream().allMatch(Admission::isLoopback)) {
       RemoteCluster.Member first = running.members().getFirst();
       MemberUrl known = peerUrls.getFirst();
@@ -141,11 +142,8 @@ final class Admission {
    */
   private void change(RemoteCluster running, Request request) throws StartRefused {
     List<MemberUrl> clientUrls =
-        MemberUrl.parse(
-            running.members().stream()
-                .flatMap(member -> member.clientUrls().stream())
-                .filter(url -> !MemberUrl.isUnix(url))
-                .toList());
+        MemberUrl.parseReachable(
+            running.members().stream().flatMap(member -> member.clientUrls().stream()).toList());
     if (clientUrls.isEmpty()) {
       problems.add("none of its members serves clients yet");
       return;

@@ -165,8 +165,8 @@ public final class Joining {
     given.forEach(
         (name, urls) ->
             left.stream()
-                .filter(member -> MemberUrl.problemOf(member.peerUrls()).isEmpty())
-                .filter(member -> addresses.areSame(urls, MemberUrl.parse(member.peerUrls())))
+                .filter(
+                    member -> addresses.areSame(urls, MemberUrl.parseReachable(member.peerUrls())))
                 .findFirst()
                 .ifPresentOrElse(
                     member -> {
@@ -194,7 +194,9 @@ public final class Joining {
         continue;
       }
       Optional<Integer> version =
-          client.clusterVersion(MemberUrl.parse(member.peerUrls())).flatMap(Joining::number);
+          client
+              .clusterVersion(MemberUrl.parseReachable(member.peerUrls()))
+              .flatMap(Joining::number);
       if (version.filter(number -> number < VERSION_MIN || number > VERSION_MAX).isPresent()) {
         return false;
       }

@@ -112,7 +112,7 @@ public final class OriginSearch {
       RemoteCluster.Client client, PeerUrls members, NodeSettings settings) {
     List<List<MemberUrl>> others =
         members.byMember().values().stream()
-            .map(MemberUrl::parse)
+            .map(MemberUrl::parseReachable)
             .filter(urls -> !urls.equals(settings.advertisePeerUrls()))
             .toList();
     ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();

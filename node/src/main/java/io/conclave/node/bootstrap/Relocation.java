@@ -179,8 +179,7 @@ public final class Relocation {
     return published.tree().get().members().stream()
         .filter(which)
         .map(ClusterMember::peerUrls)
-        .filter(urls -> MemberUrl.problemOf(urls).isEmpty())
-        .flatMap(urls -> MemberUrl.parse(urls).stream())
+        .flatMap(urls -> MemberUrl.parseReachable(urls).stream())
         .toList();
   }
 }

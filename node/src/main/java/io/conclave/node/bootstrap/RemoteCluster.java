@@ -176,11 +176,11 @@ public record RemoteCluster(long clusterId, List<Member> members) {
   private static List<MemberUrl> listedPeerUrls(Response response) throws IOException {
     var urls = new ArrayList<String>();
     json(response).path("members").forEach(member -> urls.addAll(texts(member.path("peerURLs"))));
-    Optional<String> problem = MemberUrl.problemOf(urls);
-    if (problem.isPresent()) {
-      throw new IOException(problem.get());
+    List<MemberUrl> valid = MemberUrl.parseReachable(urls);
+    if (valid.isEmpty()) {
+      throw new IOException(MemberUrl.problemOf(urls).orElseThrow());
     }
-    return MemberUrl.parse(urls);
+    return valid;
   }
 
   private static String version(Response response) throws IOException {
@@ -209,11 +209,11 @@ public record RemoteCluster(long clusterId, List<Member> members) {
     return members.stream().anyMatch(Member::hasRun);
   }
 
-  /** Returns the valid peer URLs of the members. */
+  /** Returns the peer URLs of the members that have a valid one. */
   PeerUrls peerUrls() {
     var byMember = new TreeMap<MemberId, List<String>>();
     members.stream()
-        .filter(member -> MemberUrl.problemOf(member.peerUrls()).isEmpty())
+        .filter(member -> !MemberUrl.parseReachable(member.peerUrls()).isEmpty())
         .forEach(member -> byMember.put(member.id(), member.peerUrls()));
     return new PeerUrls(byMember);
   }
@@ -225,8 +225,7 @@ public record RemoteCluster(long clusterId, List<Member> members) {
   /** Returns the member that has these peer URLs. */
   Optional<Member> memberAt(List<MemberUrl> peerUrls) {
     return members.stream()
-        .filter(member -> MemberUrl.problemOf(member.peerUrls()).isEmpty())
-        .filter(member -> Bootstrap.sameUrls(peerUrls, MemberUrl.parse(member.peerUrls())))
+        .filter(member -> Bootstrap.sameUrls(peerUrls, MemberUrl.parseReachable(member.peerUrls())))
         .findFirst();
   }
 

@@ -33,8 +33,8 @@ public final class RouteSearch {
         .byMember()
         .forEach(
             (member, texts) -> {
-              if (!member.equals(identity.member()) && MemberUrl.problemOf(texts).isEmpty()) {
-                List<MemberUrl> urls = known.of(member);
+              List<MemberUrl> urls = MemberUrl.parseReachable(texts);
+              if (!member.equals(identity.member()) && !urls.isEmpty()) {
                 routes.put(
                     ArteryAddress.of(urls).toString(),
                     ArteryAddress.of(List.of(choose(urls, this::responds))).toString());

@@ -53,9 +53,9 @@ public record PeerUrls(SortedMap<MemberId, List<String>> byMember) {
     DurableFiles.write(DataFile.PEER_URLS.in(directory), Bytes.utf8(CheckedLines.seal(lines)));
   }
 
-  /** Returns the sorted peer URLs of {@code member}; empty if the member is unknown. */
+  /** Returns the sorted, valid peer URLs of {@code member}; empty if the member is unknown. */
   public List<MemberUrl> of(MemberId member) {
-    return Optional.ofNullable(byMember.get(member)).map(MemberUrl::parse).orElse(List.of());
+    return MemberUrl.parseStored(byMember.getOrDefault(member, List.of()));
   }
 
   /** Returns a member other than {@code self} that has one of {@code urls}. */

@@ -197,4 +197,15 @@ final class RestartChecksTest {
             () -> RestartChecks.address(settings, directory, urls -> false, log.log()));
     assertTrue(refused.getMessage().contains("only over TCP"));
   }
+
+  @Test
+  void invalidUrlsThatAnOlderReleaseHasStoredAreSkipped() throws Exception {
+    for (String stored :
+        List.of("http://127.0.0.1]:9", "http://127.0.0.1,127.0.0.2:9", "http://?:9")) {
+      know(Map.of(SELF, List.of("http://127.0.0.1:8"), OTHER, List.of(stored)));
+      assertEquals("127.0.0.1:8", address("http://127.0.0.1:8"));
+      know(Map.of(SELF, List.of(stored), OTHER, List.of(stored, "http://127.0.0.1:99999")));
+      assertEquals("127.0.0.1:8", address("http://127.0.0.1:8"));
+    }
+  }
 }
