@@ -1,6 +1,5 @@
 package io.conclave.api.admin;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -10,6 +9,7 @@ import io.conclave.net.http.MessageErrors;
 import io.conclave.net.http.RequestBodies;
 import io.conclave.net.http.RequestBody;
 import io.conclave.net.http.Responses;
+import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -79,10 +79,8 @@ public final class LogLevelRoute {
         }
       }
       return Optional.of(level);
-    } catch (JsonProcessingException malformed) {
+    } catch (IOException malformed) {
       return Optional.empty();
-    } catch (java.io.IOException impossible) {
-      throw new java.io.UncheckedIOException(impossible);
     }
   }
 

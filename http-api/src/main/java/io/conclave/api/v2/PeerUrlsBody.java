@@ -8,7 +8,6 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.ObjectReader;
 import io.conclave.base.Bytes;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -50,8 +49,8 @@ sealed interface PeerUrlsBody {
         return new Malformed(ENDS_EARLY);
       } catch (JsonProcessingException malformed) {
         return new Malformed(problem(body, malformed));
-      } catch (IOException impossible) {
-        throw new UncheckedIOException(impossible);
+      } catch (IOException undecodable) { // Zero bytes make Jackson guess UTF-32.
+        return new Malformed("the request body is not valid JSON in UTF-8");
       }
     }
 

@@ -351,6 +351,11 @@ final class StatusRoutesTest {
   }
 
   @Test
+  void aLogLevelWithZeroBytesIsRefused() throws IOException {
+    assertEquals(400, setLevel("\0\0\0{\0").status());
+  }
+
+  @Test
   void authIsOff() throws IOException {
     WireResponse enabled = WireConnection.ask(port, "GET", "/v2/auth/enable");
     assertEquals(200, enabled.status());

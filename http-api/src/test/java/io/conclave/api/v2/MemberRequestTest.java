@@ -85,6 +85,7 @@ final class MemberRequestTest {
         "{'peerURLs':[]}",
         "{\"peerURLs\":[\"\u0001\"]}",
         "tru",
+        "\0\0\0{\0",
         "[[["
       })
   void whatIsNoJsonIsRefused(String body) {
