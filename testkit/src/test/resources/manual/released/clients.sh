@@ -1,7 +1,8 @@
 # The commands that read and write keys, or inspect one member.
 serve_default
-enter readme/top-2 '"key":"/message","value":"hello","modifiedIndex":4,"createdIndex":4'
+enter readme/top-2 '^OK$'
 enter readme/top-3 '^hello$'
+enter readme/top-4 '"key":"/message","value":"hello","modifiedIndex":4,"createdIndex":4'
 
 enter v2/top-1
 enter v2/top-2 '"ttl":60'

@@ -62,3 +62,6 @@ for source in nightly.db first.backup keys.backup var/backups/conclave/*.backup 
   stop member KILL
   rm -r var/lib/conclave-new
 done
+serve backup/formats-and-other-ways-9 "s|…|$(alone a)|"
+holds /app/shop/db kept
+[ "$(change /later -XPUT -d value=1)" -gt 500000000 ] || fail "the revision has not jumped"

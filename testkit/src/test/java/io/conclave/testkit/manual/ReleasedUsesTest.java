@@ -52,7 +52,8 @@ final class ReleasedUsesTest {
   private static final List<String> MOVE_PAGES = List.of("migrate");
 
   // These scripts follow the other pages.
-  private static final List<String> TOPICS = List.of("clients", "undo", "users", "members", "etcd");
+  private static final List<String> TOPICS =
+      List.of("clients", "undo", "users", "members", "etcd", "tenants");
   private static final String CONTAINERS = "containers";
 
   @TempDir private static Path release;

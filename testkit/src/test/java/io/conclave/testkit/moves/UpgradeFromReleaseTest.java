@@ -99,6 +99,12 @@ final class UpgradeFromReleaseTest {
     upgradeAndGoBack(ReleasedBuild.launcherOf(ReleasedBuild.COMMIT_1_4_0), true);
   }
 
+  @Test
+  @Tag("nightly")
+  void bothWaysBackAlsoLeadToRelease150() throws Exception {
+    upgradeAndGoBack(ReleasedBuild.launcherOf(ReleasedBuild.COMMIT_1_5_0), false);
+  }
+
   /**
    * @param hasOlderFormats whether the release cannot read the formats of this build
    */
