@@ -246,9 +246,15 @@ final class YamlScalar {
     String digit = header.replaceAll("\\D", "");
     int breaks =
         readLines(isFolded, digit.isEmpty() ? 0 : context.indent + Integer.parseInt(digit));
-    if (bytes.isEmpty() && !digit.isEmpty()) {
+    breaks = Math.max(0, breaks - (in.hasEndedWithinLine() ? 1 : 0));
+    int keptBreaks =
+        header.contains("+")
+            ? breaks
+            : header.contains("-") || bytes.isEmpty() ? 0 : Math.min(1, breaks);
+    boolean isEmpty = bytes.isEmpty() && keptBreaks == 0;
+    if (isEmpty && !digit.isEmpty()) {
       throw start.needsQuotes(problem);
-    } else if (bytes.isEmpty()) {
+    } else if (isEmpty) {
       visitor.warning(
           start.line(), problem + ", but none follows: if the sign is the value, put it in quotes");
     }
@@ -259,13 +265,7 @@ final class YamlScalar {
       visitor.warning(
           in.line(), "this line is a comment, because it is indented less than its block");
     }
-    breaks = Math.max(0, breaks - (in.hasEndedWithinLine() ? 1 : 0));
-    append(
-        "\n"
-            .repeat(
-                header.contains("+")
-                    ? breaks
-                    : header.contains("-") || bytes.isEmpty() ? 0 : Math.min(1, breaks)));
+    append("\n".repeat(keptBreaks));
   }
 
   /**

@@ -19,6 +19,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.yaml.snakeyaml.DumperOptions;
 import org.yaml.snakeyaml.Yaml;
 
@@ -155,6 +156,18 @@ final class TypedYamlTest {
   }
 
   @ParameterizedTest
+  @ValueSource(strings = {"|2+", "|+2", ">2+", "|+", ">+", "|4+ # why"})
+  void aBlockThatKeepsItsLineBreaksNeedsNoText(String header) throws IOException {
+    for (String value : List.of("\n", "\n\n\n")) {
+      for (String rest : List.of("", "...\n", "/z: 1\n")) {
+        Keys read = read("/k: " + header + "\n" + value + rest);
+        assertEquals(value, read.all.get("/k"));
+        assertEquals(List.of(), read.warnings);
+      }
+    }
+  }
+
+  @ParameterizedTest
   @CsvSource(
       delimiter = '¦',
       quoteCharacter = '´',
@@ -200,6 +213,8 @@ final class TypedYamlTest {
           a:↵  #ff0000↵b: 1           ¦ line 1: # begins a comment
           a: #1 fan↵b: 1              ¦ line 1: # begins a comment
           a: >5↵b: 1                  ¦ line 1: > begins a block
+          a: >5↵↵b: 1                 ¦ line 1: > begins a block
+          a: >+5↵b: 1                 ¦ line 1: > begins a block
           a: |↵    x↵  y              ¦ line 3: the line is indented less
           a: &Xy7:q2↵b: 1             ¦ line 1: & begins an anchor
           [{"key": "a", "flags": 0}]  ¦ line 1: the file is a list, as in an export
