@@ -11,12 +11,13 @@ import java.nio.file.Path;
 /**
  * Lowers the priority of the JVM's optimizing compiler, so that it uses the processor time that
  * requests leave (ADR 5). The JVM's own option would also slow the quick compiler, and needs root.
+ * Because of {@code deploy/jvm.options}, all threads of the compilers exist from the start.
  */
 final class CompilerPriority {
   private static final Path THREADS = Path.of("/proc/self/task");
 
-  /** Linux shortens the name {@code C2 CompilerThread0}. */
-  private static final String OPTIMIZER = "C2 Compiler";
+  /** Linux has {@code C2 CompilerThre} as the name, and from Java 27 on {@code C2 Comp..hread0}. */
+  private static final String OPTIMIZER = "C2 Comp";
 
   private CompilerPriority() {}
 
