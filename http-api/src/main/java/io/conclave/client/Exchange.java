@@ -8,7 +8,7 @@ import io.conclave.client.ClusterClient.Credentials;
 import io.conclave.client.ClusterClient.Request;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.net.tls.SystemAuthorities;
-import io.conclave.net.transport.KeepAlive;
+import io.conclave.net.transport.SocketKeepAlive;
 import java.io.BufferedInputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -125,7 +125,7 @@ public final class Exchange implements AutoCloseable {
   void startStreaming(Duration readTimeout) throws IOException {
     socket.setSoTimeout(millis(readTimeout));
     if (!endpoint.isUnix()) {
-      KeepAlive.on(socket);
+      SocketKeepAlive.on(socket);
     }
   }
 

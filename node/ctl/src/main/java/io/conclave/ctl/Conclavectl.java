@@ -170,9 +170,7 @@ public final class Conclavectl {
     try {
       run(arguments, console);
     } catch (Failure failure) {
-      if (failure.status() == Failure.NO_CONNECTION || !habits.namesFilledRange()) {
-        throw failure;
-      }
+      habits.requireFilledRange(failure);
       Root.run(words, console, Command::ofOperators);
       return;
     }

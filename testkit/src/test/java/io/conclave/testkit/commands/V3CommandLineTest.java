@@ -135,6 +135,22 @@ class V3CommandLineTest {
   }
 
   @Test
+  void aStrayWordDoesNotMakeAFailedGetARange() throws Exception {
+    for (String key : List.of("/stray/secret", "stray/secret")) {
+      run("put " + key + " hidden");
+    }
+    for (String words : List.of("/stray/my key", "/stray/my 2", "rare word", "/stray recursive")) {
+      Outcome inV2 = run("get " + words, "ETCDCTL_API=2");
+      Outcome outcome = run("get " + words);
+      assertEquals(new Outcome(inV2.status(), "", outcome.err()), outcome);
+      assertTrue(outcome.status() != 0 && outcome.err().endsWith("set ETCDCTL_API=3.\n"), words);
+    }
+    for (String range : List.of("/stray/ /stray0", "/s /t", "stray/a stray/z", "s t")) {
+      assertTrue(run("get " + range).out().contains("stray/secret\nhidden\n"), range);
+    }
+  }
+
+  @Test
   void theHelpOfASharedCommandShowsBothForms() throws Exception {
     String help = run("get --help").out();
     assertTrue(help.contains("--quorum") && help.contains("--prefix"), help);

@@ -184,6 +184,11 @@ public final class Client implements AutoCloseable {
     return false;
   }
 
+  /** Returns whether an endpoint has turned out to pass on only the JSON gateway. */
+  public boolean usesGateway() {
+    return protocols.containsValue(Protocol.JSON);
+  }
+
   /** Returns whether a member responds to gRPC at the first endpoint. */
   public boolean reachesMemberByGrpc() {
     try {

@@ -26,6 +26,8 @@ public final class V3Habits {
   /** Any other option in a line that runs through v2 shows that its author knows etcdctl 2. */
   private static final Set<String> SHARED_OPTIONS = Set.of("endpoints", "debug", "discovery-srv");
 
+  private static final String RANGE_NOTE = noteOf("v2 reads only the first key", "read the range");
+
   private final List<String> words;
   private final Arguments arguments;
   private final Console console;
@@ -38,7 +40,11 @@ public final class V3Habits {
 
   static void note(Console console, String difference, String toDo) {
     console.out().flush();
-    console.err().println("Note: " + difference + ". To " + toDo + ", set ETCDCTL_API=3.");
+    console.err().println(noteOf(difference, toDo));
+  }
+
+  private static String noteOf(String difference, String toDo) {
+    return "Note: " + difference + ". To " + toDo + ", set ETCDCTL_API=3.";
   }
 
   /** Names what v2 ignores before a watch begins to wait. */
@@ -61,7 +67,8 @@ public final class V3Habits {
 
   public void afterV2() {
     if (is(Command.GET) && arguments.positional().size() == 2 && isAlsoV3()) {
-      note(console, "v2 reads only the first key", "read the range");
+      console.out().flush();
+      console.err().println(RANGE_NOTE);
     } else if (is(Command.WATCH)
         && !hasSurplus()
         && SHARED_OPTIONS.containsAll(arguments.spellings())) {
@@ -72,16 +79,35 @@ public final class V3Habits {
     }
   }
 
-  /** Whether a {@code get} that has failed in v2 names a range in which v3 finds keys. */
-  public boolean namesFilledRange() throws Failure {
+  /**
+   * Returns if v3 is to run a line that has failed in v2. That is a {@code get} of a range in which
+   * v3 finds keys.
+   *
+   * @throws Failure {@code failure} otherwise
+   */
+  public void requireFilledRange(Failure failure) throws Failure {
     List<String> keys = arguments.positional();
-    return is(Command.GET)
-        && keys.size() == 2
-        && isAlsoV3()
-        && V3Keys.existsIn(
-            keys.getFirst(),
-            keys.getLast(),
-            Cluster.connect(arguments, console, ErrorFormat.IN_DETAIL));
+    if (failure.status() == Failure.NO_CONNECTION
+        || !is(Command.GET)
+        || keys.size() != 2
+        || !isAlsoV3()) {
+      throw failure;
+    }
+    if (!seemBounds(keys.getFirst(), keys.getLast())) {
+      throw new Failure(failure.status(), failure.getMessage() + "\n" + RANGE_NOTE);
+    }
+    Cluster cluster = Cluster.connect(arguments, console, ErrorFormat.IN_DETAIL);
+    if (!V3Keys.hasRange(keys.getFirst(), keys.getLast(), cluster)) {
+      throw failure;
+    }
+  }
+
+  /**
+   * The bounds of a range begin alike, or are single letters. A stray word, as in {@code /app/my
+   * key}, would make a range of unrelated keys.
+   */
+  private static boolean seemBounds(String key, String end) {
+    return key.regionMatches(0, end, 0, 1) || (key + " " + end).matches("\\p{Alnum} \\p{Alnum}");
   }
 
   /** Appends the help of v3 to that of v2, if both have the command. */

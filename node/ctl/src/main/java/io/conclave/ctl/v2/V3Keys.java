@@ -9,6 +9,7 @@ import io.conclave.net.grpc.KeyValue;
 import io.conclave.net.grpc.KvService;
 import io.conclave.net.grpc.RangeRequest;
 import java.util.List;
+import java.util.function.Predicate;
 
 /** Looks up through v3 what a response of v2 does not show, unless the user has chosen v2. */
 final class V3Keys {
@@ -22,7 +23,7 @@ final class V3Keys {
     // The newest revision still has the value if the history is compacted.
     for (long revision : List.of(0L, event.modifiedIndex())) {
       var request = new RangeRequest().key(event.key()).revision(revision).serializable(true);
-      for (KeyValue stored : find(request, cluster)) {
+      for (KeyValue stored : find(request, cluster, Client::reachesMember)) {
         if (stored.modRevision() == event.modifiedIndex()) {
           return new KeyEvent(event.json(), event.index(), stored.value());
         }
@@ -41,21 +42,26 @@ final class V3Keys {
   static boolean hasOwn(String key, Cluster cluster, Console console) {
     return ApiChoice.isAutomatic(console)
         && !KeyRequestBuilder.isCanonical(key)
-        && existsIn(key, "", cluster);
+        && !find(firstIn(key, ""), cluster, Client::reachesMember).isEmpty();
   }
 
-  static boolean existsIn(String key, String end, Cluster cluster) {
+  /** Whether the {@code get} of v3, which needs gRPC, would find keys in a range. */
+  static boolean hasRange(String key, String end, Cluster cluster) {
     return !find(
-            new RangeRequest().key(key).rangeEnd(end).limit(1).keysOnly(true).serializable(true),
-            cluster)
+            firstIn(key, end), cluster, client -> client.reachesMember() && !client.usesGateway())
         .isEmpty();
   }
 
+  private static RangeRequest firstIn(String key, String end) {
+    return new RangeRequest().key(key).rangeEnd(end).limit(1).keysOnly(true).serializable(true);
+  }
+
   /** A server without v3 has no such keys, and neither has a user who may not read them. */
-  private static List<KeyValue> find(RangeRequest request, Cluster cluster) {
+  private static List<KeyValue> find(
+      RangeRequest request, Cluster cluster, Predicate<Client> isUsable) {
     Cluster quiet = cluster.withoutDebug();
     try (Client client = quiet.v3Client()) {
-      return quiet.reportsV3() && client.reachesMember()
+      return quiet.reportsV3() && isUsable.test(client)
           ? client.call(KvService.RANGE, request).kvs()
           : List.of();
     } catch (Failure unavailable) {
