@@ -43,8 +43,8 @@ public final class MessageMemory {
         awaited = Optional.empty();
         return granted;
       }
+      waiter = granted.isPresent() ? granted.get().waiterForMore(bytes, waiter) : waiter;
       release();
-      waiter = waiter.repeated();
     }
     CompletableFuture<Optional<Reservation>> turn =
         renewsLeases ? budget.awaitForWrite(bytes, waiter) : budget.awaitForRead(bytes, waiter);

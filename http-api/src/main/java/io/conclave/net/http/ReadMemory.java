@@ -63,13 +63,15 @@ public final class ReadMemory {
     return result
         .handle(
             (value, failure) -> {
-              Waiter next = held.isPresent() ? waiter.repeated() : waiter;
-              release();
               Throwable cause =
                   failure instanceof CompletionException ? failure.getCause() : failure;
               if (cause instanceof Postponed postponed) {
+                Waiter next =
+                    held.map(had -> had.waiterForMore(postponed.bytes, waiter)).orElse(waiter);
+                release();
                 return repeat(postponed.bytes, next, again, refusal);
               }
+              release();
               return failure == null
                   ? CompletableFuture.completedFuture(value)
                   : CompletableFuture.<T>failedFuture(failure);

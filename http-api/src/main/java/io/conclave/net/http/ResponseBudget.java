@@ -27,8 +27,9 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
  * response at a time. A client that stops reading keeps its reservation only until another response
  * needs the memory.
  *
- * <p>Reads wait for their turn in the main part of the budget. An eighth is kept for the responses
- * to writes, lease renewals and probes, which no crowd of readers can take. Thread-safe.
+ * <p>Reads wait for their turn in the main part of the budget. Small ones may use an eighth more
+ * beside large ones, and pass those that wait. An eighth is kept for the responses to writes, lease
+ * renewals and probes, which no crowd of readers can take. Thread-safe.
  */
 public final class ResponseBudget {
   /** Responses up to this size are not counted: 20,000 connections hold at most 40 MB of them. */
@@ -66,7 +67,7 @@ public final class ResponseBudget {
     long part = Math.ceilDiv(bytesMax, PART_DIVISOR);
     this.main =
         new TransferBudget(
-            Math.max(1, bytesMax - part), waitingBytesMax, idleTimeout, System::nanoTime);
+            Math.max(1, bytesMax - part), part, waitingBytesMax, idleTimeout, System::nanoTime);
     this.writes = new TransferBudget(part, waitingBytesMax, idleTimeout, System::nanoTime);
     this.spare = new TransferBudget(part, idleTimeout, System::nanoTime);
   }

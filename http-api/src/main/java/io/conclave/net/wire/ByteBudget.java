@@ -32,11 +32,6 @@ public final class ByteBudget {
     return false;
   }
 
-  /** Reserves {@code bytes} even if that exceeds the budget. */
-  void overdraw(long bytes) {
-    reserved.addAndGet(bytes);
-  }
-
   public void release(long bytes) {
     reserved.addAndGet(-bytes);
   }

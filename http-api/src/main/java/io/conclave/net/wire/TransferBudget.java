@@ -1,5 +1,6 @@
 package io.conclave.net.wire;
 
+import io.conclave.net.wire.SizeClasses.Held;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -8,6 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
@@ -15,7 +17,8 @@ import java.util.function.LongSupplier;
  * A memory budget that is shared by requests while they are received, or by responses while they
  * are sent. If the budget is exhausted, a transfer evicts those whose clients have stalled. So a
  * stalled client keeps its memory only while no other transfer needs it. A transfer that still does
- * not fit waits for its turn with {@link #await}. Thread-safe.
+ * not fit waits for its turn with {@link #await}. Small and large ones have a queue each; see
+ * {@link SizeClasses}. Thread-safe.
  */
 public final class TransferBudget {
   /**
@@ -24,41 +27,31 @@ public final class TransferBudget {
    */
   public static final int OWN_BYTES = 4 << 10;
 
-  /** Number of bytes that a client must send or receive to count as making progress. */
-  private static final int STEP_BYTES = 64 << 10;
-
-  private static final int IDLE_TIMEOUT_DIVISOR = 100;
-  private static final long STALL_NANOS_MIN = 1_000_000_000;
-
   /**
    * How long the sum of stalled bytes is cached, because there may be many reservations to scan.
    */
   private static final long COUNT_NANOS = 50_000_000;
 
-  /** While the queue moves, a transfer is evicted only after a stall that is this much longer. */
-  private static final int PATIENCE_FACTOR = 10;
-
-  /** For this long after an eviction, the queue may move only because of it. */
-  private static final long AFTER_EVICTION_NANOS = 200_000_000;
-
   /** The waiting requests may take this much memory even if the budget is tiny. */
   private static final long WAITING_BYTES_MIN = 2 << 20;
+
+  /** A queue may take this fraction of the waiters' memory, whatever the other queue takes. */
+  private static final int QUEUE_SHARE_DIVISOR = 8;
 
   /** Delays the next check of whether waiters can evict stalled transfers. */
   private static final Executor STALL_TIMER =
       CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS, Thread::startVirtualThread);
 
-  private final ByteBudget budget;
-  private final long stallNanos;
-  private final LongSupplier nanoTime;
+  private final SizeClasses classes;
+  private final AtomicReference<Held> held = new AtomicReference<>(Held.NOTHING);
+  private final StallClock clock;
   private final Set<Reservation> evictable = ConcurrentHashMap.newKeySet();
-  private final WaitingList waiting;
+  private final WaitingList smallWaiters;
+  private final WaitingList largeWaiters;
   private volatile Count counted;
-  private volatile long queueMovedNanos;
-  private volatile long evictedNanos;
 
   /** The bytes that stalled transfers held, and the time at which they were counted. */
-  private record Count(long bytes, long nanos) {}
+  private record Count(Held bytes, long nanos) {}
 
   /** The transfer that has a reservation. Its methods are called on any thread. */
   @FunctionalInterface
@@ -91,29 +84,51 @@ public final class TransferBudget {
     this(bytesMax, () -> bytesMax, idleTimeout, nanoTime);
   }
 
-  /**
-   * @param waitingBytesMax the limit on the {@linkplain Waiter#heldBytes memory of the waiters}
-   * @param idleTimeout the server's idle timeout. A transfer can be evicted after it has stalled
-   *     for a hundredth of that, but at least a second
-   */
+  /** Creates a budget in which all requests wait in one queue. */
   public TransferBudget(
       long bytesMax, LongSupplier waitingBytesMax, Duration idleTimeout, LongSupplier nanoTime) {
-    this.waiting =
-        new WaitingList(
-            this::reserveForWaiter,
-            () -> Math.max(WAITING_BYTES_MIN, waitingBytesMax.getAsLong()),
-            Thread::startVirtualThread,
-            STALL_TIMER);
-    this.budget = new ByteBudget(bytesMax);
-    this.stallNanos = Math.max(STALL_NANOS_MIN, idleTimeout.toNanos() / IDLE_TIMEOUT_DIVISOR);
-    this.nanoTime = nanoTime;
-    this.counted = new Count(0, nanoTime.getAsLong() - COUNT_NANOS);
-    this.queueMovedNanos = nanoTime.getAsLong() - stallNanos;
-    this.evictedNanos = queueMovedNanos;
+    this(bytesMax, 0, waitingBytesMax, idleTimeout, nanoTime);
+  }
+
+  /**
+   * @param shareBytes the memory that small transfers have beside large ones that fill the budget
+   * @param waitingBytesMax the limit on the {@linkplain Waiter#heldBytes memory of the waiters}
+   * @param idleTimeout the server's idle timeout, from which the {@link StallClock} derives its own
+   */
+  public TransferBudget(
+      long bytesMax,
+      long shareBytes,
+      LongSupplier waitingBytesMax,
+      Duration idleTimeout,
+      LongSupplier nanoTime) {
+    this.classes = new SizeClasses(bytesMax, shareBytes);
+    this.clock = new StallClock(idleTimeout, nanoTime);
+    this.smallWaiters = newQueue(waitingBytesMax, () -> queueBytes(false));
+    this.largeWaiters = newQueue(waitingBytesMax, () -> queueBytes(true));
+    this.counted = new Count(Held.NOTHING, clock.nanoTime() - COUNT_NANOS);
+  }
+
+  private WaitingList newQueue(LongSupplier bothBytesMax, LongSupplier otherBytes) {
+    return new WaitingList(
+        this::reserveForWaiter,
+        () -> {
+          long both = Math.max(WAITING_BYTES_MIN, bothBytesMax.getAsLong());
+          return Math.max(both / QUEUE_SHARE_DIVISOR, both - otherBytes.getAsLong());
+        },
+        Thread::startVirtualThread,
+        STALL_TIMER);
+  }
+
+  private long queueBytes(boolean isSmall) {
+    return (isSmall ? smallWaiters : largeWaiters).heldBytes();
+  }
+
+  private WaitingList queueFor(long bytes) {
+    return classes.isSmall(bytes) ? smallWaiters : largeWaiters;
   }
 
   long nanoTime() {
-    return nanoTime.getAsLong();
+    return clock.nanoTime();
   }
 
   /** Creates an empty reservation. */
@@ -131,24 +146,22 @@ public final class TransferBudget {
   public Reservation reserveAnyway(long bytes) {
     Reservation reservation = new Reservation(() -> {});
     if (!reservation.resizeOrEvict(bytes)) {
-      reservation.reserved = bytes;
-      budget.overdraw(bytes);
+      reservation.setSize(bytes);
     }
     return reservation;
   }
 
   private Optional<Reservation> reserveForWaiter(long bytes) {
     Optional<Reservation> granted = reserve(bytes);
-    long now = nanoTime.getAsLong();
-    if (granted.isPresent() && now - evictedNanos > AFTER_EVICTION_NANOS) {
-      queueMovedNanos = now;
+    if (granted.isPresent()) {
+      clock.recordTurn();
     }
     return granted;
   }
 
-  /** Like {@link #reserve}, but fails if any request is waiting for its turn. */
+  /** Like {@link #reserve}, but fails if a request of the same class is waiting for its turn. */
   public Optional<Reservation> reserveInTurn(long bytes) {
-    return waiting.size() == 0 ? reserve(Math.min(bytes, bytesMax())) : Optional.empty();
+    return queueFor(bytes).size() == 0 ? reserve(Math.min(bytes, bytesMax())) : Optional.empty();
   }
 
   /**
@@ -160,7 +173,7 @@ public final class TransferBudget {
     Optional<Reservation> now = reserveInTurn(bytes);
     return now.isPresent()
         ? CompletableFuture.completedFuture(now)
-        : waiting.add(Math.min(bytes, bytesMax()), waiter);
+        : queueFor(bytes).add(Math.min(bytes, bytesMax()), waiter);
   }
 
   /** Gives up the result of {@link #await}, whether or not it has come. */
@@ -172,7 +185,12 @@ public final class TransferBudget {
 
   /** Returns the number of requests that wait for their turn. */
   public int waiters() {
-    return waiting.size();
+    return smallWaiters.size() + largeWaiters.size();
+  }
+
+  private void onRelease() {
+    largeWaiters.onRelease();
+    smallWaiters.onRelease();
   }
 
   private List<Reservation> stalled() {
@@ -180,27 +198,34 @@ public final class TransferBudget {
   }
 
   /** Sums the bytes of stalled transfers, and caches the sum. */
-  private long count(List<Reservation> stalled) {
-    long bytes = stalled.stream().mapToLong(each -> each.reserved).sum();
-    counted = new Count(bytes, nanoTime.getAsLong());
+  private Held count(List<Reservation> stalled) {
+    Held bytes = Held.NOTHING;
+    for (Reservation each : stalled) {
+      bytes = bytes.plus(each.own());
+    }
+    counted = new Count(bytes, clock.nanoTime());
     return bytes;
   }
 
   /** Returns the size of the shared budget, which excludes each transfer's {@link #OWN_BYTES}. */
   public long bytesMax() {
-    return budget.bytesMax();
+    return classes.bytesMax();
   }
 
   /** Returns the bytes of the shared budget that are reserved. */
   public long reserved() {
-    return budget.reserved();
+    return held.get().total();
   }
 
   /** The reservation of one request or response. Must be used by one thread at a time. */
   public final class Reservation {
+    private final StallClock.Timer timer = clock.newTimer();
     private volatile Holder holder;
     private volatile long reserved;
     private volatile boolean evicted;
+
+    /** Whether a large request was waiting when the reservation last grew from nothing. */
+    private volatile boolean hasPassed;
 
     /** Decides whether the transfer has stalled, if that depends on other transfers. */
     private volatile Optional<BooleanSupplier> readersStall = Optional.empty();
@@ -209,13 +234,6 @@ public final class TransferBudget {
     private long sendBytes;
 
     private boolean isPinned;
-    private long sinceStepBytes;
-
-    /** The time of the last progress, plus the time since then that was not the client's. */
-    private volatile long movedNanos = nanoTime.getAsLong();
-
-    private volatile boolean awaitsClient;
-    private long pausedNanos = movedNanos;
 
     private Reservation(Holder holder) {
       this.holder = holder;
@@ -231,20 +249,11 @@ public final class TransferBudget {
       if (readersStall.isPresent()) {
         return readersStall.get().getAsBoolean();
       }
-      long now = nanoTime.getAsLong();
-      // The causes are sampled for a while, because one look can fall between two of them.
-      if (awaitsClient && now - movedNanos > stallNanos * 2 / 3 && holder.waitsForMember()) {
-        movedNanos = now;
-      }
-      boolean queueMoves = now - queueMovedNanos < stallNanos;
-      return awaitsClient && now - movedNanos > stallNanos * (queueMoves ? PATIENCE_FACTOR : 1);
+      return timer.isStalled(holder::waitsForMember);
     }
 
     private synchronized void awaitClient() {
-      if (!awaitsClient) {
-        movedNanos = nanoTime.getAsLong() - Math.max(0, pausedNanos - movedNanos);
-        awaitsClient = true;
-      }
+      timer.resume();
       if (reserved > 0) {
         evictable.add(this);
       }
@@ -252,19 +261,12 @@ public final class TransferBudget {
 
     /** Records that the transfer waits for the member, which does not count as a stall. */
     public synchronized void awaitMember() {
-      if (awaitsClient) {
-        awaitsClient = false;
-        pausedNanos = nanoTime.getAsLong();
-      }
+      timer.pause();
     }
 
     /** Records that the client has sent or received {@code bytes} more. */
     public void recordProgress(int bytes) {
-      sinceStepBytes += bytes;
-      if (sinceStepBytes >= STEP_BYTES) {
-        sinceStepBytes = 0;
-        movedNanos = nanoTime.getAsLong();
-      }
+      timer.recordProgress(bytes);
     }
 
     /** Returns whether this reservation has been evicted. */
@@ -293,7 +295,22 @@ public final class TransferBudget {
       return true;
     }
 
-    /** Changes the size, ahead of any waiter. Returns false if the bytes do not fit. */
+    /**
+     * Returns the waiter with which a transfer asks for {@code bytes} after this reservation was
+     * too little. It goes first, unless it has had its turn only among the small ones.
+     */
+    public Waiter waiterForMore(long bytes, Waiter waiter) {
+      return becomesLarge(bytes) ? waiter : waiter.repeated();
+    }
+
+    private boolean becomesLarge(long bytes) {
+      return reserved > 0 && classes.isSmall(reserved) && !classes.isSmall(bytes);
+    }
+
+    /**
+     * Changes the size, ahead of the waiters of its present class. Returns false if the bytes do
+     * not fit.
+     */
     public boolean tryResize(long bytes) {
       return resizeOrEvict(Math.min(bytes, bytesMax()));
     }
@@ -303,8 +320,8 @@ public final class TransferBudget {
       if (evicted) {
         other.release();
       } else {
-        reserved += other.reserved;
-        other.reserved = 0;
+        setSize(reserved + other.reserved);
+        other.setSize(0);
       }
     }
 
@@ -332,7 +349,7 @@ public final class TransferBudget {
      * half of the budget stays free for other transfers.
      */
     public boolean tryGrow(long more) {
-      return budget.reserved() + more <= bytesMax() / 2 && resize(reserved + more);
+      return reserved() + more <= bytesMax() / 2 && resize(reserved + more);
     }
 
     /**
@@ -340,7 +357,7 @@ public final class TransferBudget {
      * thread, and fails if the reservation has been released.
      */
     public synchronized boolean tryGrow(long more, int divisor) {
-      return reserved > 0 && budget.reserved() + more <= bytesMax() / divisor && tryGrow(more);
+      return reserved > 0 && reserved() + more <= bytesMax() / divisor && tryGrow(more);
     }
 
     /** Marks the transfer as waiting for its client, which makes it eligible for eviction. */
@@ -379,41 +396,78 @@ public final class TransferBudget {
     }
 
     private boolean resizeOrEvict(long shared) {
-      return resize(shared) || !evicted && evictStalled(shared);
+      return resize(shared) || mayGrowTo(shared) && evictStalled(shared);
+    }
+
+    private boolean mayGrowTo(long shared) {
+      return !evicted && !(becomesLarge(shared) && largeWaiters.size() > 0);
     }
 
     private synchronized boolean resize(long shared) {
-      if (evicted || shared > reserved && !budget.reserve(shared - reserved)) {
-        return false;
+      if (shared > reserved) {
+        return mayGrowTo(shared) && grow(shared);
       }
       if (shared < reserved) {
-        budget.release(reserved - shared);
-        waiting.onRelease();
-      } else if (reserved == 0) {
-        movedNanos = nanoTime.getAsLong();
+        setSize(shared);
+        onRelease();
       }
+      return !evicted;
+    }
+
+    private boolean grow(long shared) {
+      if (reserved == 0) {
+        hasPassed = largeWaiters.size() > 0;
+        timer.reset();
+      }
+      Held before;
+      do {
+        before = held.get();
+        if (lacking(before, shared) > 0) {
+          return false;
+        }
+      } while (!held.compareAndSet(before, resized(before, shared)));
       reserved = shared;
       return true;
     }
 
-    /** Evicts stalled transfers, but only if that frees enough memory. */
+    /** Changes the size, whether or not it fits. */
+    private void setSize(long shared) {
+      held.updateAndGet(before -> resized(before, shared));
+      reserved = shared;
+    }
+
+    private Held own() {
+      return classes.of(reserved, hasPassed);
+    }
+
+    private Held resized(Held byAll, long shared) {
+      return byAll.minus(own()).plus(classes.of(shared, hasPassed));
+    }
+
+    private long lacking(Held byAll, long shared) {
+      return classes.lacking(
+          byAll.minus(own()), classes.of(shared, hasPassed), largeWaiters.nextBytes());
+    }
+
+    /** Evicts stalled transfers, but only those that help, and only if that frees enough memory. */
     private boolean evictStalled(long shared) {
-      long now = nanoTime.getAsLong();
-      long lacking = budget.reserved() + shared - reserved - bytesMax();
       Count last = counted;
-      if (now - last.nanos < COUNT_NANOS && last.bytes < lacking) {
+      if (clock.nanoTime() - last.nanos < COUNT_NANOS
+          && lacking(held.get().minus(last.bytes), shared) > 0) {
         return false;
       }
       List<Reservation> stalled = stalled().stream().filter(each -> each != this).toList();
-      if (count(stalled) < lacking) {
+      if (lacking(held.get().minus(count(stalled)), shared) > 0) {
         return false;
       }
       for (Reservation other : stalled) {
-        if (evictable.remove(other)) {
+        Held now = held.get();
+        boolean helps = lacking(now.minus(other.own()), shared) < lacking(now, shared);
+        if (helps && evictable.remove(other)) {
           other.evict();
-          evictedNanos = now;
+          clock.recordEviction();
           if (resize(shared)) {
-            waiting.onRelease(); // the evicted transfers may have held more than this one needs
+            onRelease(); // the evicted transfers may have held more than this one needs
             return true;
           }
         }
@@ -424,8 +478,7 @@ public final class TransferBudget {
     private void evict() {
       synchronized (this) {
         evicted = true;
-        budget.release(reserved);
-        reserved = 0;
+        setSize(0);
       }
       holder.evict();
     }

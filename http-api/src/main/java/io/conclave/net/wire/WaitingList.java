@@ -46,7 +46,7 @@ final class WaitingList {
   private final AtomicInteger events = new AtomicInteger();
 
   private volatile int size;
-  private long heldBytes;
+  private volatile long heldBytes;
   private boolean timerRuns;
 
   /** The waiting requests of one client. */
@@ -97,6 +97,16 @@ final class WaitingList {
 
   int size() {
     return size;
+  }
+
+  /** Returns the memory that the waiting requests themselves take. */
+  long heldBytes() {
+    return heldBytes;
+  }
+
+  /** Returns the bytes that the request whose turn is next waits for, or 0. */
+  long nextBytes() {
+    return size == 0 ? 0 : next().map(Entry::bytes).orElse(0L);
   }
 
   /** See {@link TransferBudget#await}. */

@@ -21,9 +21,17 @@ final class ReadAheadTest {
   private final LongResponses responses =
       new LongResponses(budget, () -> KeySpace.initial(1), 1 << 20, new ReadThreads(2));
 
+  /** Takes the readers' part, and the share of small responses beside it. */
+  private void fillBudget() {
+    assertTrue(budget.reserve(7 << 17).isPresent());
+    for (int i = 0; i < 4; i++) {
+      assertTrue(budget.reserve(1 << 15).isPresent());
+    }
+  }
+
   @Test
   void admittedResponsesThatFillTheBudgetStillLoadValuesOfAnySize() {
-    assertTrue(budget.reserve(7 << 17).isPresent());
+    fillBudget();
     List<Integer> sizes = IntStream.rangeClosed(1, 64).mapToObj(i -> i * 30_000).toList();
     List<CompletableFuture<Integer>> loads =
         sizes.stream()
@@ -35,7 +43,7 @@ final class ReadAheadTest {
 
   @Test
   void theReadersOfOneValueShareItsMemory() {
-    assertTrue(budget.reserve(7 << 17).isPresent());
+    fillBudget();
     Bytes value = Bytes.utf8("one");
     List<PiecewiseBody> readers = new ArrayList<>();
     for (int i = 0; i < 10; i++) {

@@ -7,9 +7,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Who gets the memory for requests that come in. */
@@ -161,6 +163,81 @@ final class TransferBudgetTest {
     seconds(2);
     assertTrue(room.reserve(100_000).isPresent());
     assertEquals(List.of("first"), out);
+  }
+
+  /** Reservations below 10,000 bytes are small. */
+  private TransferBudget withShare() {
+    return new TransferBudget(100_000, 20_000, () -> 0, Duration.ofSeconds(100), nanoTime::get);
+  }
+
+  private static List<TransferBudget.Reservation> fill(TransferBudget budget, long bytesEach) {
+    return Stream.generate(() -> budget.reserveInTurn(bytesEach))
+        .takeWhile(Optional::isPresent)
+        .map(Optional::orElseThrow)
+        .toList();
+  }
+
+  @Test
+  void smallRequestsTakeWhatALargeWaiterWillNotNeed() throws Exception {
+    TransferBudget budget = withShare();
+    TransferBudget.Reservation download = budget.reserve(30_000).orElseThrow();
+    var large = budget.await(80_000, Waiter.admitted(this));
+    assertTrue(budget.reserveInTurn(10_000).isEmpty(), "large ones keep their order");
+    assertEquals(8, fill(budget, 5_000).size());
+    assertTrue(budget.reserve(5_000).isEmpty());
+    download.release();
+    assertEquals(80_000, large.get(1, TimeUnit.MINUTES).orElseThrow().bytes());
+  }
+
+  @Test
+  void smallRequestsPassAWaiterForTheWholeBudgetAndThenItsTransfer() throws Exception {
+    TransferBudget budget = withShare();
+    List<TransferBudget.Reservation> earlier = fill(budget, 5_000);
+    assertEquals(20, earlier.size(), "small ones alone stay within the budget");
+    var whole = budget.await(Long.MAX_VALUE, Waiter.admitted(this));
+    earlier.subList(0, 10).forEach(TransferBudget.Reservation::release);
+    List<TransferBudget.Reservation> passed = fill(budget, 5_000);
+    assertEquals(4, passed.size());
+    var small = budget.await(5_000, Waiter.admitted(this));
+    earlier.forEach(TransferBudget.Reservation::release);
+    assertEquals(100_000, whole.get(1, TimeUnit.MINUTES).orElseThrow().bytes());
+    assertFalse(small.isDone());
+    passed.getFirst().release();
+    assertTrue(small.get(1, TimeUnit.MINUTES).isPresent());
+    assertEquals(120_000, budget.reserved());
+  }
+
+  @Test
+  void aSnapshotOfLittleMemoryDoesNotDelayAListingOfTheWholeBudget() {
+    TransferBudget budget = withShare();
+    budget.reserveAnyway(5_000).pin(true);
+    assertTrue(budget.await(100_000, Waiter.admitted(this)).isDone());
+  }
+
+  @Test
+  void aSmallReservationDoesNotGrowPastALargeWaiter() {
+    TransferBudget budget = withShare();
+    budget.reserve(20_000).orElseThrow();
+    Waiter waiter = Waiter.admitted(this);
+    var large = budget.await(90_000, waiter);
+    TransferBudget.Reservation small = budget.reserveInTurn(1_000).orElseThrow();
+    assertTrue(small.tryResize(9_000));
+    assertFalse(small.tryResize(10_000));
+    assertFalse(small.tryGrow(1_000));
+    assertFalse(small.waiterForMore(10_000, waiter).isRepeated());
+    assertTrue(small.waiterForMore(9_500, waiter).isRepeated());
+    TransferBudget.abandon(large);
+    assertTrue(small.tryResize(10_000));
+  }
+
+  @Test
+  void aStalledSmallTransferIsNotEvictedForALargeOneThatItDoesNotBlock() {
+    TransferBudget budget = withShare();
+    budget.reserve(5_000).orElseThrow().awaitClient(() -> out.add("small"));
+    budget.reserve(60_000).orElseThrow().awaitClient(() -> out.add("large"));
+    seconds(2);
+    assertTrue(budget.reserve(60_000).isPresent());
+    assertEquals(List.of("large"), out);
   }
 
   private TransferBudget.Reservation guest(String name) {
