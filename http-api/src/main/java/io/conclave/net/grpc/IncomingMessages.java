@@ -206,6 +206,7 @@ final class IncomingMessages {
           .get()
           .awaitClient(
               Holder.of(() -> message = NOTHING, () -> SocketFacts.lags(context.channel())));
+      connection.recordRequest(prefix.length + wantedBytes);
       connection.enlargeWindow(
           stream,
           receiver.streams() ? Http2CodecUtil.DEFAULT_WINDOW_SIZE : prefix.length + wantedBytes);

@@ -93,7 +93,8 @@ public final class HttpServer {
         new Connections(
             new TransferBudget(settings.headsBytesMax(), settings.idleTimeout(), nanoTime),
             settings.headerBytesMax(),
-            false);
+            false,
+            settings.waitingBodiesBytesMax());
     this.sweep =
         system
             .scheduler()

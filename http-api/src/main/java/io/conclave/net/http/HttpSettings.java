@@ -166,4 +166,9 @@ public record HttpSettings(
   public int messageBytesMax() {
     return Math.min(formBytesMax, v3Api.messageBytesMax());
   }
+
+  /** Returns the memory that the requests in the queue for bodies may take. */
+  long waitingBodiesBytesMax() {
+    return bodiesBytesMax / 4 * 5;
+  }
 }

@@ -41,7 +41,7 @@ public final class RequestBodies {
     this.budget =
         new TransferBudget(
             settings.bodiesBytesMax(),
-            () -> Math.min(settings.bodiesBytesMax() / 4 * 5, queueRoom.getAsLong()),
+            () -> Math.min(settings.waitingBodiesBytesMax(), queueRoom.getAsLong()),
             settings.idleTimeout(),
             System::nanoTime);
   }

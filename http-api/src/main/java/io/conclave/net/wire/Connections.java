@@ -22,16 +22,28 @@ public final class Connections {
   private final AtomicInteger count = new AtomicInteger();
   private final CompletableFuture<Void> drained = new CompletableFuture<>();
   private final TransferBudget heads;
+  private final StreamWindows windows;
   private final int headerBytesMax;
   private final boolean keepsAllHeaders;
   private volatile boolean draining;
+
+  /** Creates the connections of a server without a queue for bodies. */
+  public Connections(TransferBudget heads, int headerBytesMax, boolean keepsAllHeaders) {
+    this(heads, headerBytesMax, keepsAllHeaders, 0);
+  }
 
   /**
    * @param heads the memory budget for large request heads
    * @param headerBytesMax the maximum length of the value of a {@link Header} that is kept
    * @param keepsAllHeaders whether to keep all header lines, for a server that forwards requests
+   * @param waitingBodiesBytesMax the memory that the requests in the queue for bodies may take
    */
-  public Connections(TransferBudget heads, int headerBytesMax, boolean keepsAllHeaders) {
+  public Connections(
+      TransferBudget heads,
+      int headerBytesMax,
+      boolean keepsAllHeaders,
+      long waitingBodiesBytesMax) {
+    this.windows = new StreamWindows(waitingBodiesBytesMax, heads::nanoTime);
     this.heads = heads;
     this.headerBytesMax = headerBytesMax;
     this.keepsAllHeaders = keepsAllHeaders;
@@ -44,6 +56,10 @@ public final class Connections {
   /** The clock that measures how long a connection is idle. */
   long nanoTime() {
     return heads.nanoTime();
+  }
+
+  StreamWindows windows() {
+    return windows;
   }
 
   TransferBudget heads() {

@@ -206,6 +206,8 @@ final class Http2Exchange implements Exchange, StreamHandler {
     }
     isReaderPaused = false;
     leaveBody(Body.READ);
+    // A body of unknown length may have filled its window, and then needs a larger one.
+    connection.recordRequest(head.bodyBytes() < 0 ? count + 1L : head.bodyBytes());
     reader = Optional.of(by);
     startIdleTimer();
     deliver(bytes, count);

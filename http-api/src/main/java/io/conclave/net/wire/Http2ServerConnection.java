@@ -2,18 +2,12 @@ package io.conclave.net.wire;
 
 import io.conclave.net.transport.EventLoops;
 import io.conclave.net.transport.SharedTaskQueue;
-import io.conclave.raft.core.Sizes;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelPromise;
-import io.netty.handler.codec.http2.AbstractHttp2ConnectionHandlerBuilder;
-import io.netty.handler.codec.http2.DefaultHttp2Connection;
-import io.netty.handler.codec.http2.DefaultHttp2LocalFlowController;
-import io.netty.handler.codec.http2.DefaultHttp2RemoteFlowController;
-import io.netty.handler.codec.http2.Http2CodecUtil;
 import io.netty.handler.codec.http2.Http2Connection;
 import io.netty.handler.codec.http2.Http2ConnectionAdapter;
 import io.netty.handler.codec.http2.Http2ConnectionDecoder;
@@ -26,12 +20,12 @@ import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2LocalFlowController;
 import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.handler.codec.http2.Http2Stream;
-import io.netty.handler.codec.http2.UniformStreamByteDistributor;
 import io.netty.handler.timeout.IdleStateEvent;
 import io.netty.handler.timeout.IdleStateHandler;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
@@ -45,22 +39,13 @@ public class Http2ServerConnection extends Http2ConnectionHandler {
    * In this time a client may cancel {@link Http2Limits#STREAMS_MAX} streams before their response.
    * Such streams cost the member work without counting against the limit of concurrent streams.
    */
-  private static final int RESETS_SECONDS = 30;
+  static final int RESETS_SECONDS = 30;
 
   /**
    * Flow control window of the connection. It is refilled as data arrives, so that a stream that
    * waits for memory holds up no other. The windows of the streams bound the memory.
    */
   private static final int WINDOW_BYTES = 16 << 20;
-
-  /**
-   * The streams of this many connections begin with HTTP/2's usual window, as in etcd. Those of
-   * further ones begin with {@link #CROWD_WINDOW_BYTES}, so that thousands can wait for memory.
-   */
-  private static final int CROWD_CONNECTIONS = 128;
-
-  /** A request that needs no reservation fits, with the prefix of gRPC. */
-  private static final int CROWD_WINDOW_BYTES = TransferBudget.OWN_BYTES + 5;
 
   /**
    * Limit on the bytes that wait for the socket, including Netty's overhead for each write. DATA
@@ -77,6 +62,14 @@ public class Http2ServerConnection extends Http2ConnectionHandler {
   private final TransferBudget headerBudget;
   private final Http2Connection.PropertyKey handlers = connection().newKey();
   private final OpenHeaderBlock headerBlock = new OpenHeaderBlock();
+  private final Http2Settings firstSettings;
+  private final StreamWindows.Window streamWindow = new StreamWindows.Window(this::onWindowChange);
+
+  /** Whether the client has yet to acknowledge the last settings. */
+  private boolean awaitsSettingsAck = true;
+
+  /** Set before other threads can know this connection. */
+  private ChannelHandlerContext ownContext;
 
   /**
    * The queue of the streams' tasks, which limits their share of the event loop. In each stream, a
@@ -109,46 +102,6 @@ public class Http2ServerConnection extends Http2ConnectionHandler {
   public record Codec(
       Http2ConnectionDecoder decoder, Http2ConnectionEncoder encoder, Http2Settings settings) {}
 
-  /** Configures and creates a connection. Netty requires a builder subclass for this. */
-  private static final class Builder
-      extends AbstractHttp2ConnectionHandlerBuilder<Http2ServerConnection, Builder> {
-    private final Function<Codec, Http2ServerConnection> create;
-
-    Builder(Http2Limits limits, int streamWindow, Function<Codec, Http2ServerConnection> create) {
-      this.create = create;
-      Http2Connection streams = new DefaultHttp2Connection(true);
-      // Priorities are ignored, so no tree of them is kept.
-      var inTurn = new UniformStreamByteDistributor(streams);
-      streams.remote().flowController(new DefaultHttp2RemoteFlowController(streams, inTurn));
-      streams
-          .local()
-          .flowController(
-              new DefaultHttp2LocalFlowController(
-                  streams, DefaultHttp2LocalFlowController.DEFAULT_WINDOW_UPDATE_RATIO, true));
-      connection(streams);
-      frameListener(new Http2FrameAdapter());
-      gracefulShutdownTimeoutMillis(limits.stopGrace().toMillis());
-      decoderEnforceMaxRstFramesPerWindow(0, 0); // onRstStreamRead counts only early ones
-      encoderEnforceMaxRstFramesPerWindow(Http2Limits.STREAMS_MAX, RESETS_SECONDS);
-      initialSettings(
-          Http2Settings.defaultSettings()
-              .maxConcurrentStreams(limits.streamsMax())
-              .initialWindowSize(streamWindow)
-              .maxHeaderListSize(Sizes.HEAD_MAX));
-    }
-
-    @Override
-    protected Http2ServerConnection build() {
-      return super.build();
-    }
-
-    @Override
-    protected Http2ServerConnection build(
-        Http2ConnectionDecoder decoder, Http2ConnectionEncoder encoder, Http2Settings settings) {
-      return create.apply(new Codec(decoder, encoder, settings));
-    }
-  }
-
   /** Serves HTTP/2 without gRPC on a channel, starting from its first byte. */
   public static void serve(Channel channel, Http2Setup setup) {
     serve(channel, setup, codec -> new Http2ServerConnection(setup, setup.shared().heads(), codec));
@@ -159,26 +112,24 @@ public class Http2ServerConnection extends Http2ConnectionHandler {
       Channel channel, Http2Setup setup, Function<Codec, Http2ServerConnection> create) {
     channel.config().setAutoRead(true);
     channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, false);
-    int streamWindow =
-        setup.shared().count() > CROWD_CONNECTIONS
-            ? CROWD_WINDOW_BYTES
-            : Http2CodecUtil.DEFAULT_WINDOW_SIZE;
     long pingMillis = setup.limits().pingInterval().toMillis();
     channel
         .pipeline()
         .addLast(
             new IdleStateHandler(pingMillis, 0, 0, TimeUnit.MILLISECONDS),
-            new Builder(setup.limits(), streamWindow, create).build());
+            Http2Builder.build(setup.limits(), create));
   }
 
   /**
-   * @param headerBudget the budget for header blocks that are not complete yet
+   * @param headerBudget the budget for header blocks that are not complete yet. While requests wait
+   *     for it, the window of new streams does not grow
    */
   @SuppressWarnings("this-escape") // Netty calls the listeners only after handlerAdded
   protected Http2ServerConnection(Http2Setup setup, TransferBudget headerBudget, Codec codec) {
     super(codec.decoder(), codec.encoder(), codec.settings());
     this.setup = setup;
     this.headerBudget = headerBudget;
+    this.firstSettings = codec.settings();
     codec.decoder().frameListener(new Frames());
     connection()
         .addListener(
@@ -276,6 +227,8 @@ public class Http2ServerConnection extends Http2ConnectionHandler {
                 connection().local().flowController().incrementWindowSize(stream, 0);
                 return true;
               });
+      awaitsSettingsAck = false;
+      announceWindow();
     }
 
     @Override
@@ -311,6 +264,13 @@ public class Http2ServerConnection extends Http2ConnectionHandler {
   @Override
   public void handlerAdded(ChannelHandlerContext context) throws Exception {
     tasks = new SharedTaskQueue(context.executor(), () -> flush(context));
+    ownContext = context;
+    setup.shared().windows().open(streamWindow, headerBudget.waiters() > 0);
+    context
+        .channel()
+        .closeFuture()
+        .addListener(closed -> setup.shared().windows().close(streamWindow));
+    firstSettings.initialWindowSize(streamWindow.bytes());
     super.handlerAdded(context);
     Http2LocalFlowController windows = connection().local().flowController();
     Http2Stream all = connection().connectionStream();
@@ -474,6 +434,50 @@ public class Http2ServerConnection extends Http2ConnectionHandler {
     return tasks;
   }
 
+  /** Records the size of a request that has its memory, so that later ones fit their window. */
+  public void recordRequest(long bytes) {
+    setup.shared().windows().recordRequest(streamWindow, bytes, headerBudget.waiters() > 0);
+    changeWindow(this::announceWindow);
+  }
+
+  private void onWindowChange() {
+    try {
+      ownContext.executor().execute(() -> changeWindow(this::announceWindow));
+    } catch (RejectedExecutionException stopped) {
+      // The connection has ended with its event loop.
+    }
+  }
+
+  /**
+   * Tells the client the window of {@link StreamWindows}, one change at a time. A change also
+   * applies to the open streams, so the window does not grow while one of them is paused: a queue
+   * has counted that stream with its present window.
+   */
+  private void announceWindow() throws Http2Exception {
+    Http2LocalFlowController windows = connection().local().flowController();
+    int bytes = streamWindow.bytes();
+    if (awaitsSettingsAck
+        || bytes == windows.initialWindowSize()
+        || !ownContext.channel().isActive()) {
+      return;
+    }
+    if (bytes > windows.initialWindowSize()) {
+      if (connection().forEachActiveStream(stream -> !isPaused(stream)) != null) {
+        return;
+      }
+      windows.initialWindowSize(bytes); // a client may use it before its acknowledgment
+    }
+    awaitsSettingsAck = true;
+    encoder()
+        .writeSettings(
+            ownContext, new Http2Settings().initialWindowSize(bytes), ownContext.newPromise());
+    tasks.add(() -> {}); // flushes
+  }
+
+  private boolean isPaused(Http2Stream stream) {
+    return stream.getProperty(handlers) instanceof StreamHandler handler && handler.isPaused();
+  }
+
   /** Returns the most that the client can send on a stream that is paused. */
   public int receiveWindow(Http2Stream stream) {
     return connection().local().flowController().initialWindowSize(stream);
@@ -495,8 +499,7 @@ public class Http2ServerConnection extends Http2ConnectionHandler {
     // A frame that is being read now would otherwise be consumed twice.
     tasks.add(
         () -> {
-          if (stream.state().remoteSideOpen()
-              && !stream.<StreamHandler>getProperty(handlers).isPaused()) {
+          if (stream.state().remoteSideOpen() && !isPaused(stream)) {
             changeWindow(() -> windows.consumeBytes(stream, windows.unconsumedBytes(stream)));
           }
         });

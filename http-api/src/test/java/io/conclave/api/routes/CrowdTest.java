@@ -183,13 +183,76 @@ final class CrowdTest {
     }
   }
 
+  /** The small queue of this server has room for the usual windows of 128 connections. */
+  private void connectCrowd() throws IOException {
+    for (int i = 0; i < 130; i++) {
+      connect().call(KvService.RANGE, new RangeRequest().key("/absent"));
+    }
+  }
+
+  private static int windowOf(GrpcClient connection) throws IOException {
+    connection.call(KvService.RANGE, new RangeRequest().key("/absent"));
+    connection.open(KvService.PUT);
+    return connection.sendWindowBytes();
+  }
+
+  @Test
+  void aWriterInACrowdGetsTheWindowOfAnIdleConnection() throws IOException {
+    GrpcClient idle = connect();
+    connectCrowd();
+    List<GrpcClient> writers = new ArrayList<>();
+    while (writers.size() < 200) {
+      writers.add(connect());
+      var put = new PutRequest().key("/pod").value(Bytes.adopt(new byte[10_000]));
+      writers.getLast().call(KvService.PUT, put);
+    }
+    for (GrpcClient writer : writers.subList(128, 200)) {
+      assertTrue(windowOf(writer) > 10_100);
+    }
+    assertTrue(windowOf(idle) < 5_000);
+  }
+
+  @Test
+  void smallReadsAndEventsPassAListingThatWaits() throws IOException {
+    String listed = "v".repeat(900);
+    for (int batch = 0; batch < 20; batch++) {
+      List<RequestOp> puts = new ArrayList<>();
+      for (int i = 0; i < 100; i++) {
+        var put = new PutRequest().key("/list/" + batch + "-" + i).value(listed);
+        puts.add(new RequestOp().requestPut(put));
+      }
+      client.call(KvService.TXN, new TxnRequest().success(puts));
+    }
+    var watch =
+        client.start(
+            WatchService.WATCH,
+            List.of(new WatchRequest().createRequest(new WatchCreateRequest().key("/config"))),
+            false);
+    assertTrue(watch.next().created());
+    List<WireConnection> deaf = List.of(wire(), wire(), wire());
+    for (WireConnection reader : deaf) {
+      for (int i = 0; i < 20; i++) {
+        reader.request("GET", "/v2/keys/list"); // more than the sockets hold
+      }
+    }
+    server.await("listings wait", () -> waitingResponses() > 1);
+    WireConnection listing = wire().request("GET", "/v2/keys/list");
+
+    assertEquals(VALUE, client.call(KvService.RANGE, GET).kvs().getFirst().value().utf8());
+    assertEquals(200, wire().request("GET", "/v2/keys/config").readResponse("GET").status());
+    client.call(KvService.PUT, new PutRequest().key("/config").value(VALUE));
+    assertEquals(VALUE, watch.next().events().getFirst().kvOrEmpty().value().utf8());
+
+    for (WireConnection reader : deaf) {
+      reader.close();
+    }
+    assertTrue(listing.readResponse("GET").body().length() > 2_000 * listed.length());
+  }
+
   /** Such a client begins with a larger window than the server's settings allow in a crowd. */
   @Test
   void aClientInACrowdMaySendBeforeItHasTheServersSettings() throws IOException {
-    for (int i = 0; i < 130; i++) {
-      wire();
-    }
-    server.await("all are connected", () -> server.client().connections() > 130);
+    connectCrowd();
     var put = new PutRequest().key("/large").value(Bytes.adopt(new byte[100_000]));
     for (int i = 0; i < 10; i++) {
       assertEquals("0", connect().exchange(KvService.PUT, put).status());

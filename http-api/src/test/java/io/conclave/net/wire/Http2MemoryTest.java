@@ -121,6 +121,18 @@ final class Http2MemoryTest {
   }
 
   @Test
+  void aResetOfAStreamThatWasNeverOpenedIsIgnored() throws Exception {
+    post(1, "100-continue");
+    send(Http2FrameTypes.RST_STREAM, 0, 3, Unpooled.copyInt(8));
+    post(5, "100-continue");
+    assertFalse(wentAway());
+    var streams = channel.pipeline().get(Http2ServerConnection.class).connection();
+    assertEquals(2, streams.numActiveStreams());
+    send(Http2FrameTypes.RST_STREAM, 0, 5, Unpooled.copyInt(8));
+    assertEquals(1, streams.numActiveStreams());
+  }
+
+  @Test
   @Tag("gate")
   void unreadResponseHeadersEndTheConnection() throws Exception {
     int requests = 0;
