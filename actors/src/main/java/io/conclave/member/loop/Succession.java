@@ -177,6 +177,11 @@ final class Succession {
     if (core.canStore()) {
       return Optional.empty();
     }
+    // The peers' reports may be from before their own disks filled, and a new term that no journal
+    // takes would end the reads too. A peer needs up to a second to notice, and then reports.
+    if (!core.diskHasSpace() && 2 * ticksWithoutDisk < 3L * electionTicks) {
+      return Optional.empty();
+    }
     String cause = core.diskHasSpace() ? core.stall().orElseThrow().message() : "its disk is full";
     if (!core.diskHasSpace() || core.stall().orElseThrow() == Stall.SNAPSHOT) {
       return contenders.formQuorum(Contender::mayLead)

@@ -3,6 +3,7 @@ package io.conclave.member.loop;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.conclave.base.Bytes;
+import io.conclave.member.peer.Fitness;
 import io.conclave.member.peer.PeerMessage;
 import io.conclave.raft.core.Effect;
 import io.conclave.raft.core.Input;
@@ -21,7 +22,10 @@ import io.conclave.raft.core.Role;
 import io.conclave.raft.core.Stall;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -57,8 +61,7 @@ final class SuccessionOfLeaderTest {
 
   @Test
   void triesTheOthersInTurnUntilOneTakesOver() {
-    core.step(new Input.DiskSpace(false));
-    decide();
+    fillDisk();
     settle();
     assertEquals(List.of(SECOND), told);
     electionTimeout();
@@ -67,10 +70,35 @@ final class SuccessionOfLeaderTest {
     assertEquals(List.of(SECOND, THIRD, SECOND), told);
   }
 
+  /** A member with ample space measures it once a second, and reports a change two ticks later. */
+  @Test
+  void staysIfThePeersReportFullDisksASecondLater() {
+    core.step(new Input.DiskSpace(false));
+    electionTimeout();
+    tick();
+    tick();
+    var full =
+        new Fitness(
+            Fitness.Condition.FULL,
+            Map.of(),
+            Set.of(),
+            Set.of(),
+            core.commitIndex(),
+            Fitness.Departure.NONE,
+            false,
+            OptionalLong.empty());
+    exchange.received(SECOND, new PeerMessage.FitnessReport(full), 0);
+    exchange.received(THIRD, new PeerMessage.FitnessReport(full), 0);
+    for (int i = 0; i < 5; i++) {
+      electionTimeout();
+    }
+    assertEquals(List.of(), told);
+    assertEquals(Role.LEADER, core.role());
+  }
+
   @Test
   void stopsTryingWhenThereIsRoomAgain() {
-    core.step(new Input.DiskSpace(false));
-    decide();
+    fillDisk();
     core.step(new Input.DiskSpace(true));
     electionTimeout();
     electionTimeout();
@@ -79,8 +107,7 @@ final class SuccessionOfLeaderTest {
 
   @Test
   void anOperatorsTargetReplacesThatOfTheLeader() {
-    core.step(new Input.DiskSpace(false));
-    decide();
+    fillDisk();
     settle();
     for (int i = 0; i < 2; i++) {
       core.step(new Input.TransferLeadership(THIRD));
@@ -99,8 +126,7 @@ final class SuccessionOfLeaderTest {
 
   @Test
   void missedTicksCountTowardsTheEndOfAnAttempt() {
-    core.step(new Input.DiskSpace(false));
-    decide();
+    fillDisk();
     core.step(new Input.TicksMissed(ELECTION_TICKS - 2));
     tick();
     assertEquals(List.of(SECOND), told);
@@ -172,6 +198,14 @@ final class SuccessionOfLeaderTest {
     assertEquals(Optional.of(Stall.JOURNAL), core.stall());
   }
 
+  /** Fills the leader's disk, and lets the time pass after which it decides to leave. */
+  private void fillDisk() {
+    core.step(new Input.DiskSpace(false));
+    heartbeats(ELECTION_TICKS * 3 / 2 - 1);
+    assertEquals(List.of(), told);
+    decide();
+  }
+
   private void hangDuringAWrite() {
     journalHangs = true;
     core.step(
@@ -194,7 +228,11 @@ final class SuccessionOfLeaderTest {
 
   /** Lets an election timeout pass, in which the peers respond to heartbeats and none campaigns. */
   private void electionTimeout() {
-    for (int i = 0; i < ELECTION_TICKS; i++) {
+    heartbeats(ELECTION_TICKS);
+  }
+
+  private void heartbeats(int ticks) {
+    for (int i = 0; i < ticks; i++) {
       tick();
       hear(SECOND, new HeartbeatResponse(core.term(), 0));
       hear(THIRD, new HeartbeatResponse(core.term(), 0));
