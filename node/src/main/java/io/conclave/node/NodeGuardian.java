@@ -45,6 +45,7 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -81,6 +82,7 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
   private final MemberActors actors;
   private final Publications published;
   private final Apis apis;
+  private final Duration stopGrace;
   private final PeerUrls knownAtStart;
   private final Relocation relocation;
   private final RouteSearch routeSearch;
@@ -184,6 +186,7 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
     member.peerTls().ifPresent(tls -> tls.setPlainTextPeers(this::isPlain));
     ActorSystem<Void> system = context.getSystem();
     HttpSettings http = modules.http();
+    this.stopGrace = http.stopGrace();
     this.apis =
         new Apis(
             system,
@@ -523,18 +526,24 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
   }
 
   /**
-   * Stops HTTP. Requests in progress can still finish, since Raft runs until HTTP has stopped. If
-   * the listeners are still being opened, this is called again when that has succeeded or failed.
+   * Stops HTTP. Requests in progress can still finish, and waiting locks can remove their keys,
+   * since Raft runs until both have happened or the grace period is over. If the listeners are
+   * still being opened, this is called again when that has succeeded or failed.
    */
   private void stopHttp() {
-    apis.stop();
+    CompletableFuture<Void> withdrawn =
+        apis.stop().completeOnTimeout(null, stopGrace.toMillis(), TimeUnit.MILLISECONDS);
     published.caughtUp().completeExceptionally(new CancellationException("stopping"));
     published.founded().completeExceptionally(new CancellationException("stopping"));
     if (refused) {
       getContext().getSelf().tell(Event.HTTP_STOPPED);
     }
     listeners.ifPresent(
-        open -> getContext().pipeToSelf(open.stopHttp(), (done, failure) -> Event.HTTP_STOPPED));
+        open ->
+            getContext()
+                .pipeToSelf(
+                    open.stopHttp().runAfterBoth(withdrawn, () -> {}),
+                    (done, failure) -> Event.HTTP_STOPPED));
   }
 
   private Behavior<Command> onHttpStopped() {

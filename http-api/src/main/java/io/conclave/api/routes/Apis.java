@@ -37,6 +37,7 @@ import io.conclave.api.v3.HistoryCalls;
 import io.conclave.api.v3.KeyCalls;
 import io.conclave.api.v3.LeaseCalls;
 import io.conclave.api.v3.LockCalls;
+import io.conclave.api.v3.LockWaiters;
 import io.conclave.api.v3.LoggedCalls;
 import io.conclave.api.v3.MaintenanceCalls;
 import io.conclave.api.v3.OldTrees;
@@ -125,6 +126,7 @@ public final class Apis {
   private final boolean v3;
   private final OldTrees oldTrees = new OldTrees();
   private final WatchCalls watchCalls;
+  private final LockWaiters lockWaiters = new LockWaiters();
   private final LongResponses longResponses;
   private final GrpcServer grpc;
   private final Function<CompletableFuture<Void>, OtherProtocol> heldGrpc;
@@ -229,8 +231,8 @@ public final class Apis {
             new RangeStreams(keyCalls, gateways.values(), longResponses, settings.idleTimeout()),
             new LeaseCalls(gateways, gateway, v3Access, header),
             watchCalls,
-            new LockCalls(gateway, limits, watchCalls, v3Access, header),
-            new ElectionCalls(gateway, limits, watchCalls, v3Access, header),
+            new LockCalls(gateway, limits, watchCalls, lockWaiters, v3Access, header),
+            new ElectionCalls(gateway, limits, watchCalls, lockWaiters, v3Access, header),
             new ClusterCalls(gateways, v3Access, header, settings.v3Api().strictRemoval()),
             maintenance,
             new SnapshotCalls(
@@ -365,12 +367,17 @@ public final class Apis {
     return v3 ? Optional.of(heldGrpc.apply(admitsClients)) : Optional.empty();
   }
 
-  /** Ends all open watches and any opened later. Call this before stopping the servers. */
-  public void stop() {
+  /**
+   * Ends all watches and waits for locks, also later ones. Call this before stopping the servers.
+   *
+   * @return completes when the calls that waited have tried to remove their keys, which needs Raft
+   */
+  public CompletableFuture<Void> stop() {
     stopped = true;
     authGate.ifPresent(gate -> gate.opened().cancel(false));
     watches.close();
     gateway.stop();
+    return lockWaiters.stop();
   }
 
   /** See {@link Probes#hasCaughtUp}. */

@@ -40,15 +40,22 @@ public final class ElectionCalls implements Calls {
   private final Reads reads;
   private final KeyLimits limits;
   private final WatchCalls watches;
+  private final LockWaiters waiters;
   private final V3Access access;
   private final ReplyHeader header;
 
   public ElectionCalls(
-      KeyGateway keys, KeyLimits limits, WatchCalls watches, V3Access access, ReplyHeader header) {
+      KeyGateway keys,
+      KeyLimits limits,
+      WatchCalls watches,
+      LockWaiters waiters,
+      V3Access access,
+      ReplyHeader header) {
     this.keys = keys;
     this.reads = new Reads(keys, access);
     this.limits = limits;
     this.watches = watches;
+    this.waiters = waiters;
     this.access = access;
     this.header = header;
   }
@@ -62,7 +69,7 @@ public final class ElectionCalls implements Calls {
 
   @Override
   public CompletionStage<Reply> handle(Rpc<?, ?> call, Message request, Credentials from) {
-    LockQueue queue = new LockQueue(keys, limits, watches, access, from);
+    LockQueue queue = new LockQueue(keys, limits, watches, waiters, access, from);
     return switch ((ElectionService.Request) request) {
       case LeaderRequest leader -> leader(leader.name(), from);
       case CampaignRequest campaign -> LongReply.of(() -> campaign(queue, campaign));

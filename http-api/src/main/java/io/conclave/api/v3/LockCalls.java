@@ -26,20 +26,27 @@ public final class LockCalls implements Calls {
   private final KeyLimits limits;
   private final ReplyHeader header;
   private final WatchCalls watches;
+  private final LockWaiters waiters;
   private final V3Access access;
 
   public LockCalls(
-      KeyGateway keys, KeyLimits limits, WatchCalls watches, V3Access access, ReplyHeader header) {
+      KeyGateway keys,
+      KeyLimits limits,
+      WatchCalls watches,
+      LockWaiters waiters,
+      V3Access access,
+      ReplyHeader header) {
     this.keys = keys;
     this.limits = limits;
     this.header = header;
     this.watches = watches;
+    this.waiters = waiters;
     this.access = access;
   }
 
   @Override
   public CompletionStage<Reply> handle(Rpc<?, ?> call, Message request, Credentials from) {
-    LockQueue queue = new LockQueue(keys, limits, watches, access, from);
+    LockQueue queue = new LockQueue(keys, limits, watches, waiters, access, from);
     return LongReply.of(
         () ->
             switch ((LockService.Request) request) {

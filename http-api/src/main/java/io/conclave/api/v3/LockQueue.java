@@ -21,6 +21,7 @@ import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.history.OldKeys;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.key.Revisions;
+import io.conclave.keyspace.state.ClientView;
 import io.conclave.keyspace.state.PastReads;
 import io.conclave.keyspace.state.ReadView;
 import io.conclave.net.grpc.Credentials;
@@ -50,8 +51,15 @@ import java.util.concurrent.ThreadLocalRandom;
  *   <li>A call that finds the key at version 1 rewrites it, so its creator no longer owns it.
  *   <li>Any other owner removes the entry only while an older one exists.
  * </ul>
+ *
+ * <p>A waiting call whose entry is removed fails. It must not join again, because its client may
+ * have left without this member noticing.
  */
 final class LockQueue {
+  static final Status REMOVED =
+      EtcdError.UNAVAILABLE.status(
+          "the key of this call was removed from the queue: repeat the call to wait again");
+
   /** TTL of the lease that is granted to a client that supplies none. */
   private static final long LEASE_SECONDS = 60;
 
@@ -65,6 +73,7 @@ final class LockQueue {
   private final ReadThreads threads;
   private final Writes writes;
   private final WatchCalls watches;
+  private final LockWaiters waiters;
   private final Credentials from;
   private final KeyRequests requests;
 
@@ -73,12 +82,18 @@ final class LockQueue {
    * @param from the client's credentials
    */
   LockQueue(
-      KeyGateway keys, KeyLimits limits, WatchCalls watches, V3Access access, Credentials from) {
+      KeyGateway keys,
+      KeyLimits limits,
+      WatchCalls watches,
+      LockWaiters waiters,
+      V3Access access,
+      Credentials from) {
     this.reads = new Reads(keys, access);
     this.threads = keys.threads();
     this.requests = new KeyRequests(limits);
     this.writes = new Writes(keys, access);
     this.watches = watches;
+    this.waiters = waiters;
     this.from = from;
   }
 
@@ -101,17 +116,19 @@ final class LockQueue {
    */
   Entry acquire(Bytes name, long leaseOrNone, Bytes value) throws Refused, InterruptedException {
     Caller caller = reads.caller(from); // the token may expire during the wait
-    long lease = leaseOrNone == 0 ? grant() : leaseOrNone;
-    Entry entry;
-    do {
-      entry = join(name, lease, value);
-    } while (!awaitFirst(caller, name, entry));
-    // The call may have ended just before its turn. An adopted entry may be a lock that is held.
-    if (!entry.isAdopted() && Thread.interrupted()) {
-      withdraw(name, entry);
-      throw new InterruptedException();
+    CompletableFuture<Void> ended = waiters.begin();
+    try {
+      Entry entry = join(name, leaseOrNone == 0 ? grant() : leaseOrNone, value);
+      awaitFirst(caller, name, entry);
+      // The call may have ended just before its turn. An adopted entry may be a lock that is held.
+      if (!entry.isAdopted() && Thread.interrupted()) {
+        withdraw(caller, name, entry);
+        throw new InterruptedException();
+      }
+      return entry;
+    } finally {
+      ended.complete(null);
     }
-    return entry;
   }
 
   /** Adds an entry to the queue, or adopts the one that this lease already has. */
@@ -191,21 +208,32 @@ final class LockQueue {
 
   /** Removes an entry, if its key still has the create revision {@code created}. */
   Outcome.Operated leave(Bytes key, long created) throws Refused {
-    return remove(new Txn(List.of(created(key, created)), List.of(deletion(key)), List.of()));
+    Txn removal = new Txn(List.of(created(key, created)), List.of(deletion(key)), List.of());
+    return (Outcome.Operated) write(from.evenIfGone(), new Command.Operate(removal));
   }
 
-  /** Removes the entry of a call that gives up, if that call still owns it. */
-  private void withdraw(Bytes name, Entry entry) throws Refused {
+  /**
+   * Tries to remove the entry of a call that gives up, if that call still owns it. The call reports
+   * why it gave up, so a failure of this write is not thrown.
+   *
+   * @return false if the entry stays because it is adopted and has become the first
+   */
+  private boolean withdraw(Caller caller, Bytes name, Entry entry) throws Refused {
     Compare isOwner = modified(entry.key, entry.written);
     Txn removal = new Txn(List.of(isOwner), List.of(deletion(entry.key)), List.of());
-    remove(
-        entry.isAdopted()
-            ? new Txn(List.of(noneOlder(name, entry.revision)), List.of(), List.of(removal))
-            : removal);
+    Txn unlessFirst =
+        new Txn(List.of(noneOlder(name, entry.revision)), List.of(), List.of(removal));
+    Command command = new Command.Operate(entry.isAdopted() ? unlessFirst : removal);
+    Written written =
+        writes
+            .writeAs(caller, from.evenIfGone(), command, Written::done, Written::failed)
+            .toCompletableFuture()
+            .join();
+    return !entry.isAdopted() || written.outcome().filter(LockQueue::hasSucceeded).isEmpty();
   }
 
-  private Outcome.Operated remove(Txn removal) throws Refused {
-    return (Outcome.Operated) write(from.evenIfGone(), new Command.Operate(removal));
+  private static boolean hasSucceeded(Outcome txn) {
+    return ((KeyResult.Decided) ((Outcome.Operated) txn).result()).succeeded();
   }
 
   KeyOperation deletion(Bytes key) throws Refused {
@@ -275,30 +303,24 @@ final class LockQueue {
   }
 
   /**
-   * Blocks until {@code entry} is first in the queue. A call that is canceled meanwhile withdraws.
-   *
-   * @return false if another call has withdrawn the entry, so that this one must join again
+   * Blocks until {@code entry} is first in the queue. A call withdraws if it is canceled meanwhile,
+   * or if the member stops.
    */
-  private boolean awaitFirst(Caller caller, Bytes name, Entry entry)
+  private void awaitFirst(Caller caller, Bytes name, Entry entry)
       throws Refused, InterruptedException {
     boolean isShared = entry.isAdopted();
     while (true) {
       // The newest tree holds all keys that were created before this client's.
-      ReadView tree = reads.newest(caller, Reads.Permission.toRead(all(name)));
+      ClientView tree = reads.newest(caller, Reads.Permission.toRead(all(name)));
       Optional<KeyValue> own = find(tree, get(entry.key), entry.revision);
       Optional<KeyValue> before = find(tree, last(name, entry.revision - 1), 0);
       if (own.isEmpty()) {
         // Without an older entry, the client may have held and released the lock by another call.
-        if (!isShared || before.isEmpty()) {
-          throw refused(EtcdError.LEASE_NOT_FOUND.message());
-        }
-        if (Thread.interrupted()) {
-          throw new InterruptedException();
-        }
-        return false;
+        boolean mayRepeat = isShared && before.isPresent() && tree.lease(entry.lease).isPresent();
+        throw mayRepeat ? new Refused(REMOVED) : refused(EtcdError.LEASE_NOT_FOUND.message());
       }
       if (before.isEmpty()) {
-        return true;
+        return;
       }
       isShared = own.get().revisions().version() > 1;
       NextChange change =
@@ -308,15 +330,15 @@ final class LockQueue {
               from.sender(),
               List.of(before.get().key(), entry.key),
               tree.revision() + 1);
+      waiters.failAtStop(change);
       try {
         Optional<Status> failure = change.get();
-        if (failure.isPresent()) {
-          withdraw(name, entry);
+        if (failure.isPresent() && withdraw(caller, name, entry)) {
           throw new Refused(failure.get());
         }
       } catch (InterruptedException gone) {
         change.cancel(false);
-        withdraw(name, entry);
+        withdraw(caller, name, entry);
         throw gone;
       } catch (ExecutionException never) {
         throw new IllegalStateException(never);

@@ -48,7 +48,21 @@ final class Writes {
   /** Proposes a command if the client has permission, and converts its outcome or its failure. */
   <T> CompletionStage<T> write(
       Credentials from, Command command, Function<Outcome, T> done, Function<Status, T> failed) {
-    Write write = new Write(from, command);
+    return run(new Write(from, Optional.empty(), command), done, failed);
+  }
+
+  /** Proposes a command for a caller that was authenticated earlier, with its present rights. */
+  <T> CompletionStage<T> writeAs(
+      Caller caller,
+      Credentials from,
+      Command command,
+      Function<Outcome, T> done,
+      Function<Status, T> failed) {
+    return run(new Write(from, Optional.of(caller), command), done, failed);
+  }
+
+  private <T> CompletionStage<T> run(
+      Write write, Function<Outcome, T> done, Function<Status, T> failed) {
     return access
         .shared()
         .retryIfForbidden(write.attempt(keys.newest()), write::attempt)
@@ -58,7 +72,7 @@ final class Writes {
                   case MemberReply.Done(Outcome.Rejected why, LogPosition position) ->
                       failed.apply(EtcdError.of(why));
                   case MemberReply.Done(Outcome.OverQuota over, LogPosition position) -> {
-                    from.sender().countQuotaRefusal();
+                    write.from.sender().countQuotaRefusal();
                     yield failed.apply(EtcdError.OVER_QUOTA.status(over.quota().refusalMessage()));
                   }
                   case MemberReply.Done(Outcome.Forbidden forbidden, LogPosition position) ->
@@ -72,19 +86,21 @@ final class Writes {
   /** One client's command, which is attempted once or twice. */
   private final class Write {
     private final Credentials from;
+    private final Optional<Caller> authenticated;
     private final Command command;
 
     /** The status that the client gets if the latest attempt is forbidden. */
     private Status denial;
 
-    private Write(Credentials from, Command command) {
+    private Write(Credentials from, Optional<Caller> authenticated, Command command) {
       this.from = from;
+      this.authenticated = authenticated;
       this.command = command;
     }
 
     /** Proposes the command if the users and roles in {@code tree} allow it. */
     private CompletionStage<MemberReply<Outcome>> attempt(ClientView tree) {
-      Caller caller = access.caller(from, tree);
+      Caller caller = authenticated.orElseGet(() -> access.caller(from, tree));
       Optional<Status> refusal = access.refusal(caller, tree, command);
       denial = refusal.orElse(V3Access.refusal(caller));
       return refusal.isPresent()

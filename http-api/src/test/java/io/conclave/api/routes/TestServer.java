@@ -269,6 +269,11 @@ public final class TestServer implements AutoCloseable {
     peer.stop().toCompletableFuture().join();
   }
 
+  /** Takes the first step of a stop, which leaves the connections open. */
+  public CompletableFuture<Void> stopApis() {
+    return apis.stop();
+  }
+
   @Override
   public void close() {
     stop();

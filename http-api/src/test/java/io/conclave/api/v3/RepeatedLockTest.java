@@ -43,6 +43,8 @@ final class RepeatedLockTest {
   private static final long HOLDER = 1;
   private static final long CONTENDER = 2;
   private static final long LATECOMER = 3;
+  private static final String REMOVED = "14 " + LockQueue.REMOVED.message();
+  private static final String STOPPED = "14 etcdserver: server stopped";
 
   /** The member stalls when it stores a value of this length. */
   private static final int STALLING_BYTES = 12_345;
@@ -134,13 +136,68 @@ final class RepeatedLockTest {
   }
 
   @Test
-  void waitingCallJoinsAgainIfALaterOneRemovesTheEntry() throws IOException {
+  void waitingCallFailsIfALaterOneRemovesTheEntry() throws IOException {
     join(CONTENDER, 1);
-    var waiting = join(CONTENDER, 2);
+    var abandoned = join(CONTENDER, 2);
+    var latecomer = join(LATECOMER, 1);
     join(CONTENDER, 3).close();
-    server.await("a new entry exists", () -> version(CONTENDER) == 1 || version(CONTENDER) == 2);
+    assertEquals(REMOVED, abandoned.status());
     unlock(HOLDER).next();
-    assertEquals(key(CONTENDER), waiting.next().key());
+    assertEquals(key(LATECOMER), latecomer.next().key());
+    assertEquals(0, version(CONTENDER));
+  }
+
+  @Test
+  void unlockOfAWaitingKeyIsNotUndone() throws IOException {
+    join(CONTENDER, 1);
+    var retry = join(CONTENDER, 2);
+    unlock(CONTENDER).next();
+    assertEquals(REMOVED, retry.status());
+    assertEquals(0, version(CONTENDER));
+  }
+
+  @Test
+  void stopLeavesTheEntryThatALaterWriteHasTaken() throws IOException {
+    var first = join(CONTENDER, 1);
+    client.call(KvService.PUT, new PutRequest().key(key(CONTENDER)).lease(CONTENDER));
+    var unused = server.stopApis();
+    assertEquals(STOPPED, first.status());
+    assertEquals(2, version(CONTENDER));
+  }
+
+  @Test
+  void retryWhoseTurnComesDuringAStopGetsTheLock() throws IOException {
+    join(CONTENDER, 1);
+    var retry = join(CONTENDER, 2);
+    stall();
+    propose(LockService.UNLOCK, new UnlockRequest().key(key(HOLDER)));
+    int before = proposals();
+    var unused = server.stopApis();
+    awaitProposals(before + 2);
+    resume();
+    assertEquals(key(CONTENDER), retry.next().key());
+    assertEquals(2, version(CONTENDER));
+  }
+
+  @Test
+  void stopWaitsForTheRemovalOfACanceledCall() throws IOException {
+    var only = join(CONTENDER, 1);
+    stall();
+    cancelWaiting(only);
+    CompletableFuture<Void> removed = server.stopApis();
+    assertFalse(removed.isDone());
+    resume();
+    removed.join();
+    assertEquals(0, version(CONTENDER));
+  }
+
+  @Test
+  void callDuringAStopGetsOnlyAFreeLock() throws IOException {
+    var unused = server.stopApis();
+    assertEquals(STOPPED, lock(CONTENDER).status());
+    assertEquals(0, version(CONTENDER));
+    unlock(HOLDER).next();
+    assertEquals(key(CONTENDER), lock(CONTENDER).next().key());
   }
 
   @Test
