@@ -88,7 +88,8 @@ final class StatusCodecTest {
             "join_not_admitted",
             "delays_replacement",
             "rejoin_lacks_leader",
-            "holds_overruled_writes");
+            "holds_overruled_writes",
+            "lacks_peer_certificate");
     assertEquals(labelsByBit.size(), Wait.values().length, "Append the new state");
     for (Wait wait : Wait.values()) {
       assertEquals(

@@ -85,6 +85,7 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
   private final Duration stopGrace;
   private final PeerUrls knownAtStart;
   private final Relocation relocation;
+  private final HttpsPeers httpsPeers;
   private final RouteSearch routeSearch;
   private final MessageStreams messages;
 
@@ -183,6 +184,7 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
     published.caughtUp().thenRun(this::warnOfNewName);
     this.knownAtStart = knownPeerUrls(member.directory());
     this.relocation = new Relocation(member.settings(), published, member.peers().address());
+    this.httpsPeers = new HttpsPeers(published);
     member.peerTls().ifPresent(tls -> tls.setPlainTextPeers(this::isPlain));
     ActorSystem<Void> system = context.getSystem();
     HttpSettings http = modules.http();
@@ -425,6 +427,9 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
    */
   private Behavior<Command> onSavePeerUrls() {
     savePeerUrls();
+    if (member.peerTls().isEmpty()) {
+      httpsPeers.check(peerUrls());
+    }
     // the previous check may outlast the timer interval
     if (saving.isDone() && relocation.isDue()) {
       saving = saving.thenRunAsync(() -> relocation.target().ifPresent(member.move()), blocking());

@@ -68,7 +68,12 @@ public enum Wait {
   HOLDS_OVERRULED_WRITES(
       12,
       "may have acknowledged writes that the cluster lacks, so it keeps its files and does not"
-          + " join: follow \"A member was overruled\" in docs/recovery.md");
+          + " join: follow \"A member was overruled\" in docs/recovery.md"),
+  LACKS_PEER_CERTIFICATE(
+      13,
+      "has no peer certificate, so it cannot connect to a peer with an https URL, which its log"
+          + " names: restart it with --peer-cert-file, --peer-key-file and --peer-trusted-ca-file,"
+          + " or give that peer an http URL with 'member update'");
 
   /**
    * The response header with the label of a moving or joining member, which no cluster reports yet.
