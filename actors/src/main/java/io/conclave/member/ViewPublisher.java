@@ -124,6 +124,10 @@ final class ViewPublisher {
 
   /** Leaves the states that other parts of the member have published. */
   private void publishWaits(Set<Wait> current) {
+    if (current.contains(Wait.TAKEOVER_UNDECIDED)
+        && !publishedWaits.contains(Wait.TAKEOVER_UNDECIDED)) {
+      LOG.warn("this member {}", Wait.TAKEOVER_UNDECIDED.advice());
+    }
     setup
         .published()
         .waits()

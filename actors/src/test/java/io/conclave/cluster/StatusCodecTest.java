@@ -89,7 +89,8 @@ final class StatusCodecTest {
             "delays_replacement",
             "rejoin_lacks_leader",
             "holds_overruled_writes",
-            "lacks_peer_certificate");
+            "lacks_peer_certificate",
+            "takeover_undecided");
     assertEquals(labelsByBit.size(), Wait.values().length, "Append the new state");
     for (Wait wait : Wait.values()) {
       assertEquals(

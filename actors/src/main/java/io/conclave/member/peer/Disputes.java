@@ -151,13 +151,15 @@ final class Disputes {
   /**
    * Stops this member for a majority that it has removed, if it was forced and has accepted no
    * write since, or if that majority has taken the place of its own quorum.
+   *
+   * @param mayYield false if this member may have a write since a forced start
    */
   void removalOverruledBy(MemberId peer, Boot boot, boolean mayYield) {
     List<MemberId> opposing = peers.runningRefused().toList();
-    if (!peers.refuses(peer, boot)) {
+    if (!mayYield || !peers.refuses(peer, boot)) {
       return;
     }
-    if (own.get().data().lastChange() == Holdings.LastChange.FORCED_START && mayYield) {
+    if (own.get().data().lastChange() == Holdings.LastChange.FORCED_START) {
       yieldTo(List.of(peer));
     } else if (peers.lacksQuorum() && opposing.size() >= peers.membership().quorum()) {
       loseTo(opposing, Stop::overruled);

@@ -33,11 +33,11 @@ public sealed interface HandshakeNote {
   record Follows(Takeover takeover) implements HandshakeNote {}
 
   /**
-   * A forced start separates two sides, of which one must yield.
+   * A forced start separates two sides, of which one must yield in the end.
    *
    * @param sender the side that has met the other. A member that yields passes the note on
    * @param isMutual whether each side has removed the other. Otherwise {@code sender} has found a
-   *     quorum against its removal
+   *     quorum against its removal, or reports a conflict that is undecided
    */
   record Rivalry(Standing sender, Standing addressee, boolean isMutual) implements HandshakeNote {}
 

@@ -293,7 +293,7 @@ public final class PeerHandshakes {
         }
       }
       case HandshakeNote.RemovalOverruled(MemberId objector) when objector.equals(self) ->
-          disputes.removalOverruledBy(peer, sender.boot(), rivals.mayYield());
+          disputes.removalOverruledBy(peer, sender.boot(), rivals.mayYield(false));
       case HandshakeNote.Rivalry rivalry
           when sender.clusterId() == directory.origin().clusterId() -> {
         rivals.received(rivalry);
@@ -378,6 +378,10 @@ public final class PeerHandshakes {
   /** Returns the states in which refusals keep this member. */
   public Set<Wait> waits() {
     Set<Wait> waits = disputes.waits();
+    if (rivals.isInConflict()) {
+      waits.remove(Wait.REFUSES_PEER); // its advice is about volumes
+      waits.add(Wait.TAKEOVER_UNDECIDED);
+    }
     if (!conflicts.reported().isEmpty()) {
       waits.add(Wait.OVERRULED_PEER);
     }

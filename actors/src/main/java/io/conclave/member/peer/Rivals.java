@@ -24,7 +24,8 @@ import java.util.stream.Stream;
  *
  * <p>A member yields only to a {@link Rivalry} note. Its sender has then seen this side's store
  * index, and can jump past it. The two sides never both yield: each reports only the writes that it
- * has committed, and yields only if it has none under way.
+ * has committed, and yields only if it has none under way. While a conflict is {@link
+ * TakeoverRules#isUndecided undecided}, the notes only make it known.
  *
  * <p>Time is counted in ticks of {@link PeerHandshakes}. Not thread-safe.
  */
@@ -47,6 +48,11 @@ final class Rivals {
   private Optional<Standing> remover = Optional.empty();
 
   private long indexToPass;
+
+  /**
+   * The last tick in which the members that this side has removed reported an undecided conflict.
+   */
+  private long contestedAt = Acceptances.NEVER;
 
   private record Rival(Standing theirs, boolean isMutual, long heardAt) {}
 
@@ -126,6 +132,10 @@ final class Rivals {
   }
 
   void received(Rivalry note) {
+    if (standing().hasTakeoverOf(note.addressee())) {
+      // The sender may have met a member of this side that has a write which this one has missed.
+      note.addressee().takeover().filter(Takeover::isWritten).ifPresent(takeovers::merge);
+    }
     Standing mine = standing();
     Standing theirs = note.sender();
     boolean isForMySide =
@@ -135,8 +145,11 @@ final class Rivals {
       // This member may lead, and may not have met that side itself.
       boolean isMutual = note.isMutual() || !mine.hasTakeoverOf(theirs);
       Stream.of(theirs, note.addressee()).forEach(side -> passIfBeaten(side, isMutual));
+    } else if (!note.isMutual() && TakeoverRules.isUndecided(theirs, mine)) {
+      contestedAt = peers.now();
+      passIfBeaten(theirs, false);
     } else if (TakeoverRules.prevails(theirs, hopefulStanding(), note.isMutual())) {
-      if (mayYield() && defeat.isEmpty()) {
+      if (mayYield(note.isMutual()) && defeat.isEmpty()) {
         defeat = Optional.of(new Rivalry(theirs, mine, note.isMutual()));
         disputes.yieldTo(
             Stream.concat(
@@ -152,9 +165,23 @@ final class Rivals {
     }
   }
 
-  /** A write that is under way may still commit, and then stop the other side. */
-  boolean mayYield() {
-    return !takeovers.isInDoubt() || peers.lacksQuorum();
+  /**
+   * A write in doubt may still commit, or may have been acknowledged before a crash. A missing
+   * quorum can return, so it counts only where the other side has removed this one too.
+   */
+  boolean mayYield(boolean isMutual) {
+    return isMutual
+        ? !takeovers.isInDoubt() || peers.lacksQuorum()
+        : !takeovers.isInDoubt() && takeovers.current().filter(Takeover::isWritten).isEmpty();
+  }
+
+  /** Whether this member's side and another one both keep running, until a quorum returns. */
+  boolean isInConflict() {
+    return peers.isRecent(contestedAt) || byMember.values().stream().anyMatch(this::isUndecided);
+  }
+
+  private boolean isUndecided(Rival rival) {
+    return !rival.isMutual() && TakeoverRules.isUndecided(standing(), rival.theirs());
   }
 
   private void record(Standing theirs, boolean isMutual) {
@@ -167,7 +194,8 @@ final class Rivals {
   }
 
   private void passIfBeaten(Standing theirs, boolean isMutual) {
-    if (TakeoverRules.prevails(standing(), theirs, isMutual)) {
+    if (TakeoverRules.prevails(standing(), theirs, isMutual)
+        && (isMutual || !TakeoverRules.isUndecided(standing(), theirs))) {
       indexToPass = Math.max(indexToPass, theirs.jumpedIndex());
     }
   }
@@ -201,9 +229,15 @@ final class Rivals {
           .ifPresent(theirs -> notes.add(new Rivalry(standing(false), theirs, false)));
     }
     if (!disputes.mustNotWrite()) {
-      byMember.values().stream()
-          .filter(rival -> rival.isMutual() || disputes.overrules(rival.theirs().member()))
-          .forEach(rival -> notes.add(new Rivalry(standing(), rival.theirs(), rival.isMutual())));
+      for (Rival rival : byMember.values()) {
+        Standing theirs = rival.theirs();
+        if (isUndecided(rival) && theirs.takeover().orElseThrow().isWritten()) {
+          // A written side of release 1.6.0 would yield to a note that reports a quorum.
+          notes.add(new Rivalry(standing(false), theirs, false));
+        } else if (rival.isMutual() || disputes.overrules(theirs.member())) {
+          notes.add(new Rivalry(standing(), theirs, rival.isMutual()));
+        }
+      }
     }
     return notes;
   }

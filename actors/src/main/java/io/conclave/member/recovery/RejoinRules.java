@@ -110,8 +110,8 @@ public final class RejoinRules {
 
   /**
    * Returns the leader whose removal a waiting member must store, so that it never votes again. The
-   * waiting voters of a lost site could otherwise restart as a quorum, and overrule the side that
-   * has continued at a moment when that side lacks its own.
+   * waiting voters of a lost site could otherwise restart as a quorum, and serve their old data
+   * while the side that has continued is out of reach or lacks its own quorum.
    */
   public static Optional<MemberId> removerToStore(Stored self, Collection<JoinReport> reports) {
     if (self.hasYielded() || next(self, reports) != Step.AWAIT_SETTLEMENT) {

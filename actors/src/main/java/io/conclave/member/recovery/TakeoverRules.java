@@ -40,14 +40,37 @@ public final class TakeoverRules {
     return own.isBefore(theirs) && log.includes(theirs.takeover().orElseThrow().base());
   }
 
-  /** Whether the other side was forced away from this one, and lacks new writes or a quorum. */
+  /**
+   * Whether the other side was forced away from this one, and lacks new writes or a quorum. Its
+   * removal of this side is then not final yet.
+   */
   public static boolean isRevocable(Standing own, Standing theirs) {
     return own.isBefore(theirs)
         && !(theirs.takeover().orElseThrow().isWritten() && theirs.hasQuorum());
   }
 
   /**
-   * Whether {@code one} continues instead of {@code other}.
+   * Whether neither side may stop, although only {@code forced} has removed the other. It has a
+   * write to lose, and lacks the quorum that would serve that write or show whether it is
+   * committed.
+   */
+  public static boolean isUndecided(Standing older, Standing forced) {
+    if (!older.isBefore(forced) || forced.hasQuorum()) {
+      return false;
+    }
+    Takeover takeover = forced.takeover().orElseThrow();
+    return takeover.isWritten()
+        ? hasWrittenSince(older, takeover)
+        : forced.newest().term() > takeover.term() && olderPrevails(older, forced, false);
+  }
+
+  private static boolean hasWrittenSince(Standing older, Takeover takeover) {
+    return LOG_ORDER.compare(older.newest(), takeover.base()) > 0
+        && isAfterTakeover(older.newestMillis(), takeover.sinceMillis());
+  }
+
+  /**
+   * Whether {@code one} continues instead of {@code other}, unless that {@link #isUndecided}.
    *
    * @param isMutual whether each side has removed the other. Otherwise only the side with the later
    *     forced start has, and that decision of the operator stands unless it would only do harm
@@ -63,11 +86,7 @@ public final class TakeoverRules {
     int lead = LOG_ORDER.compare(older.newest(), takeover.base());
     if (!isMutual) {
       boolean hasOnlyQuorum = older.hasQuorum() && !forced.hasQuorum();
-      return takeover.isWritten()
-          ? hasOnlyQuorum
-              && lead > 0
-              && isAfterTakeover(older.newestMillis(), takeover.sinceMillis())
-          : lead > 0 || (lead == 0 && hasOnlyQuorum);
+      return !takeover.isWritten() && (lead > 0 || (lead == 0 && hasOnlyQuorum));
     }
     boolean isWritten =
         lead > 0 && older.takeover().map(Takeover::isWritten).orElse(older.hasQuorum());
@@ -88,12 +107,11 @@ public final class TakeoverRules {
    */
   public static Optional<Claim> contest(
       Standing own, Evidence data, boolean isVoter, Standing theirs) {
-    boolean prevails = prevails(own, theirs, false);
-    long sinceMillis = theirs.takeover().orElseThrow().sinceMillis();
-    if (prevails && isVoter && isAfterTakeover(own.newestMillis(), sinceMillis)) {
-      return Optional.of(Claim.AHEAD); // its side has lived on, so it waits for its quorum
+    Takeover takeover = theirs.takeover().orElseThrow();
+    if (hasWrittenSince(own, takeover) && (isVoter || takeover.isWritten())) {
+      return Optional.of(Claim.AHEAD); // its side has lived on, so it waits for either quorum
     }
-    return contest(own.hasQuorum(), prevails, data);
+    return contest(own.hasQuorum(), prevails(own, theirs, false), data);
   }
 
   /** Returns that claim against a member of release 1.5.0 or older, which reports no standing. */
@@ -112,7 +130,7 @@ public final class TakeoverRules {
 
   /**
    * Whether the clocks show that a write came after a takeover. A wrong clock can only let the
-   * older side prevail over one that lacks writes or a quorum.
+   * older side prevail over one without writes, or keep running beside one without a quorum.
    */
   static boolean isAfterTakeover(long writeMillis, long sinceMillis) {
     return sinceMillis > 0 && writeMillis > sinceMillis;

@@ -8,6 +8,14 @@ import java.util.Set;
 
 /** A state that a member cannot end by itself. {@code doctor} and a metric show it. */
 public enum Wait {
+  TAKEOVER_UNDECIDED(
+      14,
+      "is in a conflict between a forced cluster, which has writes but no quorum, and the old"
+          + " members, which keep running: keep clients away from the old members until you have"
+          + " chosen. To keep the forced cluster, start its missing members. If they are lost, stop"
+          + " the old members, and force its survivor again. To keep the old members, run 'member"
+          + " remove' and 'member add' there for the forced member, while it runs. See \"Neither"
+          + " side stops\" in docs/recovery.md"),
   REFUSED_BY_PEER(
       0,
       "does not vote, because a peer has refused its data directory: check its volume, and start it"
@@ -118,7 +126,7 @@ public enum Wait {
 
   /** Returns whether this member refuses a peer or is refused, and neither has prevailed. */
   public boolean isOfRefusal() {
-    return this == REFUSED_BY_PEER || this == REFUSES_PEER;
+    return this == REFUSED_BY_PEER || this == REFUSES_PEER || this == TAKEOVER_UNDECIDED;
   }
 
   public static long toBits(Set<Wait> waits) {

@@ -303,6 +303,7 @@ final class DisputeCourseTest {
           FORCED | 8       | true      | true       | VOTES
           NEW    | 7 8     | true      | true       | VOTES
           NEW    | 7 8     | true      | false      | STOPS
+          NEW    | 7 8     | false     | false      | VOTES
           NEW    | 7       | true      | false      | VOTES
           """)
   void removedMembersStopOnlyASideWithoutNewWritesOrWithoutAQuorum(

@@ -29,6 +29,9 @@ final class RivalsTest {
   private static final String FORCED = "force elect apply";
   private static final String WRITTEN = "force elect put apply";
 
+  /** By the clocks, this write comes after the forced start of the other histories. */
+  private static final String LATER_WRITE = "renew renew renew renew put apply";
+
   /** Rules T4 and T5. */
   @ParameterizedTest
   @CsvSource(
@@ -71,6 +74,52 @@ final class RivalsTest {
     winner.meets(writing);
     winner.tells(writing);
     assertEquals(yields, writing.stops());
+  }
+
+  /** Rule T1. A sender of release 1.6.0 reports its quorum. */
+  @ParameterizedTest
+  @CsvSource({WRITTEN, FORCED + " put"})
+  void aSideThatMayHaveAWriteOutlastsAMissingQuorum(String history) {
+    var old = new Member(1, LATER_WRITE);
+    var forced = withoutQuorum(history);
+    forced.rivals.received(new Rivalry(old.standing(), forced.standing(), false));
+    assertFalse(forced.stops());
+    assertFalse(forced.rivals.mayYield(false));
+    assertTrue(forced.rivals.isInConflict());
+    forced.tick(SILENCE);
+    assertFalse(forced.rivals.isInConflict());
+  }
+
+  @Test
+  void oldMembersReportAnUndecidedConflictWithANoteThatStopsNobody() {
+    var old = new Member(1, LATER_WRITE);
+    var forced = withoutQuorum(WRITTEN);
+    var lagging = withoutQuorum(FORCED);
+    old.meets(forced);
+    old.isRemovedBy(forced);
+    old.disputes.shared(forced.id, new MemberId(2));
+    old.tick(1);
+    assertFalse(old.notes().getFirst().sender().hasQuorum(), "release 1.6.0 would yield");
+    for (Member member : List.of(forced, lagging)) {
+      old.tells(member);
+      assertFalse(member.stops());
+      assertTrue(member.rivals.isInConflict());
+    }
+    assertFalse(old.stops());
+    assertTrue(old.rivals.isInConflict());
+    assertEquals(0, old.rivals.indexToPass());
+
+    forced.disputes.agreed(new MemberId(1));
+    old.meets(forced);
+    old.isRemovedBy(forced);
+    assertTrue(old.stops());
+  }
+
+  private static Member withoutQuorum(String history) {
+    var member = new Member(3, history);
+    member.peers.configured(MemberLog.founders(3));
+    member.tick(SILENCE);
+    return member;
   }
 
   /** Rule T6. */

@@ -29,9 +29,8 @@ final class TakeoverRulesTest {
           forced=4 written minority           | last=9
           forced=4 written since=100          | last=9 at=101
           forced=4 written since=100 minority | last=9 at=100
-          forced=4 written since=100 minority | last=9 at=101 minority
+          forced=4 written since=100 minority | last=9 at=99 minority
           forced=4 written since=100 minority | last=5 at=101
-          last=9 at=101                       | forced=4 written since=100 minority
           # T2
           last=6                              | forced=4
           term=3 last=4                       | forced=4
@@ -78,6 +77,28 @@ final class TakeoverRulesTest {
           """)
   void theFirstDifferenceDecidesIfBothHaveRemovedTheOther(String winner, String loser) {
     assertWinner(winner, loser, true);
+  }
+
+  /** Rule T1. A {@code doubt} is a write in the log that is not known to be committed. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          # old members          | forced side                         | is undecided
+          last=9 at=101          | forced=4 since=100 written minority | true
+          last=9 at=101 minority | forced=4 since=100 written minority | true
+          last=9 at=101          | forced=4 since=100 written          | false
+          last=9 at=100          | forced=4 since=100 written minority | false
+          last=5 at=101          | forced=4 since=100 written minority | false
+          last=9 at=101          | forced=4 since=100 minority         | false
+          last=5                 | forced=4 since=100 doubt minority   | true
+          last=4                 | forced=4 since=100 doubt minority   | false
+          last=9 at=101          | forced=4 since=100 doubt            | false
+          """)
+  void aMissingQuorumLeavesAConflictUndecided(String old, String forced, boolean isUndecided) {
+    assertEquals(isUndecided, TakeoverRules.isUndecided(side(old), side(forced)));
+    assertFalse(TakeoverRules.isUndecided(side(forced), side(old)));
   }
 
   private static void assertWinner(String winner, String loser, boolean isMutual) {
@@ -143,11 +164,14 @@ final class TakeoverRulesTest {
           last=6          | false      | 100      | true  | forced=4 since=100 | BEHIND
           last=6          | false      | 101      | true  | forced=4 since=0   | BEHIND
           last=5          | true       | 101      | true  | forced=4 since=100 | BEHIND
+          # T1: any member with such a write waits for the quorum of a written side.
+          last=6 minority | false      | 101      | false | forced=4 since=100 written minority | AHEAD
+          last=6          | true       | 100      | true  | forced=4 since=100 written minority | BEHIND
           # Without a quorum, the removal stands.
           last=6 minority | true       | 90       | true  | forced=4 since=100 |
           last=6 minority | true       | 101      | false | forced=4 since=100 |
           """)
-  void aRemovedMemberContestsAnUnwrittenTakeover(
+  void aRemovedMemberContestsATakeoverThatIsNotFinal(
       String own, boolean hadLeader, long writeMillis, boolean votes, String theirs, Claim claim) {
     var data = new Evidence(Holdings.of(new NewestWrite(writeMillis, 6)), false, hadLeader);
     Standing standing = side(own + " at=" + writeMillis);
@@ -197,7 +221,7 @@ final class TakeoverRulesTest {
    * before any forced start is at {@code term=2 last=5}. A {@code minority} has no quorum, {@code
    * at} is the time of its newest write, and {@code replaced} says that the forced member has left.
    */
-  private static Standing side(String text) {
+  static Standing side(String text) {
     List<String> words = List.of(text.split(" ", -1));
     long forced = number(words, "forced", 0);
     long term = 1000 + 100 * forced;
@@ -216,7 +240,7 @@ final class TakeoverRulesTest {
     return new Standing(
         new MemberId(number(words, "member", Math.max(1, forced))),
         forced == 0 ? Optional.empty() : Optional.of(takeover),
-        isWritten ? new Mark(term + 1, 0, last + 5, last + 5) : base,
+        isWritten || words.contains("doubt") ? new Mark(term + 1, 0, last + 5, last + 5) : base,
         number(words, "at", 0),
         number(words, "voters", 1),
         !words.contains("minority"),

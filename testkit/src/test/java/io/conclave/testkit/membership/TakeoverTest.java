@@ -69,6 +69,36 @@ final class TakeoverTest {
 
   @Test
   @ExpectsRepair("files_set_aside")
+  void aWrittenSiteOutlastsAStaggeredStartBesideTheOldOne() throws Exception {
+    try (var sites = ProcessCluster.prepare(LaunchCommand.member(), 1, home)) {
+      setUp(sites);
+      MemberProcess east = sites.member(1);
+      List<MemberProcess> west = sites.others(east);
+      east.pause();
+      takeOver(sites);
+      succeed(west.getFirst(), "put order west");
+      stop(west);
+      east.resume();
+      sites.awaitFact("a write", () -> ctl(east, "put order east").status() == 0);
+      start(sites, west.getFirst());
+      for (MemberProcess member : List.of(east, west.getFirst())) {
+        sites.awaitFact(
+            "the ways out",
+            () -> ctl(member, "doctor").output().contains(Wait.TAKEOVER_UNDECIDED.advice()));
+      }
+      assertEquals("order\neast\n", succeed(east, "get order"));
+
+      start(sites, west.getLast());
+      awaitWait(sites, east, Wait.HOLDS_OVERRULED_WRITES);
+      for (MemberProcess member : west) {
+        sites.awaitFact(
+            "the write", () -> ctl(member, "get order").output().equals("order\nwest\n"));
+      }
+    }
+  }
+
+  @Test
+  @ExpectsRepair("files_set_aside")
   void anOverruledSiteDoesNotServeAgainWhileTheOtherIsDown() throws Exception {
     try (var sites = ProcessCluster.prepare(LaunchCommand.member(), 1, home)) {
       setUp(sites);

@@ -33,6 +33,22 @@ public final class TakeoverCheckTest {
   }
 
   @Test
+  @Tag("gate")
+  void aStaggeredStartStopsNoSideWithNewWrites() {
+    check(
+        staggered(3, 2)
+            .filter(plan -> plan.writers().size() == 2 && !plan.writesEarly())
+            .filter(plan -> plan.firstSite() != TakeoverPlan.FirstSite.REMOVES_FORCED)
+            .toList());
+  }
+
+  @Test
+  @Tag("campaign")
+  void allStaggeredStarts() {
+    check(Stream.of(staggered(1, 2), staggered(3, 2), staggered(3, 3)).flatMap(s -> s).toList());
+  }
+
+  @Test
   @Tag("campaign")
   void takeoversOfEachSize() {
     check(regular());
@@ -82,6 +98,11 @@ public final class TakeoverCheckTest {
             TakeoverPlan.all(3, 3))
         .flatMap(List::stream)
         .toList();
+  }
+
+  private static Stream<TakeoverPlan> staggered(int voters, int learners) {
+    return TakeoverPlan.all(voters, learners).stream()
+        .filter(plan -> plan.aftermath().isStaggered() && plan.forced().equals(List.of(voters)));
   }
 
   private static Stream<String> violations(List<TakeoverPlan> plans) {

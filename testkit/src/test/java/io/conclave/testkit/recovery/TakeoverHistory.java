@@ -22,6 +22,7 @@ import java.util.stream.IntStream;
 
 /** Plays a {@link TakeoverPlan} up to the moment at which its sides meet. */
 final class TakeoverHistory {
+  static final String EARLY_WRITE = "/before-the-forced-start";
   private static final int REGROUP_SECONDS_MAX = 180;
   private static final Map<List<Integer>, Machines> SET_UPS = new ConcurrentHashMap<>();
 
@@ -93,13 +94,21 @@ final class TakeoverHistory {
       cluster.kill(firstSite.getLast());
     }
     run(STEP_SECONDS);
+    if (plan.writesEarly()) {
+      write(firstPlaceOf(FIRST_SITE), EARLY_WRITE);
+    }
     force();
     if (plan.firstSite() == FirstSite.REMOVES_FORCED) {
       plan.forced().forEach(this::removeAtFirstSite);
     }
     plan.writers().forEach(side -> write(firstPlaceOf(side), keyOf(side)));
-    run(1);
+    if (plan.aftermath() != Aftermath.CRASH_AND_STAGGERED_START) {
+      run(plan.aftermath() == Aftermath.STAGGERED_START ? STEP_SECONDS : 1);
+    }
     plan.forced().forEach(side -> seenIndexes.put(side, machines.running.get(side).tree().index()));
+    if (plan.aftermath().isStaggered()) {
+      plan.placesOf(plan.forced().getFirst()).forEach(cluster::kill);
+    }
 
     if (plan.firstSite() == FirstSite.RESTARTS) {
       firstSite.forEach(cluster::start);

@@ -13,12 +13,14 @@ import java.util.stream.IntStream;
  * @param forced the places that the operator forces
  * @param writers the sides at which a client writes before they meet. A forced side has the number
  *     of its forced place
+ * @param writesEarly whether a client writes at the first site between the cut and the forced start
  */
 record TakeoverPlan(
     int voters,
     int learners,
     List<Integer> forced,
     List<Integer> writers,
+    boolean writesEarly,
     FirstSite firstSite,
     Aftermath aftermath) {
   static final int FIRST_SITE = -1;
@@ -47,7 +49,15 @@ record TakeoverPlan(
     /** As before, and then all members of these sides restart. */
     RESTART,
     /** After the regrouping, the forced members fail until the other sides have met. */
-    LOSE_FORCED
+    LOSE_FORCED,
+    /** They all stop, and start one by one when the links are back. The forced member is first. */
+    STAGGERED_START,
+    /** As before, but they crash right after their write, and the forced member is last. */
+    CRASH_AND_STAGGERED_START;
+
+    boolean isStaggered() {
+      return this == STAGGERED_START || this == CRASH_AND_STAGGERED_START;
+    }
   }
 
   int size() {
@@ -77,7 +87,10 @@ record TakeoverPlan(
       for (List<Integer> writers : subsets(sides)) {
         for (FirstSite firstSite : FirstSite.values()) {
           for (Aftermath aftermath : Aftermath.values()) {
-            all.add(new TakeoverPlan(voters, learners, forced, writers, firstSite, aftermath));
+            for (boolean early : List.of(false, true)) {
+              all.add(
+                  new TakeoverPlan(voters, learners, forced, writers, early, firstSite, aftermath));
+            }
           }
         }
       }
@@ -88,11 +101,13 @@ record TakeoverPlan(
   private boolean isPossible() {
     boolean needsQuorum =
         writers.contains(FIRST_SITE)
+            || writesEarly
             || (firstSite != FirstSite.LIVES_ON && firstSite != FirstSite.IS_LOST);
     return !forced.isEmpty()
         && (firstSiteHasQuorum() || !needsQuorum)
         && (firstSite != FirstSite.HAS_LATE_MEMBER || placesOf(FIRST_SITE).size() > 2)
-        && (aftermath != Aftermath.LOSE_FORCED
+        && (!writesEarly || forced.size() == 1)
+        && ((aftermath != Aftermath.LOSE_FORCED && !aftermath.isStaggered())
             || (forced.size() == 1 && forced.getFirst() >= voters && learners > 1));
   }
 

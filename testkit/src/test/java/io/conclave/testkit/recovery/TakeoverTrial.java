@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -44,12 +45,22 @@ final class TakeoverTrial {
   private void run() {
     Map<Integer, Integer> apart = Map.copyOf(machines.networks);
     meet();
-    if (leaders().isEmpty() && lacksQuorumForNow()) {
+    if (plan.aftermath().isStaggered()) {
+      startOneByOne();
+    } else if (lacksQuorumForNow() && isUndecided()) {
+      requireUndecided();
+      plan.forced().forEach(history.cluster::start);
+      history.run(2 * STEP_SECONDS);
+    } else if (lacksQuorumForNow() && leaders().isEmpty() && mayLackLeader()) {
       plan.forced().forEach(history.cluster::start);
       history.run(2 * STEP_SECONDS);
     }
     List<MemberRun> leaders = leaders();
     require(leaders.size() == 1, "%d sides serve", leaders.size());
+    require(
+        machines.running.values().stream()
+            .noneMatch(member -> member.loop.waits().contains(Wait.TAKEOVER_UNDECIDED)),
+        "the conflict is still reported as undecided");
     int winner = history.sideOf(leaders.getFirst());
     require(allowedWinners().contains(winner), "side %d serves", winner);
     requireNoFutureRevision(winner, leaders.getFirst().tree());
@@ -80,13 +91,66 @@ final class TakeoverTrial {
     history.run(2 * STEP_SECONDS);
   }
 
-  /** Whether the side that must continue has lost one of its two voters. */
+  private void startOneByOne() {
+    int forced = plan.forced().getFirst();
+    List<Integer> order = new ArrayList<>(plan.placesOf(forced));
+    order.remove(Integer.valueOf(forced));
+    order.add(plan.aftermath() == Aftermath.STAGGERED_START ? 0 : order.size(), forced);
+    for (int place : order) {
+      history.cluster.start(place);
+      history.run(2 * STEP_SECONDS);
+      if (place == order.getFirst() && isUndecided()) {
+        requireUndecided();
+      }
+    }
+  }
+
+  /** Whether neither side may stop while the forced one lacks its quorum. */
+  private boolean isUndecided() {
+    return plan.writers().size() == 2 && plan.firstSite() != FirstSite.REMOVES_FORCED;
+  }
+
+  /** Both sides report the conflict, also after a restart of all members that have met. */
+  private void requireUndecided() {
+    List<Integer> writers =
+        machines.running.keySet().stream()
+            .filter(
+                place ->
+                    machines.volumes.get(place).holds(TakeoverHistory.keyOf(plan.sideOf(place))))
+            .toList();
+    require(writers.stream().map(plan::sideOf).distinct().count() == 2, "a side has stopped");
+    requireConflictAt(writers);
+    for (int place : writers) {
+      history.cluster.start(place);
+      history.run(STEP_SECONDS);
+    }
+    requireConflictAt(writers);
+  }
+
+  private void requireConflictAt(List<Integer> places) {
+    require(leaders().size() == 1, "the first site does not serve during the conflict");
+    for (int place : places) {
+      MemberRun member = machines.running.get(place);
+      require(
+          member != null
+              && member
+                  .loop
+                  .waits()
+                  .containsAll(List.of(Wait.TAKEOVER_UNDECIDED, Wait.OVERRULED_PEER)),
+          "no conflict is reported by %s",
+          describe(place));
+    }
+  }
+
+  /** Whether the forced side has lost one of its two voters. */
   private boolean lacksQuorumForNow() {
-    return plan.aftermath() == Aftermath.LOSE_FORCED
-        && plan.learners() == 2
-        && (!plan.firstSiteHasQuorum()
-            || plan.firstSite() == FirstSite.RETURNS_LATER
-            || (!forcedWriters().isEmpty() && !plan.writers().contains(FIRST_SITE)));
+    return plan.aftermath() == Aftermath.LOSE_FORCED && plan.learners() == 2;
+  }
+
+  private boolean mayLackLeader() {
+    return !plan.firstSiteHasQuorum()
+        || plan.firstSite() == FirstSite.RETURNS_LATER
+        || (!forcedWriters().isEmpty() && !plan.writers().contains(FIRST_SITE));
   }
 
   private List<Integer> forcedWriters() {
@@ -96,15 +160,16 @@ final class TakeoverTrial {
   private List<Integer> allowedWinners() {
     boolean firstSiteWrote = plan.writers().contains(FIRST_SITE);
     List<Integer> allowed = new ArrayList<>(forcedWriters());
-    if (allowed.isEmpty() && !firstSiteWrote) {
+    boolean servesEarlyWrite = plan.writesEarly() && plan.firstSite() != FirstSite.RETURNS_LATER;
+    if (allowed.isEmpty() && !firstSiteWrote && !servesEarlyWrite) {
       allowed.addAll(plan.forced());
     }
-    boolean isForcedSideUnfit =
-        plan.firstSite() == FirstSite.REMOVES_FORCED
-            || (plan.aftermath() == Aftermath.LOSE_FORCED && plan.learners() == 2);
+    boolean isMutual = plan.firstSite() == FirstSite.REMOVES_FORCED;
+    boolean hasOwnWrites = firstSiteWrote || plan.writesEarly();
+    // After a crash, a side cannot show its only write until its quorum has committed it again.
     if (forcedWriters().isEmpty()
-        ? firstSiteWrote || isForcedSideUnfit
-        : firstSiteWrote && isForcedSideUnfit) {
+        ? hasOwnWrites || isMutual || lacksQuorumForNow() || plan.aftermath().isStaggered()
+        : isMutual && (hasOwnWrites || plan.aftermath() == Aftermath.CRASH_AND_STAGGERED_START)) {
       allowed.add(FIRST_SITE);
     }
     return allowed;
@@ -127,18 +192,27 @@ final class TakeoverTrial {
     require(leaders().size() == 1, "%d sides serve after the restarts", leaders().size());
     MemberRun leader = leaders().getFirst();
     require(Volume.has(leader.tree(), Oracle.LAST_WRITE), "the last shared write is lost");
+    Map<String, Integer> sides = new TreeMap<>();
+    plan.writers().forEach(side -> sides.put(TakeoverHistory.keyOf(side), side));
+    if (plan.writesEarly()) {
+      sides.put(TakeoverHistory.EARLY_WRITE, FIRST_SITE);
+    }
     List<String> missing =
-        plan.writers().stream()
-            .map(TakeoverHistory::keyOf)
-            .filter(key -> !Volume.has(leader.tree(), key))
-            .toList();
+        sides.keySet().stream().filter(key -> !Volume.has(leader.tree(), key)).toList();
     require(
-        missing.size() == plan.writers().size() - (plan.writers().contains(winner) ? 1 : 0),
+        missing.equals(sides.keySet().stream().filter(key -> sides.get(key) != winner).toList()),
         "the cluster lacks %s",
         missing);
     boolean reports = leader.loop.waits().contains(Wait.OVERRULED_PEER);
     require(reports || missing.isEmpty(), "%s is neither served nor reported", missing);
-    require(!reports || !missing.isEmpty(), "a conflict is reported without a loss");
+    // The end of a received snapshot counts as a write (ADR 18, limits).
+    boolean mayBeHarmless =
+        plan.aftermath().isStaggered()
+            && plan.placesOf(FIRST_SITE).stream()
+                .map(machines.volumes::get)
+                .anyMatch(volume -> volume.hasCaughtUpBySnapshot && volume.pins.hasYielded());
+    require(
+        !reports || !missing.isEmpty() || mayBeHarmless, "a conflict is reported without a loss");
     leader.soon(loop -> loop.take(new Request.GiveUp(any -> true, settled -> {})));
 
     require(

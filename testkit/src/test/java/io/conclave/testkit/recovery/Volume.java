@@ -44,6 +44,10 @@ final class Volume {
   boolean isCopy;
   long restoreFlags;
   boolean hadForceFlag;
+
+  /** Whether a leader's snapshot has replaced the log of a member that already had one. */
+  boolean hasCaughtUpBySnapshot;
+
   Optional<SnapshotMeta> snapshot = Optional.empty();
   KeySpace snapshotTree = KeySpace.initial(HISTORY);
   Optional<Volume> inspection = Optional.empty();
@@ -139,6 +143,7 @@ final class Volume {
     copy.isCopy = isCopy;
     copy.restoreFlags = restoreFlags;
     copy.hadForceFlag = hadForceFlag;
+    copy.hasCaughtUpBySnapshot = hasCaughtUpBySnapshot;
     copy.snapshot = snapshot;
     copy.snapshotTree = snapshotTree;
     copy.hardState = hardState;
@@ -165,6 +170,7 @@ final class Volume {
       entries.subList((int) (appended.before().index() - before.index()), entries.size()).clear();
       entries.addAll(appended.entries());
     } else if (event instanceof JournalEvent.Restored restored) {
+      hasCaughtUpBySnapshot |= !entries.isEmpty();
       snapshot = Optional.of(restored.snapshot());
       before = restored.snapshot().position();
       entries.clear();
