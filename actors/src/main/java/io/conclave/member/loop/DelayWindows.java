@@ -49,6 +49,10 @@ final class DelayWindows {
     this.countedUntil = now;
   }
 
+  long ticksIn(long nanos) {
+    return nanos / tickNanos;
+  }
+
   void writeBegan(long now) {
     writeStart = OptionalLong.of(now);
   }

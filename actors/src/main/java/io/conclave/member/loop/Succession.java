@@ -28,6 +28,9 @@ final class Succession {
   private static final int RETRY_WINDOWS_MIN = 5;
   private static final int RETRY_WINDOWS_MAX = 600;
 
+  /** A peer measures its disk once a second, whatever the election timeout is, and then reports. */
+  private static final long SPACE_REPORT_NANOS = 1_500_000_000;
+
   private final RaftCore core;
   private final FitnessMonitor fitness;
   private final DelayWindows delays;
@@ -178,8 +181,8 @@ final class Succession {
       return Optional.empty();
     }
     // The peers' reports may be from before their own disks filled, and a new term that no journal
-    // takes would end the reads too. A peer needs up to a second to notice, and then reports.
-    if (!core.diskHasSpace() && 2 * ticksWithoutDisk < 3L * electionTicks) {
+    // takes would end the reads too.
+    if (!core.diskHasSpace() && ticksWithoutDisk < delays.ticksIn(SPACE_REPORT_NANOS)) {
       return Optional.empty();
     }
     String cause = core.diskHasSpace() ? core.stall().orElseThrow().message() : "its disk is full";

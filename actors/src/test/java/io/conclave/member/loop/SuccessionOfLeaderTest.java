@@ -28,6 +28,8 @@ import java.util.OptionalLong;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * A leader whose disk is full or hangs hands over. Its peers report no details, like release 1.3.0.
@@ -41,10 +43,10 @@ final class SuccessionOfLeaderTest {
   private final List<MemberId> told = new ArrayList<>();
   private final RaftCore core = NewCore.of(SELF, RaftOptions.DEFAULT, SELF, SECOND, THIRD);
   private final FitnessExchange exchange = new FitnessExchange((to, report) -> {}, 1);
-  private final DelayWindows delays = new DelayWindows(RaftOptions.DEFAULT.timing(), 1, 0);
+  private final DelayWindows delays = windowsWithTick(10);
   private final FitnessMonitor monitor =
       new FitnessMonitor(ELECTION_TICKS, core, new NoOpPort(), delays, exchange, 0);
-  private final Succession succession = new Succession(core, monitor, delays, ELECTION_TICKS);
+  private Succession succession = new Succession(core, monitor, delays, ELECTION_TICKS);
   private boolean journalHangs;
 
   @BeforeEach
@@ -94,6 +96,18 @@ final class SuccessionOfLeaderTest {
     }
     assertEquals(List.of(), told);
     assertEquals(Role.LEADER, core.role());
+  }
+
+  /** These ticks give election timeouts of 200 ms, one second and five seconds. */
+  @ParameterizedTest
+  @ValueSource(ints = {2, 10, 50})
+  void theWaitForReportsOfSpaceDoesNotDependOnTheElectionTimeout(int tickMillis) {
+    succession = new Succession(core, monitor, windowsWithTick(tickMillis), ELECTION_TICKS);
+    core.step(new Input.DiskSpace(false));
+    heartbeats(1_500 / tickMillis - 1);
+    assertEquals(List.of(), told);
+    tick();
+    assertEquals(List.of(SECOND), told);
   }
 
   @Test
@@ -196,6 +210,10 @@ final class SuccessionOfLeaderTest {
     assertEquals(Optional.empty(), core.stall());
     electionTimeout();
     assertEquals(Optional.of(Stall.JOURNAL), core.stall());
+  }
+
+  private static DelayWindows windowsWithTick(int millis) {
+    return new DelayWindows(RaftOptions.DEFAULT.timing(), millis * 1_000_000L, 0);
   }
 
   /** Fills the leader's disk, and lets the time pass after which it decides to leave. */
