@@ -139,7 +139,9 @@ class V3CommandLineTest {
     for (String key : List.of("/stray/secret", "stray/secret")) {
       run("put " + key + " hidden");
     }
-    for (String words : List.of("/stray/my key", "/stray/my 2", "rare word", "/stray recursive")) {
+    for (String words :
+        List.of(
+            "/stray/my key", "/stray/my 2", "rare word", "/stray recursive", "/rare /tmp/out")) {
       Outcome inV2 = run("get " + words, "ETCDCTL_API=2");
       Outcome outcome = run("get " + words);
       assertEquals(new Outcome(inV2.status(), "", outcome.err()), outcome);

@@ -104,10 +104,13 @@ public final class V3Habits {
 
   /**
    * The bounds of a range begin alike, or are single letters. A stray word, as in {@code /app/my
-   * key}, would make a range of unrelated keys.
+   * key}, would make a range of unrelated keys. All paths begin with a slash, so that is no
+   * likeness.
    */
   private static boolean seemBounds(String key, String end) {
-    return key.regionMatches(0, end, 0, 1) || (key + " " + end).matches("\\p{Alnum} \\p{Alnum}");
+    int first = key.startsWith("/") && end.startsWith("/") ? 1 : 0;
+    return key.regionMatches(first, end, first, 1)
+        || (key.substring(first) + " " + end.substring(first)).matches("\\p{Alnum} \\p{Alnum}");
   }
 
   /** Appends the help of v3 to that of v2, if both have the command. */
