@@ -206,10 +206,11 @@ final class IncomingMessages {
           .get()
           .awaitClient(
               Holder.of(() -> message = NOTHING, () -> SocketFacts.lags(context.channel())));
-      connection.recordRequest(prefix.length + wantedBytes);
       connection.enlargeWindow(
           stream,
           receiver.streams() ? Http2CodecUtil.DEFAULT_WINDOW_SIZE : prefix.length + wantedBytes);
+      // This comes second, so that new settings never replace the WINDOW_UPDATE of this stream.
+      connection.recordRequest(prefix.length + wantedBytes);
     }
   }
 

@@ -212,6 +212,18 @@ final class CrowdTest {
     assertTrue(windowOf(idle) < 5_000);
   }
 
+  /** A client that waits for a WINDOW_UPDATE does not notice new settings. */
+  @Test
+  void theRequestThatEnlargesTheWindowOfLaterOnesGetsAnUpdateOfItsOwn() throws IOException {
+    connectCrowd();
+    GrpcClient writer = connect();
+    int small = windowOf(writer);
+    Bytes message = GrpcClient.framed(Bytes.adopt(new byte[10_000]));
+    writer.open(KvService.PUT).sendPart(message.slice(0, 5));
+    int byUpdate = 10_000 - small;
+    server.await("both have come", () -> writer.sendWindowBytes() == 65_535 + byUpdate);
+  }
+
   @Test
   void smallReadsAndEventsPassAListingThatWaits() throws IOException {
     String listed = "v".repeat(900);
