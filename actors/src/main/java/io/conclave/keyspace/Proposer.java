@@ -27,4 +27,12 @@ public interface Proposer {
   default boolean isAbandoned() {
     return false;
   }
+
+  /**
+   * Whether the client repeats its command at another member, if this one cannot serve and hands it
+   * back.
+   */
+  default boolean repeatsElsewhere() {
+    return false;
+  }
 }

@@ -23,7 +23,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
@@ -74,17 +73,13 @@ public final class MemberAccess {
    * @param deadlineNanos the deadline, on {@link System#nanoTime}'s scale
    */
   public CompletionStage<MemberReply<Outcome>> propose(Bytes command, long deadlineNanos) {
-    return propose(command, deadlineNanos, () -> false);
+    return propose(command, deadlineNanos, Requester.PATIENT);
   }
 
-  /**
-   * Like {@link #propose(Bytes, long)}, for a client that may give up.
-   *
-   * @param abandoned see {@link Proposer#isAbandoned}
-   */
+  /** Like {@link #propose(Bytes, long)}, for a client that may give up or go elsewhere. */
   public CompletionStage<MemberReply<Outcome>> propose(
-      Bytes command, long deadlineNanos, BooleanSupplier abandoned) {
-    return propose(new Proposal.Command(command), deadlineNanos, abandoned);
+      Bytes command, long deadlineNanos, Requester from) {
+    return propose(new Proposal.Command(command), deadlineNanos, from);
   }
 
   /** Proposes a configuration change; see {@link Request.Propose}. */
@@ -95,14 +90,14 @@ public final class MemberAccess {
 
   /** Proposes a configuration change that may ask the leader for the strict check. */
   public CompletionStage<MemberReply<Outcome>> change(Proposal.Change change, long deadlineNanos) {
-    return propose(change, deadlineNanos, () -> false);
+    return propose(change, deadlineNanos, Requester.PATIENT);
   }
 
   private CompletionStage<MemberReply<Outcome>> propose(
-      Proposal.Content content, long deadlineNanos, BooleanSupplier abandoned) {
+      Proposal.Content content, long deadlineNanos, Requester from) {
     Session now = session;
     int bytes = content.length();
-    ProposalReply reply = new ProposalReply(() -> now.releaseProposal(bytes), abandoned);
+    ProposalReply reply = new ProposalReply(() -> now.releaseProposal(bytes), from);
     now.admitProposal(bytes, limits)
         .ifPresentOrElse(
             reply::failed, () -> now.send(new Request.Propose(content, deadlineNanos, reply)));
@@ -111,8 +106,13 @@ public final class MemberAccess {
 
   /** A linearizable read; see {@link Request.Read}. */
   public CompletionStage<MemberReply<KeySpace>> read(long deadlineNanos) {
+    return read(deadlineNanos, Requester.PATIENT);
+  }
+
+  /** Like {@link #read(long)}, for a client that may go elsewhere. */
+  public CompletionStage<MemberReply<KeySpace>> read(long deadlineNanos, Requester from) {
     Session now = session;
-    ReadReply reply = new ReadReply(now.reads::decrementAndGet);
+    ReadReply reply = new ReadReply(now.reads::decrementAndGet, from);
     now.admitRead(limits)
         .ifPresentOrElse(reply::failed, () -> now.send(new Request.Read(deadlineNanos, reply)));
     return reply;
@@ -242,9 +242,15 @@ public final class MemberAccess {
    */
   private abstract static class PendingReply<T> extends CompletableFuture<MemberReply<T>> {
     private final Runnable release;
+    final Requester from;
 
-    private PendingReply(Runnable release) {
+    private PendingReply(Runnable release, Requester from) {
       this.release = release;
+      this.from = from;
+    }
+
+    public boolean repeatsElsewhere() {
+      return from.repeatsElsewhere().getAsBoolean();
     }
 
     public void applied(T result, LogPosition position) {
@@ -264,22 +270,19 @@ public final class MemberAccess {
   }
 
   private static final class ProposalReply extends PendingReply<Outcome> implements Proposer {
-    private final BooleanSupplier abandoned;
-
-    private ProposalReply(Runnable release, BooleanSupplier abandoned) {
-      super(release);
-      this.abandoned = abandoned;
+    private ProposalReply(Runnable release, Requester from) {
+      super(release, from);
     }
 
     @Override
     public boolean isAbandoned() {
-      return abandoned.getAsBoolean();
+      return from.hasGone().getAsBoolean();
     }
   }
 
   private final class ReadReply extends PendingReply<KeySpace> implements Request.Reader {
-    private ReadReply(Runnable release) {
-      super(release);
+    private ReadReply(Runnable release, Requester from) {
+      super(release, from);
     }
 
     @Override
@@ -294,7 +297,7 @@ public final class MemberAccess {
   private static final class LeaseReply extends PendingReply<LeaseResponse>
       implements Request.LeaseCaller {
     private LeaseReply(Runnable release) {
-      super(release);
+      super(release, Requester.PATIENT);
     }
 
     /** The response belongs to no entry of this member's log. */

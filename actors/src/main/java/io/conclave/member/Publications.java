@@ -5,6 +5,7 @@ import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.agreement.Agreement;
 import io.conclave.member.loop.ClusterNow;
 import io.conclave.member.loop.FitnessTable;
+import io.conclave.member.loop.Obstacle;
 import io.conclave.member.peer.PeerMessage.AlarmReport;
 import io.conclave.member.recovery.Conflict;
 import io.conclave.member.recovery.Wait;
@@ -40,6 +41,8 @@ import java.util.concurrent.ConcurrentHashMap;
  * @param peerAlarms the latest report of each peer that has sent one lately
  * @param agreement the result of the latest comparison with the other members
  * @param stall why this member makes no progress, if one of its disks is the cause
+ * @param obstacle why this member cannot serve, although others may
+ * @param quorumHasRoom whether this member has peers, and a quorum has room on its disks
  * @param waits the states in which this member waits for an operator or a peer; thread-safe
  * @param conflicts the open and settled conflicts with other data directories
  * @param unwrittenSinceMillis the time of the last forced start while no client has written since,
@@ -66,6 +69,8 @@ public record Publications(
     Published<Map<MemberId, AlarmReport>> peerAlarms,
     Published<Agreement> agreement,
     Published<Optional<Stall>> stall,
+    Published<Optional<Obstacle>> obstacle,
+    Published<Boolean> quorumHasRoom,
     Set<Wait> waits,
     Published<List<Conflict>> conflicts,
     Published<Long> unwrittenSinceMillis,
@@ -91,6 +96,8 @@ public record Publications(
         new Published<>(Map.of()),
         new Published<>(Agreement.UNCHECKED),
         new Published<>(Optional.empty()),
+        new Published<>(Optional.empty()),
+        new Published<>(false),
         ConcurrentHashMap.newKeySet(),
         new Published<>(List.of()),
         new Published<>(0L),

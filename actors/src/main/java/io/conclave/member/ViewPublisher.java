@@ -90,6 +90,10 @@ final class ViewPublisher {
     FitnessTable before = setup.published().fitness().get();
     FitnessTable now = loop.fitness();
     setup.published().fitness().set(now);
+    setup.published().quorumHasRoom().set(loop.quorumHasRoom());
+    if (!loop.obstacle().equals(setup.published().obstacle().get())) {
+      setup.published().obstacle().set(loop.obstacle());
+    }
     for (PeerProgress peer : loop.core().peers()) {
       if (peer.active()
           && now.stuck().contains(peer.peer())

@@ -135,6 +135,11 @@ public final class Metrics extends Declarations implements Extension {
       total(
           "conclave_access_log_lost_lines_total",
           "Lines that the access log has lost, because its disk was full or too slow.");
+  public final Value callsHandedBack =
+      total(
+          "conclave_calls_handed_back_total",
+          "Calls and streams that this member could not serve, and that their clients repeat at"
+              + " another member.");
   public final Value clientLimit =
       gauge("conclave_client_limit", "Size of each limit that clients share.", "limit");
   public final Value clientLimitUsed =

@@ -4,6 +4,7 @@ import io.conclave.diagnosis.Diagnosis;
 import io.conclave.member.MemberReply;
 import io.conclave.member.Publications;
 import io.conclave.member.agreement.Agreement;
+import io.conclave.member.loop.Obstacle;
 import io.conclave.metrics.Metrics;
 import io.conclave.net.http.HttpServer;
 import io.conclave.net.http.RequestHandler;
@@ -230,6 +231,9 @@ public final class Probes implements RequestHandler {
     Optional<String> stall = published.stall().get().map(Stall::message).or(published::standstill);
     if (stall.isPresent()) {
       return CompletableFuture.completedFuture(stall.get());
+    }
+    if (published.obstacle().get().equals(Optional.of(Obstacle.DISK_FULL))) {
+      return CompletableFuture.completedFuture("the disk is full, so the member stores no writes");
     }
     if (!published.view().get().hasLeader()) {
       return CompletableFuture.completedFuture(

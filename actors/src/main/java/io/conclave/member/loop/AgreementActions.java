@@ -28,6 +28,11 @@ record AgreementActions(
     RESULT;
 
     @Override
+    public boolean repeatsElsewhere() {
+      return false;
+    }
+
+    @Override
     public void applied(Outcome outcome, LogPosition position) {}
 
     @Override

@@ -65,6 +65,12 @@ final class AlarmExchange {
     return any || arrivals.containsKey(leader) ? Optional.of(any) : Optional.empty();
   }
 
+  /** Whether a peer has reported that its disk has room. */
+  boolean reportsRoom(MemberId peer) {
+    Arrival latest = arrivals.get(peer);
+    return latest != null && !latest.report.diskFull();
+  }
+
   private void publish() {
     Map<MemberId, AlarmReport> reports = new HashMap<>();
     arrivals.forEach((member, arrival) -> reports.put(member, arrival.report));

@@ -82,6 +82,7 @@ public final class MemberLoop {
   private final DelayWindows delays;
   private final FitnessMonitor monitor;
   private final Succession succession;
+  private final ObstacleWatch obstacles;
   private final ClientWrites writes;
   private final Ancestry ancestry;
   private final TakeoverTracker takeovers;
@@ -201,6 +202,7 @@ public final class MemberLoop {
             clock.nanos()
                 - ageMillis(core.now(), clock.wallMillis()) * LeaseTiming.NANOS_PER_MILLI);
     this.succession = new Succession(core, monitor, delays, electionTicks);
+    this.obstacles = new ObstacleWatch(settings.core().timing(), core, port, alarms, requests);
     core.preferAsSuccessors(succession::isBest);
     this.ancestry = new Ancestry(start.pins().ancestry(), start.log());
     Lineage lineage = start.pins().lineage();
@@ -544,10 +546,7 @@ public final class MemberLoop {
     long now = clock.nanos();
     boolean hasSpace = port.diskHasSpace();
     step(new Input.DiskSpace(hasSpace, port.backlogHasRoom(applied.tree())));
-    if (!hasSpace) {
-      requests.failReadsForLackOfSpace(core.lastPosition().index());
-    }
-    requests.expire(now);
+    obstacles.tick(monitor.table(), now);
     leases.tick(applied.tree(), now);
     leading().ifPresent(term -> term.advance(applied));
     introduce();
@@ -691,7 +690,7 @@ public final class MemberLoop {
   /** Carries out the core's effects, and completes the reads that are ready. */
   public void flush() {
     do {
-      requests.attempt(this::step);
+      obstacles.attempt(this::step);
       reportTime();
       List<Effect> effects = core.drain();
       port.drained(effects, core);
@@ -718,7 +717,7 @@ public final class MemberLoop {
       case Effect.RoleChanged change -> onRoleChanged(change);
       case Effect.MembershipChanged changed -> updatePeers();
       case Effect.ReadConfirmed confirmed -> requests.confirmed(confirmed);
-      case Effect.ProposalRefused refused -> requests.refused(refused);
+      case Effect.ProposalRefused refused -> obstacles.refused(refused);
       case Effect.TakeSnapshot() -> snapshots.take(applied);
       case Effect.InstallSnapshot(SnapshotMeta meta) -> install(meta);
       case Effect.OnBacklog task -> port.backlog(task);
@@ -765,6 +764,16 @@ public final class MemberLoop {
   /** Returns what this member knew about all members at the last tick. */
   public FitnessTable fitness() {
     return monitor.table();
+  }
+
+  /** Returns why this member cannot serve although others may, as of the last tick. */
+  public Optional<Obstacle> obstacle() {
+    return obstacles.current();
+  }
+
+  /** Whether this member has peers, and a quorum of the voters reports room on its disks. */
+  public boolean quorumHasRoom() {
+    return obstacles.quorumHasRoom();
   }
 
   /** The tree and position that the key space reported last. */

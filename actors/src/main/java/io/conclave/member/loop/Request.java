@@ -59,6 +59,11 @@ public sealed interface Request {
     void applied(KeySpace tree, LogPosition position);
 
     void failed(Failure why);
+
+    /** See {@link Proposer#repeatsElsewhere}. */
+    default boolean repeatsElsewhere() {
+      return false;
+    }
   }
 
   /**

@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 
 /**
  * Tracks this member's pending proposals and linearizable reads, and makes sure that each gets a
@@ -31,6 +32,7 @@ import java.util.function.Predicate;
  */
 final class Requests {
   private static final Failure TOO_MANY = new Failure.Refused(Refusal.OVERLOADED);
+  private static final Failure HANDED_BACK = new Failure.HandedBack();
 
   private final ProposalTracker<Proposer> proposals;
   private final ReadBarrier<Request.Reader> reads;
@@ -40,6 +42,10 @@ final class Requests {
 
   /** Commands that a new cluster cannot take until a quorum of its founders has started. */
   private final List<Request.Propose> awaitingFounders = new ArrayList<>();
+
+  // The number of reads that had arrived before each of the last two retries.
+  private long readsAtLastRetry;
+  private long readsAtEarlierRetry;
 
   private record Applying(long lastIndex, List<Proposer> waiting) {}
 
@@ -124,7 +130,31 @@ final class Requests {
   void attempt(Consumer<Input> core) {
     proposals.dropAbandoned(Proposer::isAbandoned).forEach(Requests::reportFailure);
     proposals.attempts().forEach(core);
+    attemptReads(core);
+  }
+
+  /** Like {@link #attempt}, but holds all proposals. */
+  void attemptReads(Consumer<Input> core) {
     reads.nextRequest().ifPresent(core);
+  }
+
+  /**
+   * Keeps the proposals that could be handed back from their next attempt, until {@link #retry}.
+   */
+  void postponeRepeatable() {
+    proposals.postpone(Proposer::repeatsElsewhere);
+  }
+
+  /**
+   * Hands back the requests whose clients repeat them elsewhere. A proposal that may still be
+   * applied stays. So does a read that has not waited from one {@link #retry} to the next, because
+   * it may need no new entry.
+   */
+  void handBack() {
+    proposals.withdraw(Proposer::repeatsElsewhere).forEach(each -> each.failed(HANDED_BACK));
+    reads
+        .withdraw(readsAtEarlierRetry, Request.Reader::repeatsElsewhere)
+        .forEach(each -> each.failed(HANDED_BACK));
   }
 
   void roleChanged(Effect.RoleChanged change) {
@@ -151,6 +181,8 @@ final class Requests {
   void retry() {
     proposals.retry();
     reads.retry();
+    readsAtEarlierRetry = readsAtLastRetry;
+    readsAtLastRetry = reads.registered();
   }
 
   /** Fails the attempted proposals, whose outcome is unknown after a snapshot replaced the tree. */
@@ -180,12 +212,22 @@ final class Requests {
     reads.ready().forEach(reader -> reader.applied(applied.tree(), applied.position()));
   }
 
-  /** Fails the requests whose deadline has passed. */
-  void expire(long nowNanos) {
-    proposals.expire(nowNanos).forEach(Requests::reportFailure);
+  /**
+   * Fails the requests whose deadline has passed.
+   *
+   * @param isDiskFull whether they have waited because this member's disk is full
+   */
+  void expire(long nowNanos, boolean isDiskFull) {
+    UnaryOperator<Failure> explained =
+        why -> isDiskFull && why instanceof Failure.NotTaken ? new Failure.DiskFull() : why;
+    proposals
+        .expire(nowNanos)
+        .forEach(late -> late.reply().failed(explained.apply(late.failure())));
     takeAwaitingFounders(request -> nowNanos - request.deadlineNanos() >= 0)
         .forEach(request -> request.failed(new Failure.NotTaken(false, false)));
-    reads.expire(nowNanos).forEach(reader -> reader.failed(new Failure.NotTaken(false, false)));
+    reads
+        .expire(nowNanos)
+        .forEach(reader -> reader.failed(explained.apply(new Failure.NotTaken(false, false))));
   }
 
   /**

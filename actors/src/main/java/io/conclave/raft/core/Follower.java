@@ -7,6 +7,7 @@ import io.conclave.raft.core.RaftMessage.Heartbeat;
 import io.conclave.raft.core.RaftMessage.HeartbeatResponse;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalInt;
 
 /**
  * The follower role: accepts entries and heartbeats from the leader of its term (§5.2, §5.3), and
@@ -148,6 +149,11 @@ final class Follower extends RoleRules {
     return !member.leader().isNone()
         && !suspicion.isFounded()
         && ticksWithoutLeader < member.options.timing().electionTicks();
+  }
+
+  @Override
+  OptionalInt ticksWithoutContact() {
+    return member.leader().isNone() ? OptionalInt.empty() : OptionalInt.of(ticksWithoutLeader);
   }
 
   @Override

@@ -14,6 +14,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.stream.LongStream;
 
 /**
@@ -159,6 +160,11 @@ final class Leader extends RoleRules {
   @Override
   boolean protectsLeader() {
     return true;
+  }
+
+  @Override
+  OptionalInt ticksWithoutContact() {
+    return OptionalInt.of(replication.majoritySilence());
   }
 
   @Override

@@ -37,6 +37,7 @@ final class Progress {
   private long round;
   private boolean recentlyActive;
   private boolean activeBefore;
+  private int silentTicks;
   private boolean catchingUp;
   private Optional<SnapshotMeta> offer = Optional.empty();
 
@@ -89,7 +90,17 @@ final class Progress {
     return recentlyActive || activeBefore;
   }
 
+  /** Returns the ticks since the peer's last response, or since this leader has known it. */
+  int silentTicks() {
+    return silentTicks;
+  }
+
+  void tick() {
+    silentTicks = (int) Math.min(Integer.MAX_VALUE, silentTicks + 1L);
+  }
+
   void markActive() {
+    silentTicks = 0;
     recentlyActive = true;
   }
 

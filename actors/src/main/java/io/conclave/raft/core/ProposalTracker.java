@@ -48,6 +48,27 @@ public final class ProposalTracker<R> {
       }
     }
 
+    /**
+     * The request was not applied and won't be, because this member cannot serve. Its client is to
+     * repeat it at another member.
+     */
+    record HandedBack() implements Failure {
+      /** After this text, etcd's Go client repeats even a write (ADR 22). */
+      @Override
+      public String cause() {
+        return "there is no connection available";
+      }
+    }
+
+    /** The request was not applied and won't be: this member's disk was full until its deadline. */
+    record DiskFull() implements Failure {
+      @Override
+      public String cause() {
+        return Refusal.TIMED_OUT
+            + ", because the disk of this member is full: use another member, or free space";
+      }
+    }
+
     /** The command was not proposed, for a reason that may be temporary. */
     record NotYet(String cause) implements Failure {}
 
@@ -212,6 +233,9 @@ public final class ProposalTracker<R> {
       pending.leaderLost |= lost;
       pending.leaderChanged |= changed;
     }
+    if (lost || changed) {
+      held.forEach(pending -> pending.waited = true);
+    }
     if (changed) {
       overdueBytes = 0;
       retry();
@@ -241,6 +265,26 @@ public final class ProposalTracker<R> {
         && attempt.bootNonce() == bootNonce) {
       overdueBytes = 0;
     }
+  }
+
+  /** Keeps the chosen proposals from their next attempt until {@link #retry}. */
+  public void postpone(Predicate<R> chosen) {
+    if (!leader.isNone()) {
+      held.removeIf(pending -> chosen.test(pending.reply) && park(pending));
+    }
+  }
+
+  private boolean park(Pending<R> pending) {
+    pending.waited = true;
+    return parked.add(pending);
+  }
+
+  /** Removes and returns those chosen proposals of which no attempt can still be applied. */
+  public List<R> withdraw(Predicate<R> chosen) {
+    List<Failed<R>> failed = new ArrayList<>();
+    dropNotTaken(held, pending -> chosen.test(pending.reply), failed);
+    dropNotTaken(parked, pending -> chosen.test(pending.reply), failed);
+    return failed.stream().map(Failed::reply).toList();
   }
 
   /** Allows refused proposals to be retried with the same leader. Call it periodically. */

@@ -13,6 +13,7 @@ import io.conclave.raft.core.RaftMessage.RequestVote;
 import io.conclave.raft.core.RaftMessage.RequestVoteResponse;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 
@@ -288,6 +289,14 @@ public final class RaftCore {
   /** The current leader, or {@link MemberId#NONE} if none is known. */
   public MemberId leader() {
     return member.leader();
+  }
+
+  /**
+   * Returns the ticks since a follower has heard from its leader, or a leader from a quorum. Empty
+   * if no leader is known.
+   */
+  public OptionalInt ticksWithoutContact() {
+    return member.rules().ticksWithoutContact();
   }
 
   /** Returns why this member makes no progress, if one of its disks is the cause. */

@@ -28,7 +28,7 @@ public final class ReadBarrier<R> {
   /**
    * @param requestNumber number of the first ReadIndex request that covers this read
    */
-  private record Waiting<R>(R reply, long deadlineNanos, long requestNumber) {}
+  private record Waiting<R>(R reply, long deadlineNanos, long requestNumber, long ordinal) {}
 
   private record Confirmed<R>(long index, Waiting<R> read) {}
 
@@ -38,6 +38,7 @@ public final class ReadBarrier<R> {
   private boolean due;
   private long nextRequestNumber;
   private long applied;
+  private long registered;
 
   /**
    * @param boot the start counter, which forms the high bits of request numbers. A late response to
@@ -49,7 +50,7 @@ public final class ReadBarrier<R> {
   }
 
   public void register(R reply, long deadlineNanos) {
-    unconfirmed.add(new Waiting<>(reply, deadlineNanos, nextRequestNumber));
+    unconfirmed.add(new Waiting<>(reply, deadlineNanos, nextRequestNumber, registered++));
     due = true;
   }
 
@@ -103,16 +104,31 @@ public final class ReadBarrier<R> {
 
   /** Removes and returns the reads whose deadline has passed. */
   public List<R> expire(long nowNanos) {
-    Predicate<Waiting<R>> late = read -> nowNanos - read.deadlineNanos() >= 0;
-    List<R> expired = takeConfirmed(read -> late.test(read.read()));
+    return take(read -> nowNanos - read.deadlineNanos() >= 0);
+  }
+
+  /** Returns the number of reads that have been registered, for {@link #withdraw}. */
+  public long registered() {
+    return registered;
+  }
+
+  /**
+   * Removes and returns the chosen ones among the first {@code count} reads, if they still wait.
+   */
+  public List<R> withdraw(long count, Predicate<R> chosen) {
+    return take(read -> read.ordinal() < count && chosen.test(read.reply()));
+  }
+
+  private List<R> take(Predicate<Waiting<R>> chosen) {
+    List<R> taken = takeConfirmed(read -> chosen.test(read.read()));
     for (Iterator<Waiting<R>> each = unconfirmed.iterator(); each.hasNext(); ) {
       Waiting<R> read = each.next();
-      if (late.test(read)) {
+      if (chosen.test(read)) {
         each.remove();
-        expired.add(read.reply());
+        taken.add(read.reply());
       }
     }
-    return expired;
+    return taken;
   }
 
   /** Removes and returns all reads, because this member is stopping. */

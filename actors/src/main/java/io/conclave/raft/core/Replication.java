@@ -66,6 +66,7 @@ final class Replication {
 
   /** Drops removed peers that were sent their removal, or whose time for that has run out. */
   void tick() {
+    peers.values().forEach(Progress::tick);
     int ticksMax = member.options.timing().electionTicks();
     peers.values().removeIf(progress -> progress.tickRemoval(member.log.commit(), ticksMax));
   }
@@ -88,6 +89,17 @@ final class Replication {
 
   void forgetActivity() {
     peers.values().forEach(Progress::forgetActivity);
+  }
+
+  /** Returns the ticks within which a majority has responded, counting this member if it votes. */
+  int majoritySilence() {
+    long recency =
+        Quorum.reachedByMajority(
+            member.membership().voters(),
+            id ->
+                Integer.MAX_VALUE
+                    - (id.equals(member.self) ? 0 : of(id).map(Progress::silentTicks).orElse(0)));
+    return (int) (Integer.MAX_VALUE - recency);
   }
 
   /** The highest index that a majority holds durably. */

@@ -1,6 +1,7 @@
 package io.conclave.raft.core;
 
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.stream.LongStream;
 
 /**
@@ -28,6 +29,11 @@ abstract sealed class RoleRules permits Follower, Candidate, Leader {
 
   /** Handles a proposal for the leader of the current term. */
   abstract void propose(Proposal proposal);
+
+  /** See {@link RaftCore#ticksWithoutContact}. */
+  OptionalInt ticksWithoutContact() {
+    return OptionalInt.empty();
+  }
 
   /** Requests a read index. Does nothing if no leader is known, because the caller retries. */
   void read(long question) {}

@@ -31,6 +31,9 @@ final class RangeWatch {
    */
   private long next;
 
+  /** A revision that the client has been sent lately. It would resume there or later. */
+  private long reported;
+
   private boolean behind;
 
   /** Whether no changes were sent since the last check for a progress notification. */
@@ -43,6 +46,7 @@ final class RangeWatch {
     this.spec = spec;
     this.stream = stream;
     this.next = next;
+    this.reported = next - 1;
   }
 
   WatchSpec spec() {
@@ -86,6 +90,9 @@ final class RangeWatch {
   List<KeyChange> read(Selection selection) {
     List<KeyChange> found = readWhileRoom(selection);
     quiet &= found.isEmpty();
+    if (!found.isEmpty()) {
+      reported = found.getFirst().revision();
+    }
     return found;
   }
 
@@ -166,5 +173,10 @@ final class RangeWatch {
     boolean due = spec.progressNotify() && quiet && !behind && isAtMost(newest);
     quiet = true;
     return due;
+  }
+
+  /** Whether this watch is up to date, but its client would resume before {@code first}. */
+  boolean needsProgressToResume(long first, long newest) {
+    return !behind && isAtMost(newest) && reported < first && reported < newest;
   }
 }

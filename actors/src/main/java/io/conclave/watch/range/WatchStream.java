@@ -186,6 +186,18 @@ public final class WatchStream {
     }
   }
 
+  /**
+   * Queues progress notifications for the idle watches that could not resume otherwise, because the
+   * revision of their last response is compacted.
+   */
+  public void prepareResumption() {
+    for (RangeWatch watch : watches.values()) {
+      if (watch.needsProgressToResume(all.changes().first(), all.newest())) {
+        responses.add(new WatchResponse.Progress(watch.spec().id(), all.newest()));
+      }
+    }
+  }
+
   /** Records that {@code watch} has changes to send. */
   void markBehind(RangeWatch watch) {
     behind.add(watch);

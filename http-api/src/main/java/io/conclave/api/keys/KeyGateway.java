@@ -17,6 +17,8 @@ import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.MemberAccess;
 import io.conclave.member.MemberReply;
 import io.conclave.member.MemberView;
+import io.conclave.member.Requester;
+import io.conclave.member.loop.Obstacle;
 import io.conclave.metrics.Metrics;
 import io.conclave.net.clients.ClientId;
 import io.conclave.net.http.ReadMemory;
@@ -31,8 +33,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -66,6 +68,10 @@ public final class KeyGateway {
 
   /** The response to a longer command may repeat a long key, and needs memory of the budget. */
   private static final int SHORT_COMMAND_BYTES = 256;
+
+  /** Runs the next check of a write that waits for room on the disk. */
+  private static final Executor AFTER_PAUSE =
+      CompletableFuture.delayedExecutor(200, TimeUnit.MILLISECONDS, Thread::startVirtualThread);
 
   private final MemberGateways gateways;
   private final Metrics metrics;
@@ -113,7 +119,18 @@ public final class KeyGateway {
 
   /** Returns a tree that contains every write that any member acknowledged before this call. */
   public CompletionStage<MemberReply<KeySpace>> linearizable() {
-    return gateways.member().read(gateways.deadlineNanos());
+    return linearizable(Requester.PATIENT);
+  }
+
+  /** Like {@link #linearizable()}, for a client that may go elsewhere. */
+  public CompletionStage<MemberReply<KeySpace>> linearizable(Requester from) {
+    return gateways.member().read(gateways.deadlineNanos(), from);
+  }
+
+  /** Whether a write of this client is to be handed back before anything else is checked. */
+  public boolean handsBack(Requester from) {
+    return gateways.published().obstacle().get().filter(Obstacle::stopsLog).isPresent()
+        && from.repeatsElsewhere().getAsBoolean();
   }
 
   /**
@@ -124,8 +141,8 @@ public final class KeyGateway {
   public record Latest(KeySpace tree, LogPosition position, boolean isConfirmed) {}
 
   /**
-   * Like {@link #linearizable}, but a member that has no leader returns its own tree, for a backup
-   * after the quorum is lost. It first waits long enough for an ordinary election.
+   * Like {@link #linearizable()}, but a member that has no leader returns its own tree, for a
+   * backup after the quorum is lost. It first waits long enough for an ordinary election.
    */
   public CompletionStage<MemberReply<Latest>> latest() {
     long electedNanos = System.nanoTime() + 3 * gateways.electionTimeout().toNanos();
@@ -252,7 +269,7 @@ public final class KeyGateway {
    * completes on a virtual thread of its own, because it must not wait behind large reads.
    */
   public CompletionStage<MemberReply<Outcome>> write(Command command) {
-    return write(ClientId.OTHERS, command, () -> false);
+    return write(ClientId.OTHERS, command, Requester.PATIENT);
   }
 
   /**
@@ -262,32 +279,32 @@ public final class KeyGateway {
    * values are read first, and the stage fails with {@link io.conclave.base.UnreadableValue} if one
    * is damaged.
    *
-   * @param clientHasGone once this is true, a proposal that still waits for a leader is dropped
+   * @param from once it has gone, a proposal that still waits for a leader is dropped
    */
   public CompletionStage<MemberReply<Outcome>> write(
-      ClientId client, Command command, BooleanSupplier clientHasGone) {
+      ClientId client, Command command, Requester from) {
     return ComparedValues.ordersLargeValues(newest(), command)
         ? CompletableFuture.runAsync(
                 () -> ComparedValues.readOrdered(newest(), command), threads.pool(Pool.SCAN))
-            .thenCompose(read -> propose(client, command, clientHasGone))
-        : propose(client, command, clientHasGone);
+            .thenCompose(read -> propose(client, command, from))
+        : propose(client, command, from);
   }
 
   private CompletionStage<MemberReply<Outcome>> propose(
-      ClientId client, Command command, BooleanSupplier clientHasGone) {
+      ClientId client, Command command, Requester from) {
     Bytes first = CommandCodec.encode(command);
     var encoded = new AtomicReference<>(Optional.of(first));
     CompletionStage<MemberReply<Outcome>> reply =
         proposals.inTurn(
             client.tenant(),
             first.length(),
-            clientHasGone,
+            from.hasGone(),
             deadlineNanos ->
                 propose(
                     command,
                     encoded.get().orElseGet(() -> CommandCodec.encode(command)),
                     deadlineNanos,
-                    clientHasGone),
+                    from),
             why -> {
               metrics.proposalsFailed.inc();
               return new MemberReply.Failed<>(why);
@@ -297,14 +314,18 @@ public final class KeyGateway {
   }
 
   private CompletionStage<MemberReply<Outcome>> propose(
-      Command command, Bytes encoded, long deadlineNanos, BooleanSupplier clientHasGone) {
+      Command command, Bytes encoded, long deadlineNanos, Requester from) {
     long pendingBytes = gateways.member().proposalBytes();
     Optional<Outcome> overQuota = gateways.space().prefixRefusal(newest(), command, pendingBytes);
     if (overQuota.isPresent()) {
       return CompletableFuture.completedFuture(new MemberReply.Done<>(overQuota.get(), raft()));
     }
+    boolean lacksRoom = gateways.disk().refuses(command, pendingBytes);
+    if (lacksRoom && gateways.published().quorumHasRoom().get()) {
+      return awaitRoom(command, encoded, deadlineNanos, from);
+    }
     Optional<Failure> refusal =
-        gateways.disk().refuses(command, pendingBytes)
+        lacksRoom
             ? Optional.of(new Failure.Refused(Refusal.NO_SPACE))
             : gateways.space().refusal(newest(), command, pendingBytes).map(Failure.NoRoom::new);
     if (refusal.isPresent()) {
@@ -320,7 +341,7 @@ public final class KeyGateway {
     CompletableFuture<MemberReply<Outcome>> result = new CompletableFuture<>();
     gateways
         .member()
-        .propose(encoded, deadlineNanos, clientHasGone)
+        .propose(encoded, deadlineNanos, from)
         .thenAccept(
             reply -> {
               count(reply, System.nanoTime() - begunNanos);
@@ -336,6 +357,27 @@ public final class KeyGateway {
               return null;
             });
     return result;
+  }
+
+  /**
+   * Treats a write for which only this member's disk has no room as if the member were cut off.
+   * Clients move to another member after a timeout, but not after the error of a full store.
+   */
+  private CompletionStage<MemberReply<Outcome>> awaitRoom(
+      Command command, Bytes encoded, long deadlineNanos, Requester from) {
+    boolean isRepeated = from.repeatsElsewhere().getAsBoolean();
+    if (isRepeated || System.nanoTime() - deadlineNanos >= 0) {
+      metrics.proposalsFailed.inc();
+      return CompletableFuture.completedFuture(
+          new MemberReply.Failed<>(isRepeated ? new Failure.HandedBack() : new Failure.DiskFull()));
+    }
+    return CompletableFuture.supplyAsync(from.hasGone()::getAsBoolean, AFTER_PAUSE)
+        .thenCompose(
+            hasGone ->
+                hasGone
+                    ? CompletableFuture.completedFuture(
+                        new MemberReply.Failed<>(new Failure.DiskFull()))
+                    : propose(command, encoded, deadlineNanos, from));
   }
 
   /** Completes a write, once the values of its v1 or v2 outcome are in the heap. */

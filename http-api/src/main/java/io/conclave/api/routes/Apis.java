@@ -61,6 +61,7 @@ import io.conclave.net.clients.ClientTracking;
 import io.conclave.net.clients.Limit;
 import io.conclave.net.grpc.CallCounters;
 import io.conclave.net.grpc.Calls;
+import io.conclave.net.grpc.ClientMoves;
 import io.conclave.net.grpc.GrpcServer;
 import io.conclave.net.grpc.LongResponses;
 import io.conclave.net.grpc.ReadLimits;
@@ -271,6 +272,9 @@ public final class Apis {
             messageLimits,
             version,
             gateways.published()::hasWorkingLeader);
+    var moves = new ClientMoves(gateways.published().obstacle()::get);
+    gateways.published().obstacle().onChange(moves::onChange);
+    metrics.callsHandedBack.read(moves::handedBack);
     this.grpc =
         new GrpcServer(
             calls,
@@ -279,7 +283,8 @@ public final class Apis {
             bodies.budget(),
             longResponses,
             callCounters,
-            gateways.published()::hasWorkingLeader);
+            gateways.published()::hasWorkingLeader,
+            moves);
     this.heldGrpc =
         admitsClients ->
             new HeldConnections(
@@ -287,7 +292,8 @@ public final class Apis {
                 authGate.map(AuthGate::opened).orElse(gateways.published().founded()),
                 admitsClients,
                 bodies.budget(),
-                settings.idleTimeout());
+                settings.idleTimeout(),
+                moves::takeDelay);
     var rates = new RecentRates(metrics, System.nanoTime());
     this.ui = new UiRoute(settings, gateways, access, v3Access, this.gateway, metrics, rates);
     if (servesUi) {

@@ -32,6 +32,7 @@ import io.conclave.keyspace.key.Ttl;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.MemberAccess;
 import io.conclave.member.MemberReply;
+import io.conclave.member.Requester;
 import io.conclave.metrics.Metrics;
 import io.conclave.net.clients.ClientRequest;
 import io.conclave.net.grpc.LongResponses;
@@ -282,7 +283,9 @@ public final class V1Route implements RequestHandler {
             command,
             proposal ->
                 keys.write(
-                    ClientRequest.of(request).sender().id(), proposal, ClientGone.of(request)))
+                    ClientRequest.of(request).sender().id(),
+                    proposal,
+                    Requester.of(ClientGone.of(request))))
         .thenApply(reply -> written(request, command, reply));
   }
 

@@ -24,6 +24,7 @@ import io.conclave.keyspace.command.V2Error.Code;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.MemberAccess;
 import io.conclave.member.MemberReply;
+import io.conclave.member.Requester;
 import io.conclave.metrics.Metrics;
 import io.conclave.net.clients.ClientRequest;
 import io.conclave.net.grpc.LongResponses;
@@ -188,7 +189,7 @@ public final class KeysRoute implements RequestHandler {
                               keys.write(
                                   ClientRequest.of(httpRequest).sender().id(),
                                   proposal,
-                                  ClientGone.of(httpRequest)))
+                                  Requester.of(ClientGone.of(httpRequest))))
                       .thenApply(reply -> written(httpRequest, reply)));
     };
   }

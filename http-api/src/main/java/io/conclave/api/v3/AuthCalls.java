@@ -110,7 +110,7 @@ public final class AuthCalls implements Calls {
   public CompletionStage<Reply> handle(Rpc<?, ?> call, Message request, Credentials from) {
     return gateways
         .member()
-        .read(gateways.deadlineNanos())
+        .read(gateways.deadlineNanos(), from.requester())
         .thenCompose(
             reply ->
                 switch (reply) {
@@ -422,7 +422,7 @@ public final class AuthCalls implements Calls {
                 new Command.ChangeAuth(marked(context.tree, change)));
     return gateways
         .member()
-        .propose(CommandCodec.encode(command), gateways.deadlineNanos())
+        .propose(CommandCodec.encode(command), gateways.deadlineNanos(), context.from.requester())
         .thenApply(reply -> changed(context, change, reply, response));
   }
 

@@ -71,7 +71,7 @@ public final class ClusterCalls implements Calls {
     return switch ((ClusterService.Request) request) {
       case MemberListRequest list ->
           list.linearizable()
-              ? afterLinearizableRead(tree -> list(from, tree))
+              ? afterLinearizableRead(from, tree -> list(from, tree))
               : list(from, gateways.published().tree().get());
       case MemberAddRequest add ->
           withUrls(add.peerUrls(), urls -> change(adding(add, urls), from));
@@ -159,6 +159,7 @@ public final class ClusterCalls implements Calls {
   private CompletionStage<Reply> asRoot(
       Credentials from, Function<KeySpace, CompletionStage<Reply>> then) {
     return afterLinearizableRead(
+        from,
         tree ->
             access
                 .rootRefusal(from, tree)
@@ -168,10 +169,10 @@ public final class ClusterCalls implements Calls {
 
   /** Continues with a tree that contains everything that was committed before this call. */
   private CompletionStage<Reply> afterLinearizableRead(
-      Function<KeySpace, CompletionStage<Reply>> then) {
+      Credentials from, Function<KeySpace, CompletionStage<Reply>> then) {
     return gateways
         .member()
-        .read(gateways.deadlineNanos())
+        .read(gateways.deadlineNanos(), from.requester())
         .thenCompose(
             reply ->
                 switch (reply) {

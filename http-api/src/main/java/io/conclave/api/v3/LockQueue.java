@@ -226,7 +226,7 @@ final class LockQueue {
     Command command = new Command.Operate(entry.isAdopted() ? unlessFirst : removal);
     Written written =
         writes
-            .writeAs(caller, from.evenIfGone(), command, Written::done, Written::failed)
+            .writeAs(caller, from.patient(), command, Written::done, Written::failed)
             .toCompletableFuture()
             .join();
     return !entry.isAdopted() || written.outcome().filter(LockQueue::hasSucceeded).isEmpty();
@@ -299,7 +299,11 @@ final class LockQueue {
    * which loses the original code.
    */
   static Refused refused(String why) {
-    return new Refused(EtcdError.LOCK_FAILED.status(why));
+    // A call may be repeated at any of its steps, so its client must see this code.
+    return new Refused(
+        why.equals(EtcdError.HANDED_BACK.message())
+            ? EtcdError.HANDED_BACK.status()
+            : EtcdError.LOCK_FAILED.status(why));
   }
 
   /**

@@ -175,7 +175,7 @@ public final class MaintenanceCalls implements Calls {
     if (revision > 0 && !tree.canReadAt(revision)) {
       return Reply.now(EtcdError.COMPACTED.reply());
     }
-    BooleanSupplier isWanted = () -> !from.hasGone().getAsBoolean();
+    BooleanSupplier isWanted = () -> !from.requester().hasGone().getAsBoolean();
     return CompletableFuture.supplyAsync(
         () ->
             (revision > 0 && isWanted.getAsBoolean() ? keysAt(tree, revision) : Optional.of(tree))

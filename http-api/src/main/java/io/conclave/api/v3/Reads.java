@@ -72,7 +72,8 @@ final class Reads {
   /** Reads from a tree that holds every write acknowledged before now. */
   CompletionStage<Reply> linearizable(
       Credentials from, Permission needed, Function<ClientView, CompletionStage<Reply>> read) {
-    return withLinearizableTree(tree -> checked(from, tree, needed, caller -> read.apply(tree)));
+    return withLinearizableTree(
+        from, tree -> checked(from, tree, needed, caller -> read.apply(tree)));
   }
 
   /** Reads with the keys that the client may read according to the same tree. */
@@ -81,7 +82,7 @@ final class Reads {
     Function<KeySpace, CompletionStage<Reply>> check =
         tree ->
             checked(from, tree, needed, caller -> read.apply(tree, caller, readable(tree, caller)));
-    return isSerializable ? check.apply(keys.newest()) : withLinearizableTree(check);
+    return isSerializable ? check.apply(keys.newest()) : withLinearizableTree(from, check);
   }
 
   private static KeyRanges readable(KeySpace tree, Caller caller) {
@@ -95,8 +96,8 @@ final class Reads {
   }
 
   private CompletionStage<Reply> withLinearizableTree(
-      Function<KeySpace, CompletionStage<Reply>> read) {
-    return keys.linearizable()
+      Credentials from, Function<KeySpace, CompletionStage<Reply>> read) {
+    return keys.linearizable(from.requester())
         .thenCompose(
             reply ->
                 switch (reply) {

@@ -322,6 +322,14 @@ final class WatchCall implements StreamedCall {
   }
 
   @Override
+  public void prepareResumption() {
+    if (!closed) {
+      loop.advance();
+      watches.prepareResumption();
+    }
+  }
+
+  @Override
   public void takeBack() {
     uncountedEvents = 0;
     watches.takeBack();

@@ -63,6 +63,9 @@ final class Writes {
 
   private <T> CompletionStage<T> run(
       Write write, Function<Outcome, T> done, Function<Status, T> failed) {
+    if (keys.handsBack(write.from.requester())) { // The users of this member may be stale too.
+      return CompletableFuture.completedFuture(failed.apply(EtcdError.HANDED_BACK.status()));
+    }
     return access
         .shared()
         .retryIfForbidden(write.attempt(keys.newest()), write::attempt)
@@ -108,7 +111,7 @@ final class Writes {
           : keys.write(
               from.sender().id(),
               access.shared().withCaller(caller, from.client(), command),
-              from.hasGone());
+              from.requester());
     }
   }
 

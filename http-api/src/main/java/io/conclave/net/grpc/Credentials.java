@@ -1,9 +1,9 @@
 package io.conclave.net.grpc;
 
+import io.conclave.member.Requester;
 import io.conclave.net.clients.Client;
 import io.conclave.net.http.ClientAddress;
 import io.conclave.net.wire.Waiter;
-import java.util.function.BooleanSupplier;
 
 /**
  * The data that identifies the client of a call.
@@ -11,10 +11,9 @@ import java.util.function.BooleanSupplier;
  * @param token the token issued by {@code Authenticate}, or "" if there is none
  * @param client the connection on which the call arrived
  * @param sender the client's row in the member's table
- * @param hasGone true once the client has canceled the call, or its deadline has passed
+ * @param requester has gone once the client has canceled the call, or its deadline has passed
  */
-public record Credentials(
-    String token, ClientAddress client, Client sender, BooleanSupplier hasGone) {
+public record Credentials(String token, ClientAddress client, Client sender, Requester requester) {
   private static final String SCHEME = "Bearer ";
 
   /** Strips the scheme of RFC 6750, which generic HTTP tools put before the token. */
@@ -26,12 +25,19 @@ public record Credentials(
 
   /** Returns the credentials for a call that is carried out even if its client has gone. */
   public Credentials evenIfGone() {
-    return new Credentials(token, client, sender, () -> false);
+    return new Credentials(
+        token, client, sender, new Requester(() -> false, requester.repeatsElsewhere()));
+  }
+
+  /** Returns the credentials for a write that this member must make, whatever its client does. */
+  public Credentials patient() {
+    return new Credentials(token, client, sender, Requester.PATIENT);
   }
 
   /** Describes the call to a queue for memory, while it holds {@code heldBytes} of its own. */
   public Waiter waiter(long heldBytes) {
-    return new Waiter(sender.id().tenant(), client, Waiter.REQUEST_BYTES + heldBytes, hasGone);
+    return new Waiter(
+        sender.id().tenant(), client, Waiter.REQUEST_BYTES + heldBytes, requester.hasGone());
   }
 
   /** Like {@link #waiter(long)}, for a call that holds its response. */

@@ -114,6 +114,8 @@ public enum EtcdError {
   TRANSFER_TIMED_OUT(Code.UNKNOWN, "etcdserver: request timed out, leader transfer took too long"),
   STARTING(Code.UNAVAILABLE, "etcdserver: the member is starting"),
   NOT_STARTED(Code.UNAVAILABLE, Failure.NOT_STARTED),
+  /** The call was not carried out, and its client is to repeat it at another member. */
+  HANDED_BACK(Code.UNAVAILABLE, new Failure.HandedBack().cause()),
   STOPPED(Code.UNAVAILABLE, "etcdserver: server stopped"),
   NOT_UPGRADED(Code.UNAVAILABLE, KeySpace.NOT_UPGRADED + "%s"),
   NOT_FOR_LEARNER(Code.FAILED_PRECONDITION, "etcdserver: rpc not supported for learner"),

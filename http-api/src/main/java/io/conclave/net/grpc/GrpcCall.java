@@ -1,6 +1,8 @@
 package io.conclave.net.grpc;
 
 import io.conclave.base.Bytes;
+import io.conclave.member.Requester;
+import io.conclave.member.loop.Obstacle;
 import io.conclave.net.http.ClientAddress;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.transport.EventLoops;
@@ -11,6 +13,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Stream;
 import io.netty.util.AsciiString;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -41,6 +44,11 @@ final class GrpcCall implements StreamHandler, IncomingMessages.Receiver {
    * leader.
    */
   private static final AsciiString HAS_LEADER = AsciiString.cached("hasleader");
+
+  /** etcd's Go client sends this header, and repeats a call that is handed back. */
+  private static final AsciiString API_VERSION = AsciiString.cached("client-api-version");
+
+  private static final Status HANDED_BACK = EtcdError.HANDED_BACK.status();
 
   /** A call passes through these phases in order, and may end in any of them. */
   private enum Phase {
@@ -86,6 +94,13 @@ final class GrpcCall implements StreamHandler, IncomingMessages.Receiver {
 
   private boolean usesGzip;
 
+  // These two are set before another thread can know the call.
+  private boolean needsLeader;
+  private boolean isOfEtcdClient;
+
+  /** Whether a stream has sent nothing since its last request. */
+  private boolean awaitsResponse;
+
   /**
    * Only the event loop changes the phase. Other threads read it to drop the write of an ended call
    * that still waits for a leader.
@@ -102,6 +117,9 @@ final class GrpcCall implements StreamHandler, IncomingMessages.Receiver {
   private OptionalLong deadlineNanos = OptionalLong.empty();
 
   private Future<?> deadlineTimer = awaited;
+
+  /** The timer that checks whether the call is stuck, or that hands it back. */
+  private Future<?> moveTimer = awaited;
 
   GrpcCall(
       GrpcServer server,
@@ -135,7 +153,8 @@ final class GrpcCall implements StreamHandler, IncomingMessages.Receiver {
       return;
     }
     usesGzip = "gzip".contentEquals(headers.get(ENCODING, ""));
-    boolean needsLeader = "true".contentEquals(headers.get(HAS_LEADER, ""));
+    isOfEtcdClient = headers.contains(API_VERSION);
+    needsLeader = "true".contentEquals(headers.get(HAS_LEADER, ""));
     if (needsLeader && !server.hasLeader()) {
       end(EtcdError.NO_LEADER.status());
       return;
@@ -150,6 +169,10 @@ final class GrpcCall implements StreamHandler, IncomingMessages.Receiver {
         end(EtcdError.TOO_MANY_REQUESTS.status());
         return;
       }
+      if (watchMoves()) {
+        handBack(); // A watch that began here would resume at this member's old revision.
+        return;
+      }
       streamed = method.streams() ? server.calls().open(method, from, this::wakeUp) : null;
       if (needsLeader && streamed != null) {
         server.needsLeader(this);
@@ -158,6 +181,7 @@ final class GrpcCall implements StreamHandler, IncomingMessages.Receiver {
         messageMemory =
             new MessageMemory(server.responseBudget(), method, from.client(), this::wakeUp);
         startDeadlineTimer();
+        checkSoonIfStuck();
       }
       return;
     }
@@ -217,7 +241,65 @@ final class GrpcCall implements StreamHandler, IncomingMessages.Receiver {
     ClientAddress address = connection.client(context);
     String token = Credentials.tokenOf(header.toString());
     return new Credentials(
-        token, address, connection.senders().ofToken(token), () -> phase == Phase.ENDED);
+        token,
+        address,
+        connection.senders().ofToken(token),
+        new Requester(() -> phase == Phase.ENDED, this::repeatsElsewhere));
+  }
+
+  /** A call that requires a leader is not handed back for the lack of one. */
+  private boolean repeatsElsewhere() {
+    return isOfEtcdClient
+        && !(needsLeader && server.moves().obstacle().filter(Obstacle::isOfLeader).isPresent());
+  }
+
+  private boolean watchMoves() {
+    return server.moves().obstacle().filter(Obstacle::stopsLog).isPresent()
+        && method.equals(WatchService.WATCH)
+        && repeatsElsewhere();
+  }
+
+  /** Starts the timer that finds a stuck call, if the member has an obstacle. */
+  void checkSoonIfStuck() {
+    Optional<Obstacle> obstacle = server.moves().obstacle();
+    if (obstacle.isPresent()
+        && moveTimer.isDone()
+        && (phase == Phase.RESPONDING || streamed != null)) {
+      ClientMoves.patience(method, obstacle.get())
+          .ifPresent(time -> after(time, this::moveIfStuck));
+    }
+  }
+
+  private void after(Duration time, Runnable step) {
+    moveTimer.cancel(false);
+    moveTimer = context.executor().schedule(step, time.toNanos(), TimeUnit.NANOSECONDS);
+  }
+
+  /** Only the member can hand a unary call back, because only it knows what was proposed. */
+  private void moveIfStuck() {
+    if (server.moves().obstacle().isEmpty()) {
+      return;
+    }
+    if (streamed == null) {
+      connection.sendAway(isOfEtcdClient);
+    } else if (watchMoves()) {
+      streamed.prepareResumption();
+      runSendTask();
+      endNow(HANDED_BACK);
+    } else if (awaitsResponse && !method.equals(WatchService.WATCH)) {
+      if (repeatsElsewhere()) {
+        handBack();
+      } else {
+        connection.sendAway(isOfEtcdClient);
+      }
+    }
+  }
+
+  private void handBack() {
+    if (!response.hasEnded()) {
+      requests.close();
+      after(ClientMoves.HAND_BACK_DELAY, () -> endNow(HANDED_BACK));
+    }
   }
 
   @Override
@@ -301,6 +383,7 @@ final class GrpcCall implements StreamHandler, IncomingMessages.Receiver {
               respondOnEventLoop(given, bug);
             });
       } else {
+        awaitsResponse = true;
         streamed.receive(request);
         wakeUp();
       }
@@ -313,6 +396,7 @@ final class GrpcCall implements StreamHandler, IncomingMessages.Receiver {
       if (phase == Phase.DISPATCHING) {
         phase = Phase.RESPONDING;
       }
+      checkSoonIfStuck();
       if (!awaitsReply || CallTraits.waits(method)) {
         memory.ifPresent(Reservation::release);
       }
@@ -331,6 +415,7 @@ final class GrpcCall implements StreamHandler, IncomingMessages.Receiver {
   private void response(Reply reply) {
     boolean isDuringRead = phase == Phase.DISPATCHING; // Responding may end the call.
     switch (reply) {
+      case Reply.Failed(Status status) when status.equals(HANDED_BACK) -> handBack();
       case Reply.Failed(Status status) -> end(status);
       case Reply.Done done when response.hasEnded() -> done.release(); // the client has gone
       case Reply.Done(Message result, Optional<Reservation> reservation) ->
@@ -407,6 +492,7 @@ final class GrpcCall implements StreamHandler, IncomingMessages.Receiver {
         streamed.end().ifPresent(this::end);
         break;
       }
+      awaitsResponse = false;
       streamed
           .memory()
           .ifPresentOrElse(
@@ -434,6 +520,11 @@ final class GrpcCall implements StreamHandler, IncomingMessages.Receiver {
   public void end(Status status) {
     if (pathUntilDispatch != null && status.code() != Status.Code.OK) {
       server.calls().onEndedEarly(pathUntilDispatch, from, status);
+    }
+    if (status.equals(HANDED_BACK) && !response.hasEnded()) {
+      server.moves().countHandBack();
+      connection.sendAway(
+          true); // This comes first, so that the next attempt gets a new connection.
     }
     response.end(status, clientHasEnded);
     ended();
@@ -474,6 +565,7 @@ final class GrpcCall implements StreamHandler, IncomingMessages.Receiver {
     phase = Phase.ENDED;
     pathUntilDispatch = null;
     deadlineTimer.cancel(false);
+    moveTimer.cancel(false);
     response.close();
     awaited.cancel(false);
     requests.close();

@@ -8,6 +8,7 @@ import io.conclave.net.wire.Http2ServerConnection;
 import io.conclave.net.wire.Http2Setup;
 import io.conclave.net.wire.StreamHandler;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Stream;
 
@@ -26,6 +27,13 @@ final class GrpcConnection extends Http2ServerConnection {
   private long unsentBytes;
 
   private ClientAddress clientOrNull;
+  private final long openedNanos = System.nanoTime();
+
+  /** The context of the first call; null before that. */
+  private ChannelHandlerContext contextOrNull;
+
+  /** Whether a GOAWAY is harmless for the client's runtime, and none has been sent. */
+  private boolean mayBeSentAway;
 
   GrpcConnection(GrpcServer server, Http2Setup setup, Codec codec) {
     super(setup, server.requestBudget(), codec);
@@ -39,6 +47,12 @@ final class GrpcConnection extends Http2ServerConnection {
     if (!OtherProtocol.isCall(headers)) {
       super.open(context, stream, headers, end);
       return;
+    }
+    if (contextOrNull == null) {
+      contextOrNull = context;
+      mayBeSentAway =
+          ClientMoves.obeysGoAway(headers.get(HttpHeaderNames.USER_AGENT, "").toString());
+      server.moves().add(this, context.channel());
     }
     GrpcCall call = new GrpcCall(server, this, context, stream);
     attach(stream, call);
@@ -54,6 +68,30 @@ final class GrpcConnection extends Http2ServerConnection {
     super.closed(handler);
     if (handler instanceof GrpcCall call) {
       call.streamClosed();
+    }
+  }
+
+  /** Has each call check soon whether it is stuck. May be called from any thread. */
+  void checkCallsSoon() {
+    contextOrNull
+        .executor()
+        .execute(
+            () ->
+                forEachHandler(
+                    handler -> {
+                      if (handler instanceof GrpcCall call) {
+                        call.checkSoonIfStuck();
+                      }
+                    }));
+  }
+
+  /** Makes the client open another connection for its new calls. Its present calls continue. */
+  void sendAway(boolean isEtcdClient) {
+    long ageNanos = System.nanoTime() - openedNanos;
+    if (mayBeSentAway && (!isEtcdClient || ageNanos >= ClientMoves.CONNECTION_AGE_MIN.toNanos())) {
+      mayBeSentAway = false;
+      server.moves().onGoAway(client(contextOrNull).address(), !isEtcdClient);
+      writeFirstGoAway(contextOrNull);
     }
   }
 

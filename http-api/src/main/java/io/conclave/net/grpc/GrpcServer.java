@@ -33,6 +33,7 @@ public final class GrpcServer implements OtherProtocol {
   private final SharedLimit inProgress;
   private final Set<GrpcCall> needLeader = ConcurrentHashMap.newKeySet();
   private final BooleanSupplier hasLeader;
+  private final ClientMoves moves;
   private int secondsWithoutLeader;
   private final Calls calls;
   private final Limits limits;
@@ -69,7 +70,9 @@ public final class GrpcServer implements OtherProtocol {
       TransferBudget requestBudget,
       LongResponses longResponses,
       CallCounters counters,
-      BooleanSupplier hasLeader) {
+      BooleanSupplier hasLeader,
+      ClientMoves moves) {
+    this.moves = moves;
     this.calls = calls;
     this.inProgress = inProgress;
     this.limits = limits;
@@ -111,6 +114,7 @@ public final class GrpcServer implements OtherProtocol {
    * every second.
    */
   public void sweep() {
+    moves.sweep();
     secondsWithoutLeader = hasLeader() ? 0 : secondsWithoutLeader + 1;
     if (hasLostLeader()) {
       needLeader.forEach(GrpcCall::failWithoutLeader);
@@ -120,6 +124,10 @@ public final class GrpcServer implements OtherProtocol {
   /** Whether the latest {@link #sweep} found that there has been no leader for too long. */
   public boolean hasLostLeader() {
     return secondsWithoutLeader >= SECONDS_WITHOUT_LEADER;
+  }
+
+  ClientMoves moves() {
+    return moves;
   }
 
   Calls calls() {

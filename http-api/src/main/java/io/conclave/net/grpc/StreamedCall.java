@@ -72,6 +72,9 @@ public interface StreamedCall {
    */
   Optional<Status> end();
 
+  /** Queues the responses that the client needs in order to resume the call at another member. */
+  default void prepareResumption() {}
+
   /** Releases the call's resources. No further messages are requested. */
   void close();
 
@@ -121,6 +124,11 @@ public interface StreamedCall {
     @Override
     public void takeBack() {
       call.takeBack();
+    }
+
+    @Override
+    public void prepareResumption() {
+      call.prepareResumption();
     }
 
     @Override

@@ -40,7 +40,8 @@ public record ClientAddress(InetAddress address, String commonName, boolean isTl
         connection.pipeline().get(SslHandler.class) != null);
   }
 
-  static InetAddress addressOf(Channel connection) {
+  /** Returns the remote address of a connection, or the loopback address for a Unix socket. */
+  public static InetAddress addressOf(Channel connection) {
     return connection.remoteAddress() instanceof InetSocketAddress remote
         ? remote.getAddress()
         : InetAddress.getLoopbackAddress();

@@ -14,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 
 /**
  * Holds HTTP/2 connections back until the member has started and caught up. A gRPC client uses a
@@ -23,6 +24,8 @@ import java.util.concurrent.TimeUnit;
  * <p>Other clients send a request without waiting for the SETTINGS. If that is not a gRPC call, the
  * connection is served at once, so that probes get their response. gRPC calls on such a connection
  * fail until the member has started.
+ *
+ * <p>Later, a member that cannot serve holds single connections for a moment, to the same end.
  */
 public final class HeldConnections implements OtherProtocol {
   /** Without our SETTINGS, flow control lets a client send 64 KiB of data and some headers. */
@@ -33,6 +36,7 @@ public final class HeldConnections implements OtherProtocol {
   private final CompletableFuture<Void> released;
   private final TransferBudget budget;
   private final Duration timeout;
+  private final Function<Channel, Duration> delays;
   private final Set<Held> held = ConcurrentHashMap.newKeySet();
 
   /**
@@ -40,13 +44,16 @@ public final class HeldConnections implements OtherProtocol {
    * @param admitsClients completes when a member that has started should attract calls
    * @param budget the budget for the bytes that clients send while they are held
    * @param timeout time after which a held connection is closed
+   * @param delays returns how long to hold a connection after the start
    */
   public HeldConnections(
       OtherProtocol server,
       CompletableFuture<Void> started,
       CompletableFuture<Void> admitsClients,
       TransferBudget budget,
-      Duration timeout) {
+      Duration timeout,
+      Function<Channel, Duration> delays) {
+    this.delays = delays;
     this.server = server;
     this.started = started;
     this.budget = budget;
@@ -57,10 +64,13 @@ public final class HeldConnections implements OtherProtocol {
 
   @Override
   public void accept(Channel channel, Http2Setup setup) {
-    if (released.state() == Future.State.SUCCESS) {
+    Duration delay = delays.apply(channel);
+    if (released.state() == Future.State.SUCCESS && delay.isZero()) {
       server.accept(channel, setup);
     } else {
-      channel.pipeline().addLast(new Held(channel, setup.admittingCallsIf(this::hasStarted)));
+      channel
+          .pipeline()
+          .addLast(new Held(channel, setup.admittingCallsIf(this::hasStarted), delay));
     }
   }
 
@@ -80,12 +90,14 @@ public final class HeldConnections implements OtherProtocol {
   private final class Held extends ChannelInboundHandlerAdapter {
     private final Channel channel;
     private final Http2Setup setup;
+    private final Duration delay;
     private final FirstRequest first = new FirstRequest();
     private final ByteBuf received = Unpooled.buffer(0);
     private final TransferBudget.Reservation reservation;
     private final Future<?> expiry;
 
-    Held(Channel channel, Http2Setup setup) {
+    Held(Channel channel, Http2Setup setup, Duration delay) {
+      this.delay = delay;
       this.setup = setup;
       this.channel = channel;
       this.reservation = budget.newReservation(channel::close);
@@ -97,7 +109,7 @@ public final class HeldConnections implements OtherProtocol {
     public void handlerAdded(ChannelHandlerContext context) {
       held.add(this);
       if (released.isDone()) {
-        releaseSoon();
+        channel.eventLoop().schedule(this::release, delay.toNanos(), TimeUnit.NANOSECONDS);
       }
     }
 

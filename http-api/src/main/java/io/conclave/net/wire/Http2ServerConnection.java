@@ -27,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
@@ -401,7 +402,8 @@ public class Http2ServerConnection extends Http2ConnectionHandler {
     return connection.clientHasMoved;
   }
 
-  private void writeFirstGoAway(ChannelHandlerContext context) {
+  /** Asks the client to send no further request on this connection, but refuses none. */
+  protected final void writeFirstGoAway(ChannelHandlerContext context) {
     if (context.channel().isActive() && !connection().goAwaySent()) {
       long noError = Http2Error.NO_ERROR.code();
       encoder()
@@ -416,15 +418,23 @@ public class Http2ServerConnection extends Http2ConnectionHandler {
   /** Sends GOAWAY, ends streaming calls immediately, and lets other streams finish. */
   @Override
   public void close(ChannelHandlerContext context, ChannelPromise closed) throws Exception {
-    connection()
-        .forEachActiveStream(
-            stream -> {
-              if (stream.getProperty(handlers) instanceof StreamHandler handler) {
-                handler.stop();
-              }
-              return true;
-            });
+    forEachHandler(StreamHandler::stop);
     super.close(context, closed);
+  }
+
+  protected final void forEachHandler(Consumer<StreamHandler> action) {
+    try {
+      connection()
+          .forEachActiveStream(
+              stream -> {
+                if (stream.getProperty(handlers) instanceof StreamHandler handler) {
+                  action.accept(handler);
+                }
+                return true;
+              });
+    } catch (Http2Exception never) {
+      throw new IllegalStateException(never); // Only the visitor could throw it.
+    }
   }
 
   /**

@@ -76,7 +76,8 @@ final class StreamedCallTest {
             new TransferBudget(1 << 20, minute, System::nanoTime),
             new LongResponses(answers, () -> KeySpace.initial(1), 1 << 20, new ReadThreads(2)),
             new CallCounters(new GrpcMetrics(new PrometheusRegistry()), false),
-            hasLeader::get);
+            hasLeader::get,
+            new ClientMoves(Optional::empty));
     var limits = new Http2Limits(Http2Limits.STREAMS_MAX, minute, minute, Duration.ofMinutes(10));
     var setup =
         new Http2Setup(

@@ -43,7 +43,8 @@ final class HeldConnectionsTest {
   private HeldConnections held = holdUntil(CompletableFuture.completedFuture(null));
 
   private HeldConnections holdUntil(CompletableFuture<Void> admitsClients) {
-    return new HeldConnections(this::serve, started, admitsClients, room, TIMEOUT);
+    return new HeldConnections(
+        this::serve, started, admitsClients, room, TIMEOUT, channel -> Duration.ZERO);
   }
 
   private void serve(Channel channel, Http2Setup setup) {

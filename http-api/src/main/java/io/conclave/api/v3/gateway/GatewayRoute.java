@@ -4,6 +4,7 @@ import io.conclave.api.EtcdVersion;
 import io.conclave.api.KeyAccess;
 import io.conclave.base.Bytes;
 import io.conclave.json.JsonBytes;
+import io.conclave.member.Requester;
 import io.conclave.metrics.GrpcMetrics;
 import io.conclave.net.clients.ClientRequest;
 import io.conclave.net.grpc.CallCounters;
@@ -145,7 +146,7 @@ public final class GatewayRoute {
     ClientRequest account = ClientRequest.of(request);
     account.setToken(token);
     account.skipAccessLine();
-    return new Credentials(token, client, account.sender(), ClientGone.of(request));
+    return new Credentials(token, client, account.sender(), Requester.of(ClientGone.of(request)));
   }
 
   /** Returns the token of a request, or "" if it has none. */

@@ -1,0 +1,33 @@
+package io.conclave.member.loop;
+
+/** The reason why this member cannot serve, although others may. See {@link ObstacleRule}. */
+public enum Obstacle {
+  NO_LEADER("it has no contact with a leader or a quorum"),
+  NO_QUORUM("no quorum stores its leader's entries"),
+  BEHIND("it is far behind its leader"),
+  DISK_HUNG("its disk hangs"),
+  DISK_FULL("its disk is full"),
+  /** The member still follows the log, and refuses only the writes that store data. */
+  DISK_NEARLY_FULL("its disk is nearly full");
+
+  private final String text;
+
+  Obstacle(String text) {
+    this.text = text;
+  }
+
+  /** Returns the reason for the log. */
+  public String text() {
+    return text;
+  }
+
+  /** Whether the member gets no new writes, so that its reads and watches stand still too. */
+  public boolean stopsLog() {
+    return this != DISK_NEARLY_FULL;
+  }
+
+  /** Whether a call that requires a leader gets an error of its own for this. */
+  public boolean isOfLeader() {
+    return this == NO_LEADER || this == NO_QUORUM;
+  }
+}

@@ -1,0 +1,144 @@
+package io.conclave.net.grpc;
+
+import io.conclave.member.loop.Obstacle;
+import io.conclave.net.http.ClientAddress;
+import io.netty.channel.Channel;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Moves the gRPC clients of a member that has an {@link Obstacle} to the other members.
+ *
+ * <ul>
+ *   <li>etcd's Go client gets its calls back, with a status after which it repeats even a write.
+ *   <li>A connection with a stuck call gets a graceful GOAWAY, so that a balancer chooses again.
+ *   <li>Other clients repeat no write. Their next connection is delayed instead, because their
+ *       round robin skips a member while it connects.
+ * </ul>
+ *
+ * <p>Thread-safe.
+ *
+ * @see "docs/adr/0022-handing-calls-back.md"
+ */
+public final class ClientMoves {
+  /** Go's client makes 100 attempts, so with one endpoint it then waits for twelve seconds. */
+  static final Duration HAND_BACK_DELAY = Duration.ofMillis(100);
+
+  /** A unary call that waits this long during an obstacle is stuck. */
+  private static final Duration UNARY_PATIENCE = Duration.ofMillis(25);
+
+  /** Resuming costs a login for each stream, so streams outlast an election after a timeout. */
+  private static final Duration STREAM_PATIENCE = Duration.ofSeconds(1);
+
+  /** Go's client connects again at once, and this limits how often. */
+  static final Duration CONNECTION_AGE_MIN = Duration.ofMillis(500);
+
+  /** This is less than the shortest timeout that clients commonly have for connecting. */
+  private static final Duration CONNECTION_DELAY = Duration.ofMillis(900);
+
+  /** These runtimes finish their calls after a GOAWAY. Rust's may fail them. */
+  private static final List<String> OBEY_GO_AWAY =
+      List.of("grpc-go/", "grpc-java", "grpc-node-js/", "grpc-c/");
+
+  private static final Logger LOG = LoggerFactory.getLogger(ClientMoves.class);
+
+  private final Supplier<Optional<Obstacle>> obstacle;
+  private final Set<GrpcConnection> connections = ConcurrentHashMap.newKeySet();
+
+  /** The number of each address's next connections that are to be delayed. */
+  private final Map<InetAddress, Integer> delays = new ConcurrentHashMap<>();
+
+  private final LongAdder handedBack = new LongAdder();
+  private final AtomicBoolean hasLoggedBegin = new AtomicBoolean();
+
+  /** Creates the moves of a member, which must call {@link #onChange} for each new obstacle. */
+  public ClientMoves(Supplier<Optional<Obstacle>> obstacle) {
+    this.obstacle = obstacle;
+  }
+
+  Optional<Obstacle> obstacle() {
+    return obstacle.get();
+  }
+
+  void add(GrpcConnection connection, Channel channel) {
+    connections.add(connection);
+    channel.closeFuture().addListener(closed -> connections.remove(connection));
+  }
+
+  /** Has the calls checked that began before the present obstacle. */
+  public void onChange() {
+    if (obstacle().isPresent()) {
+      connections.forEach(GrpcConnection::checkCallsSoon);
+    }
+  }
+
+  /** Returns how long a call may wait during an obstacle; empty if it is never stuck. */
+  static Optional<Duration> patience(Rpc<?, ?> call, Obstacle obstacle) {
+    if (call.equals(LeaseService.LEASE_KEEP_ALIVE)) {
+      // A renewal needs only the leader, so it may succeed during the other obstacles.
+      return Optional.of(obstacle == Obstacle.NO_LEADER ? UNARY_PATIENCE : STREAM_PATIENCE);
+    }
+    if (call.equals(WatchService.WATCH)) {
+      return Optional.of(STREAM_PATIENCE);
+    }
+    return call.streams() || CallTraits.waits(call)
+        ? Optional.empty()
+        : Optional.of(UNARY_PATIENCE);
+  }
+
+  static boolean obeysGoAway(String userAgent) {
+    return OBEY_GO_AWAY.stream().anyMatch(userAgent::contains);
+  }
+
+  void countHandBack() {
+    handedBack.increment();
+    logBegin();
+  }
+
+  /** Returns the number of calls and streams that were handed back. */
+  public long handedBack() {
+    return handedBack.sum();
+  }
+
+  void onGoAway(InetAddress client, boolean delaysNextConnection) {
+    if (delaysNextConnection) {
+      delays.merge(client, 1, Integer::sum);
+    }
+    logBegin();
+  }
+
+  /** Returns how long a new connection is to wait for the member's first frame. */
+  public Duration takeDelay(Channel channel) {
+    if (delays.isEmpty() || obstacle().isEmpty()) {
+      return Duration.ZERO;
+    }
+    Integer left = delays.computeIfPresent(ClientAddress.addressOf(channel), (from, n) -> n - 1);
+    return left != null && left >= 0 ? CONNECTION_DELAY : Duration.ZERO;
+  }
+
+  private void logBegin() {
+    if (!hasLoggedBegin.getAndSet(true)) {
+      LOG.atWarn()
+          .addKeyValue("cause", obstacle().orElse(Obstacle.DISK_NEARLY_FULL).text())
+          .log("this member cannot serve, and sends its clients to the others");
+    }
+  }
+
+  /** Forgets unused delays, and logs the end of an obstacle. Must be called every second. */
+  void sweep() {
+    delays.clear();
+    if (obstacle().isEmpty() && hasLoggedBegin.getAndSet(false)) {
+      LOG.info("this member no longer sends its clients to the others");
+    }
+  }
+}
