@@ -20,6 +20,7 @@ import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
 import io.conclave.raft.core.Proposal;
 import io.conclave.raft.core.ProposalTracker.Failure;
+import io.conclave.raft.core.Refusal;
 import io.conclave.raft.core.Role;
 import io.conclave.raft.core.Stamp;
 import java.util.ArrayList;
@@ -113,5 +114,82 @@ final class RequestsTest {
     requests.attempt(attempts::add);
     assertEquals(1, attempts.size());
     assertEquals(List.of(new Failure.NotTaken(false, false)), failures);
+  }
+
+  @Test
+  void onlyWhatCanNeverBeAppliedIsHandedBack() {
+    Requests requests = following();
+    List<String> back = new ArrayList<>();
+    List<Input> attempts = new ArrayList<>();
+    propose(requests, new Repeater("sent", back));
+    propose(requests, new Repeater("refused", back));
+    requests.attempt(attempts::add);
+    var refused = ((Input.Propose) attempts.getLast()).proposal().id();
+    requests.refused(new Effect.ProposalRefused(refused, 2, Refusal.OVERLOADED));
+    propose(requests, new Repeater("postponed", back));
+    requests.postponeRepeatable();
+    requests.attempt(attempts::add);
+    propose(requests, new Repeater("held", back));
+    Client other = new Client(false, new ArrayList<>());
+    propose(requests, other);
+    requests.read(new Request.Read(100, new Repeater("read", back)));
+
+    requests.handBack();
+    assertEquals(List.of("held", "refused", "postponed"), back);
+    requests.retry();
+    requests.handBack();
+    assertEquals(3, back.size(), "the read may still be confirmed");
+    requests.retry();
+    requests.handBack();
+    assertEquals(List.of("held", "refused", "postponed", "read"), back);
+    requests.expire(100, true);
+    assertEquals(List.of(new Failure.DiskFull()), other.failures());
+    assertEquals("sent has failed", back.getLast());
+  }
+
+  @Test
+  void aWriteThatWasHeldDuringASilenceIsDroppedIfItsClientHasLeft() {
+    Requests requests = following();
+    Client gone = new Client(true, new ArrayList<>());
+    propose(requests, gone);
+    requests.roleChanged(new Effect.RoleChanged(Role.FOLLOWER, 3, new MemberId(3)));
+    List<Input> attempts = new ArrayList<>();
+    requests.attempt(attempts::add);
+    assertEquals(List.of(), attempts);
+    assertEquals(List.of(new Failure.NotTaken(false, false)), gone.failures());
+  }
+
+  private static Requests following() {
+    Requests requests =
+        new Requests(new Origin(7, SELF, new Incarnation(1, 1), new Boot(1, 7), 1), 1 << 20, 0);
+    requests.roleChanged(new Effect.RoleChanged(Role.FOLLOWER, 2, new MemberId(2)));
+    return requests;
+  }
+
+  private static void propose(Requests requests, Proposer client) {
+    var command = CommandCodec.encode(new Command.Sync());
+    requests.propose(new Request.Propose(command, 100, client), KeySpace.initial(10));
+  }
+
+  private record Repeater(String name, List<String> back) implements Proposer, Request.Reader {
+    @Override
+    public void applied(Outcome outcome, LogPosition position) {
+      throw new AssertionError(name);
+    }
+
+    @Override
+    public void applied(KeySpace tree, LogPosition position) {
+      throw new AssertionError(name);
+    }
+
+    @Override
+    public void failed(Failure why) {
+      back.add(why instanceof Failure.HandedBack ? name : name + " has failed");
+    }
+
+    @Override
+    public boolean repeatsElsewhere() {
+      return true;
+    }
   }
 }

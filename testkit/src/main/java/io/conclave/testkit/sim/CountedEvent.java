@@ -82,6 +82,7 @@ public enum CountedEvent {
   CLIENT_GAVE_UP("client out of patience"),
   PROPOSAL_REPEATED("proposal repeated"),
   PROPOSAL_UNKNOWN("proposal of unknown outcome"),
+  HANDED_BACK("request handed back"),
   PROPOSAL_REFUSED("proposal refused"),
   READ_SERVED("linearizable read served"),
   KEY_EXPIRED("key expired"),

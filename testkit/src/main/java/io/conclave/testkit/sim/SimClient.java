@@ -181,7 +181,13 @@ final class SimClient {
           }
 
           @Override
+          public boolean repeatsElsewhere() {
+            return takesRequestsBack();
+          }
+
+          @Override
           public void failed(Failure failure) {
+            checkHandBack(failure);
             boolean stopped = failure instanceof Failure.Stopped;
             if (stopped && request.responded) {
               return; // the process died right after responding
@@ -205,6 +211,19 @@ final class SimClient {
     host.member().submit(new Request.Propose(bytes, deadlineNanos(), proposer));
   }
 
+  /** Every second client stands for etcd's Go client. */
+  private boolean takesRequestsBack() {
+    return number % 2 == 0;
+  }
+
+  /** A write that is handed back counts as refused, so it must never be applied. */
+  private void checkHandBack(Failure failure) {
+    if (failure instanceof Failure.HandedBack) {
+      SafetyChecker.check(takesRequestsBack(), "client %d would not repeat its request", number);
+      cluster.tally.count(CountedEvent.HANDED_BACK);
+    }
+  }
+
   private void read(SimHost host, PendingRequest request, String key) {
     MemberId member = host.id;
     long horizon = cluster.checker.horizon();
@@ -219,7 +238,13 @@ final class SimClient {
           }
 
           @Override
+          public boolean repeatsElsewhere() {
+            return takesRequestsBack();
+          }
+
+          @Override
           public void failed(Failure why) {
+            checkHandBack(why);
             request.onResponse(new Result.Unknown());
           }
         };

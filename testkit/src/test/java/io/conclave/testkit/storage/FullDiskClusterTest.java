@@ -67,7 +67,7 @@ class FullDiskClusterTest {
   @Test
   void aFollowerOnANearlyFullDiskSaysSoAndKeepsReading() throws Exception {
     cluster.awaitFact("its refusal", () -> full.log().contains(NEARLY_FULL));
-    assertTrue(says(tryPut(full, "refused"), "no space"));
+    assertTrue(namesTheDisk(tryPut(full, "refused")));
     assertEquals(200, get(full, "before?quorum=true").head().status());
     MemberProcess leader = leader();
     // Raft learns of the measurement at its next tick, and stores entries until then.
@@ -75,10 +75,10 @@ class FullDiskClusterTest {
         "an entry that it does not store",
         () -> {
           tryPut(leader, "probe");
-          return says(get(full, "probe?quorum=true"), "no space");
+          return namesTheDisk(get(full, "probe?quorum=true"));
         });
     put(leader(), "elsewhere");
-    assertTrue(says(get(full, "elsewhere?quorum=true"), "no space"));
+    assertTrue(namesTheDisk(get(full, "elsewhere?quorum=true")));
     assertEquals(404, get(full, "elsewhere").head().status());
     assertEquals(404, get(leader(), "refused").head().status());
     disk.free();
@@ -159,9 +159,10 @@ class FullDiskClusterTest {
     }
   }
 
-  private static boolean says(WireResponse response, String cause) {
+  /** The others have room, so a request waits until its timeout, as at a member that is cut off. */
+  private static boolean namesTheDisk(WireResponse response) {
     return response.head().status() == 500
-        && response.body().utf8().contains("\"cause\":\"" + cause + "\"");
+        && response.body().utf8().contains("timed out, because the disk of this member is full");
   }
 
   private static long count(String log, String line) {

@@ -1,0 +1,136 @@
+package io.conclave.member.loop;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.conclave.member.loop.ObstacleRule.Disk;
+import io.conclave.raft.core.RaftOptions;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import org.junit.jupiter.api.Test;
+
+final class ObstacleRuleTest {
+  private static final int ELECTION = RaftOptions.Timing.DEFAULT.electionTicks();
+  private static final int HEARTBEAT = RaftOptions.Timing.DEFAULT.heartbeatTicks();
+
+  private final ObstacleRule rule = new ObstacleRule(RaftOptions.Timing.DEFAULT);
+  private boolean hasOthers = true;
+  private OptionalInt contact = OptionalInt.of(0);
+  private OptionalLong leaderCommit = OptionalLong.of(10);
+  private long last = 10;
+  private long applied = 10;
+  private boolean isLagging;
+  private boolean lacksQuorum;
+  private Disk disk = Disk.SOUND;
+  private boolean quorumHasRoom = true;
+
+  private Optional<Obstacle> after(int ticks) {
+    for (int i = 0; i < ticks; i++) {
+      rule.tick(
+          new ObstacleRule.Facts(
+              hasOthers,
+              contact,
+              leaderCommit,
+              last,
+              applied,
+              isLagging,
+              lacksQuorum,
+              disk,
+              quorumHasRoom));
+    }
+    return rule.current();
+  }
+
+  @Test
+  void writesAreHeldLongBeforeClientsAreSentAway() {
+    assertFalse(rule.isSilent(OptionalInt.of(3 * HEARTBEAT - 1)));
+    assertTrue(rule.isSilent(OptionalInt.of(3 * HEARTBEAT)));
+    contact = OptionalInt.of(ELECTION - 1);
+    assertEquals(Optional.empty(), after(1));
+    contact = OptionalInt.of(ELECTION);
+    assertEquals(Optional.of(Obstacle.NO_LEADER), after(1));
+    contact = OptionalInt.of(0);
+    assertEquals(Optional.empty(), after(1));
+  }
+
+  @Test
+  void anOrdinaryElectionIsNoObstacle() {
+    after(1);
+    contact = OptionalInt.empty();
+    assertEquals(Optional.empty(), after(ELECTION - 1));
+    assertEquals(Optional.of(Obstacle.NO_LEADER), after(1));
+  }
+
+  @Test
+  void aStartedMemberServesOnceItHasAppliedWhatItsLeaderReports() {
+    contact = OptionalInt.empty();
+    leaderCommit = OptionalLong.empty();
+    assertEquals(Optional.of(Obstacle.NO_LEADER), after(1));
+    contact = OptionalInt.of(0);
+    assertEquals(Optional.empty(), after(1), "an older leader may never report");
+    leaderCommit = OptionalLong.of(500);
+    last = 500;
+    assertEquals(Optional.of(Obstacle.BEHIND), after(1));
+    applied = 500;
+    assertEquals(Optional.empty(), after(1));
+    leaderCommit = OptionalLong.of(900);
+    assertEquals(Optional.empty(), after(1));
+  }
+
+  @Test
+  void aMemberThatGetsNoEntriesHoldsWritesAndThenSendsClientsAway() {
+    after(1);
+    leaderCommit = OptionalLong.of(11);
+    after(3 * HEARTBEAT - 1);
+    assertFalse(rule.isInDoubt());
+    assertEquals(Optional.empty(), after(1));
+    assertTrue(rule.isInDoubt());
+    assertEquals(Optional.of(Obstacle.BEHIND), after(3 * ELECTION - 3 * HEARTBEAT));
+    disk = Disk.HUNG;
+    assertEquals(Optional.of(Obstacle.DISK_HUNG), after(1));
+  }
+
+  @Test
+  void aBusyMemberIsAnObstacleOnlyOnceItCountsAsLagging() {
+    after(1);
+    for (int round = 0; round < 20; round++) {
+      leaderCommit = OptionalLong.of(last + 100);
+      last++;
+      assertEquals(Optional.empty(), after(2 * ELECTION));
+    }
+    isLagging = true;
+    assertEquals(Optional.of(Obstacle.BEHIND), after(1));
+  }
+
+  @Test
+  void aHungDiskIsNoObstacleWhileTheMemberKeepsUp() {
+    disk = Disk.HUNG;
+    assertEquals(Optional.empty(), after(10 * ELECTION));
+  }
+
+  @Test
+  void aFullDiskCountsOnlyIfAQuorumHasRoom() {
+    disk = Disk.NEARLY_FULL;
+    assertEquals(Optional.of(Obstacle.DISK_NEARLY_FULL), after(1));
+    assertFalse(rule.handsBack());
+    disk = Disk.FULL;
+    assertEquals(Optional.of(Obstacle.DISK_FULL), after(1));
+    assertTrue(rule.handsBack());
+    quorumHasRoom = false;
+    isLagging = true;
+    assertEquals(Optional.empty(), after(1));
+    isLagging = false;
+    disk = Disk.NEARLY_FULL;
+    assertEquals(Optional.empty(), after(1));
+  }
+
+  @Test
+  void aSingleMemberHasNobodyToSendClientsTo() {
+    lacksQuorum = true;
+    assertEquals(Optional.of(Obstacle.NO_QUORUM), after(1));
+    hasOthers = false;
+    assertEquals(Optional.empty(), after(1));
+  }
+}
