@@ -148,6 +148,12 @@ final class GrpcCall implements StreamHandler, IncomingMessages.Receiver {
       end(EtcdError.MALFORMED_TIMEOUT.status());
       return;
     }
+    // If this member reports a deadline before the timer of Go's client fires, that client repeats
+    // even a write, with no time left.
+    if ("0n".contentEquals(headers.get(TIMEOUT, ""))) {
+      end(EtcdError.DEADLINE_EXCEEDED.status());
+      return;
+    }
     if (!fits) {
       end(EtcdError.HEADERS_TOO_LARGE.status());
       return;

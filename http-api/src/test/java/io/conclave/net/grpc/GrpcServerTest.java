@@ -195,6 +195,18 @@ final class GrpcServerTest {
   }
 
   @Test
+  void aWriteWithNoTimeLeftIsNotApplied() throws Exception {
+    try (var client = new GrpcClient(server.clientPort())) {
+      client.setHeader("grpc-timeout", "0n");
+      var put = new PutRequest().key(Bytes.utf8("/late"));
+      assertEquals("4", client.exchange(KvService.PUT, put).status());
+      client.setHeader("grpc-timeout", "1M");
+      client.call(KvService.PUT, new PutRequest().key(Bytes.utf8("/next")));
+      assertEquals(0, client.call(KvService.RANGE, get("/late")).count());
+    }
+  }
+
+  @Test
   void longMetadataIsServedAndALongTokenFailsOnlyItsCall() throws Exception {
     try (var client = new GrpcClient(server.clientPort())) {
       assertEquals("0", client.exchange(KvService.RANGE, get("/a")).status());
