@@ -112,13 +112,11 @@ final class ViewPublisher {
   private void publishConflicts() {
     setup.published().conflicts().set(conflicts.all());
     List<Conflict> reported = conflicts.reported();
-    for (Conflict conflict : reported) {
-      if (!loggedConflicts.contains(conflict)) {
-        LOG.atWarn()
-            .addKeyValue("peer", conflict.member())
-            .addKeyValue("address", conflict.address())
-            .log("this member " + Wait.OVERRULED_PEER.advice());
-      }
+    for (Conflict conflict : conflicts.reportedSince(loggedConflicts)) {
+      LOG.atWarn()
+          .addKeyValue("peer", conflict.member())
+          .addKeyValue("address", conflict.address())
+          .log("this member " + Wait.OVERRULED_PEER.advice());
     }
     if (reported.isEmpty() && !loggedConflicts.isEmpty()) {
       LOG.info("all conflicts with overruled peers are settled");

@@ -83,4 +83,9 @@ public final class Conflicts {
   public List<Conflict> reported() {
     return open().stream().filter(each -> records.getOrDefault(each, 0) >= INQUIRY_TICKS).toList();
   }
+
+  /** Leaves out those that have only grown, as they do with each write of a side that runs. */
+  public List<Conflict> reportedSince(List<Conflict> earlier) {
+    return reported().stream().filter(now -> earlier.stream().noneMatch(now::hasBranchOf)).toList();
+  }
 }

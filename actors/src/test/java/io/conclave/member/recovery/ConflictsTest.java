@@ -47,6 +47,16 @@ class ConflictsTest {
   }
 
   @Test
+  void aFurtherWriteOfARunningSideIsNoNewConflict() {
+    Conflict first = conflict(1, new Mark(2, OFFSET, 4, 4));
+    Conflict other = conflict(2, first.newest());
+    var conflicts = new Conflicts(List.of(first, other), mark -> false);
+    conflicts.merge(conflict(1, new Mark(2, OFFSET, 5, 5)));
+    assertEquals(2, conflicts.reported().size());
+    assertEquals(List.of(other), conflicts.reportedSince(List.of(first)));
+  }
+
+  @Test
   void theTermsThatASnapshotSkippedAreUnknown() {
     Ancestry log = log(2, 1, 1, 2);
     var snapshot =
