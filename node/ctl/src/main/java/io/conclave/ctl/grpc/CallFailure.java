@@ -11,6 +11,11 @@ public final class CallFailure extends Failure {
 
   static final String DEADLINE_EXCEEDED = EtcdError.DEADLINE_EXCEEDED.message();
 
+  /** The status of a call that was handed back has a text for etcd's client, not for people. */
+  private static final String CANNOT_SERVE =
+      "the member cannot serve: it has no quorum, is far behind, or its disk is full or hangs;"
+          + " run 'conclavectl doctor'";
+
   private final Code code;
   private final String description;
   private final String detail;
@@ -31,6 +36,9 @@ public final class CallFailure extends Failure {
 
   /** etcd's client prints its own errors without the gRPC code. */
   private static String text(Code code, String description) {
+    if (isHandedBack(code, description)) {
+      return CANNOT_SERVE;
+    }
     return EtcdError.isOfStore(description) || description.equals(DEADLINE_EXCEEDED)
         ? description
         : new Status(code, description).toGoString();
@@ -74,6 +82,15 @@ public final class CallFailure extends Failure {
   /** Returns whether the call may succeed later or at another member. */
   public boolean isTemporary() {
     return code == Code.UNAVAILABLE || code == Code.DEADLINE_EXCEEDED;
+  }
+
+  /** Returns whether the member has certainly not carried out the call, and others may. */
+  public boolean isHandedBack() {
+    return isHandedBack(code, description);
+  }
+
+  private static boolean isHandedBack(Code code, String description) {
+    return code == Code.UNAVAILABLE && description.equals(EtcdError.HANDED_BACK.message());
   }
 
   /** Returns whether a new token is needed, or a first one after authentication was enabled. */

@@ -32,8 +32,8 @@ import javax.net.ssl.SSLContext;
 
 /**
  * Sends v3 calls to a cluster. Until the timeout, the endpoints are tried in turn. A call that may
- * have changed something is not sent again. With credentials, the client gets a token and renews it
- * when it expires. Thread-safe.
+ * have changed something is not sent again, unless a member hands it back. With credentials, the
+ * client gets a token and renews it when it expires. Thread-safe.
  */
 public final class Client implements AutoCloseable {
   /** The timeout of calls that wait for other clients, such as a lock. */
@@ -49,6 +49,9 @@ public final class Client implements AutoCloseable {
   private static final Set<Rpc<?, ?>> REPEATABLE =
       Set.of(AuthService.AUTHENTICATE, MaintenanceService.HASH_KV);
 
+  /** With this header, a member that cannot serve hands a call back instead of holding it. */
+  private static final List<String> TAKES_CALLS_BACK = List.of("client-api-version", "3.5");
+
   private enum Protocol {
     GRPC,
     JSON
@@ -56,7 +59,7 @@ public final class Client implements AutoCloseable {
 
   @FunctionalInterface
   private interface Attempt<T> {
-    T on(Channel connection) throws CallFailure;
+    T on(Channel connection, List<String> metadata) throws CallFailure;
   }
 
   private final List<Address> addresses = new ArrayList<>();
@@ -69,6 +72,9 @@ public final class Client implements AutoCloseable {
   private final Map<Address, Protocol> protocols = new ConcurrentHashMap<>();
 
   private volatile int current;
+
+  /** Whether the calls are meant for one member, so that they wait there. */
+  private boolean isForOneMember;
 
   /** The token; empty if authentication is disabled, and null if none has been requested yet. */
   private volatile String tokenOrNull;
@@ -160,6 +166,7 @@ public final class Client implements AutoCloseable {
   /** Returns a new client with the same settings for one endpoint. The caller closes it. */
   public Client at(String endpoint) throws Failure {
     var one = new Client(List.of(endpoint), settings);
+    one.isForOneMember = true;
     boolean hasSecret = settings.credentials().isPresent() || !options.token().isEmpty();
     if (hasSecret && !maySendSecrets(one.addresses.getFirst())) {
       throw new CallFailure(Code.UNAVAILABLE, NO_SECRETS_WITHOUT_TLS);
@@ -246,7 +253,7 @@ public final class Client implements AutoCloseable {
         call,
         timeout,
         repeatable,
-        connection -> unary(connection, call, request, metadata(connection)));
+        (connection, metadata) -> unary(connection, call, request, metadata));
   }
 
   /**
@@ -257,6 +264,7 @@ public final class Client implements AutoCloseable {
       throws CallFailure {
     Duration timeout =
         settings.dialTimeout().isPositive() ? settings.dialTimeout() : settings.commandTimeout();
+    long deadlineNanos = System.nanoTime() + timeout.toNanos();
     int first = current;
     for (int tries = 1; ; tries++) {
       try {
@@ -269,7 +277,8 @@ public final class Client implements AutoCloseable {
               .orElseThrow(() -> new CallFailure(Code.UNAVAILABLE, "the member ended the stream"));
         }
       } catch (CallFailure failure) {
-        if (!failure.isTemporary() || tries == addresses.size()) {
+        boolean goesOn = failure.isHandedBack() && System.nanoTime() - deadlineNanos < 0;
+        if (!failure.isTemporary() || (tries >= addresses.size() && !goesOn)) {
           throw failure;
         }
         current = (first + tries) % addresses.size();
@@ -290,8 +299,8 @@ public final class Client implements AutoCloseable {
             call,
             timeout,
             true,
-            connection -> {
-              var stream = new CallStream<>(connection, call, metadata(connection), options);
+            (connection, metadata) -> {
+              var stream = new CallStream<>(connection, call, metadata, options);
               stream.send(request, true);
               return new Begun<>(stream, stream.next());
             });
@@ -319,8 +328,8 @@ public final class Client implements AutoCloseable {
         call,
         timeout,
         true,
-        connection -> {
-          List<String> metadata = new ArrayList<>(metadata(connection));
+        (connection, common) -> {
+          List<String> metadata = new ArrayList<>(common);
           boolean isLong = call.clientStreams();
           if (isLong) {
             metadata.addAll(List.of("hasleader", "true")); // fails at a member that is cut off
@@ -354,6 +363,7 @@ public final class Client implements AutoCloseable {
     long deadlineNanos = System.nanoTime() + timeout.toNanos();
     Map<Address, String> problems = new LinkedHashMap<>();
     boolean renewed = false;
+    boolean wasHandedBack = false;
     int first = current;
     for (int tries = 0; ; tries++) {
       int index = (first + tries) % addresses.size();
@@ -378,10 +388,11 @@ public final class Client implements AutoCloseable {
           .ifPresent(log -> log.println(addresses.get(index).text() + ": " + call.path()));
       var timer = connection.failAfter(Duration.ofNanos(deadlineNanos - System.nanoTime()));
       boolean sent = false;
+      List<String> headers = takesCallBack(left, timeout) ? TAKES_CALLS_BACK : List.of();
       try {
-        authenticate(connection);
+        authenticate(connection, headers);
         sent = true;
-        T result = attempt.on(connection);
+        T result = attempt.on(connection, withToken(connection, headers));
         if (!call.streams()) {
           keep(connection);
         }
@@ -391,18 +402,34 @@ public final class Client implements AutoCloseable {
         if (failure.isAboutToken() && canDropToken() && !renewed) {
           tokenOrNull = null;
           renewed = true;
+        } else if (failure.isHandedBack()) {
+          wasHandedBack = true;
+          problems.put(connection.address(), addresses.get(index).text() + ": " + failure.text());
         } else if (failure.code() == Code.UNAVAILABLE && (repeatable || !sent)
             || failure.is(EtcdError.NOT_FOR_LEARNER) && addresses.size() > 1) {
           problems.put(
               connection.address(), addresses.get(index).text() + ": " + failure.description());
         } else {
           current = failure.isTemporary() ? (index + 1) % addresses.size() : index;
+          if (wasHandedBack && failure.code() == Code.DEADLINE_EXCEEDED) {
+            problems.putIfAbsent(connection.address(), failure.detail());
+            throw timedOut(problems);
+          }
           throw failure;
         }
       } finally {
         timer.complete(false);
       }
     }
+  }
+
+  /**
+   * A single endpoint may be a balancer, which chooses again for each connection. If it is a member
+   * instead, the second half of the time is better spent waiting there: a member that is behind may
+   * yet respond, and one with a full disk names that cause.
+   */
+  private boolean takesCallBack(Duration left, Duration timeout) {
+    return addresses.size() > 1 || (!isForOneMember && left.compareTo(timeout.dividedBy(2)) > 0);
   }
 
   /** Returns whether a call may succeed with a new token, or without one. */
@@ -446,7 +473,7 @@ public final class Client implements AutoCloseable {
     }
   }
 
-  private void authenticate(Channel connection) throws CallFailure {
+  private void authenticate(Channel connection, List<String> headers) throws CallFailure {
     if (!options.token().isEmpty() && !maySendSecrets(connection.address())) {
       throw new CallFailure(Code.UNAVAILABLE, NO_SECRETS_WITHOUT_TLS);
     }
@@ -462,7 +489,7 @@ public final class Client implements AutoCloseable {
             .name(Words.bytes(user.user()))
             .password(Words.bytes(user.password()));
     try {
-      tokenOrNull = unary(connection, AuthService.AUTHENTICATE, request, List.of()).token();
+      tokenOrNull = unary(connection, AuthService.AUTHENTICATE, request, headers).token();
     } catch (CallFailure failure) {
       if (failure.is(EtcdError.AUTH_NOT_ENABLED)) {
         tokenOrNull = "";
@@ -477,11 +504,13 @@ public final class Client implements AutoCloseable {
     return address.usesTls() || addresses.stream().noneMatch(Address::usesTls);
   }
 
-  private List<String> metadata(Channel connection) {
+  private List<String> withToken(Channel connection, List<String> headers) {
     String token = tokenOrNull;
-    return token == null || token.isEmpty() || !maySendSecrets(connection.address())
-        ? List.of()
-        : List.of("token", token);
+    List<String> all = new ArrayList<>(headers);
+    if (token != null && !token.isEmpty() && maySendSecrets(connection.address())) {
+      all.addAll(List.of("token", token));
+    }
+    return all;
   }
 
   private <Q extends Message, R extends Message> R unary(

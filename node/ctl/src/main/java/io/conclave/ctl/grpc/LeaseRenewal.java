@@ -50,10 +50,10 @@ public final class LeaseRenewal implements AutoCloseable {
         return response;
       } catch (CallFailure failure) {
         close();
+        client.recover(failure);
         if (System.nanoTime() - deadlineNanos >= 0) {
           throw failure;
         }
-        client.recover(failure);
       }
     }
   }

@@ -24,7 +24,7 @@ public final class ResumingWatch implements AutoCloseable {
 
   /**
    * @param create a {@code WatchCreateRequest}, whose start revision this watch advances
-   * @param warnings gets a line when no endpoint can be reached
+   * @param warnings gets a line when no endpoint can be reached, or a member cannot serve
    */
   public ResumingWatch(Client client, WatchCreateRequest create, PrintStream warnings) {
     this.client = client;
@@ -39,7 +39,6 @@ public final class ResumingWatch implements AutoCloseable {
         if (streamOrNull == null) {
           streamOrNull = client.open(WatchService.WATCH, new WatchRequest().createRequest(create));
           hasConnected = true;
-          hasWarned = false;
         }
         WatchResponse response =
             streamOrNull
@@ -50,6 +49,7 @@ public final class ResumingWatch implements AutoCloseable {
           throw canceled;
         }
         advance(response);
+        hasWarned = false;
         return response;
       } catch (CallFailure failure) {
         close();
@@ -57,8 +57,9 @@ public final class ResumingWatch implements AutoCloseable {
           throw failure;
         }
         client.recover(failure);
-        if (!hasWarned && !failure.detail().isEmpty()) {
-          warnings.println(failure.detail() + "; still trying");
+        String problem = failure.isHandedBack() ? failure.text() : failure.detail();
+        if (!hasWarned && !problem.isEmpty()) {
+          warnings.println(problem + "; still trying");
           hasWarned = true;
         }
       }

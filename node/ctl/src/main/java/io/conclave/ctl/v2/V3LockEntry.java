@@ -160,7 +160,9 @@ final class V3LockEntry implements LockEntry {
                     () -> Failure.error(Failure.SERVER, "the watch of the lock has ended"));
       } while (response.events().isEmpty());
     } catch (CallFailure failure) {
-      if (failure.code() != Code.DEADLINE_EXCEEDED) {
+      if (failure.isHandedBack()) {
+        client.recover(failure);
+      } else if (failure.code() != Code.DEADLINE_EXCEEDED) {
         throw inV2Format(failure);
       }
     }

@@ -3,6 +3,7 @@ package io.conclave.ctl.members;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.conclave.base.Bytes;
+import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Protobuf;
 import io.conclave.net.grpc.Rpc;
@@ -26,7 +27,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
  * Stands for a member on the loopback address. It responds to every GET with one document, and to
  * gRPC calls from a script. A call succeeds with an empty message if the script is at its end.
  */
-final class ScriptedMember implements AutoCloseable {
+public final class ScriptedMember implements AutoCloseable {
   private static final int DATA = 0;
   private static final int HEADERS = 1;
   private static final int SETTINGS = 4;
@@ -39,6 +40,8 @@ final class ScriptedMember implements AutoCloseable {
   private final List<Call> calls = new CopyOnWriteArrayList<>();
   private volatile String clusterId = "1";
   private volatile String role = "leader";
+  private volatile boolean isCutOff;
+  private volatile boolean isLagging;
 
   record Call(String path, Bytes request) {
     static <Q extends Message> Call of(Rpc<Q, ?> call, Q request) {
@@ -48,11 +51,11 @@ final class ScriptedMember implements AutoCloseable {
 
   private record Response(Status status, Bytes message) {}
 
-  ScriptedMember() throws IOException {
+  public ScriptedMember() throws IOException {
     Thread.ofVirtual().start(this::accept);
   }
 
-  String url() {
+  public String url() {
     return "http://127.0.0.1:" + server.getLocalPort();
   }
 
@@ -61,12 +64,26 @@ final class ScriptedMember implements AutoCloseable {
     clusterId = newClusterId;
   }
 
-  void thenRespond(Message message) {
+  public void thenRespond(Message message) {
     script.add(new Response(Status.OK, Protobuf.encode(message)));
   }
 
-  void thenFail(Status status) {
+  public void thenFail(Status status) {
     script.add(new Response(status, Bytes.EMPTY));
+  }
+
+  /** Hands back each call that allows it, and lets the others wait for ever. */
+  public void cutOff() {
+    isCutOff = true;
+  }
+
+  /** Like {@link #cutOff}, but serves the calls that cannot be handed back. */
+  public void lag() {
+    isLagging = true;
+  }
+
+  public int callCount() {
+    return calls.size();
   }
 
   List<Call> calls() {
@@ -126,6 +143,7 @@ final class ScriptedMember implements AutoCloseable {
   private void serveCalls(DataInputStream in, OutputStream out) throws IOException {
     writeFrame(out, SETTINGS, 0, 0, new byte[0]);
     String path = "";
+    boolean repeats = false;
     while (true) {
       int lengthAndType = in.readInt();
       in.skipNBytes(1);
@@ -135,13 +153,18 @@ final class ScriptedMember implements AutoCloseable {
         String block = new String(payload, ISO_8859_1);
         int at = block.indexOf(":path") + ":path".length();
         path = block.substring(at + 1, at + 1 + block.charAt(at));
+        repeats = block.contains("client-api-version");
       } else if ((lengthAndType & 0xff) == DATA && payload.length >= PREFIX_BYTES) {
         calls.add(
             new Call(path, Bytes.adopt(Arrays.copyOfRange(payload, PREFIX_BYTES, payload.length))));
-        respond(
-            out,
-            stream,
-            Objects.requireNonNullElse(script.poll(), new Response(Status.OK, Bytes.EMPTY)));
+        if (repeats && (isCutOff || isLagging)) {
+          respond(out, stream, new Response(EtcdError.HANDED_BACK.status(), Bytes.EMPTY));
+        } else if (!isCutOff) {
+          respond(
+              out,
+              stream,
+              Objects.requireNonNullElse(script.poll(), new Response(Status.OK, Bytes.EMPTY)));
+        }
       }
     }
   }

@@ -1,0 +1,153 @@
+package io.conclave.ctl.grpc;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.conclave.client.ClusterClient.Credentials;
+import io.conclave.ctl.connection.CallOptions;
+import io.conclave.ctl.connection.ConnectionSettings;
+import io.conclave.ctl.members.ScriptedMember;
+import io.conclave.ctl.process.Failure;
+import io.conclave.net.grpc.EtcdError;
+import io.conclave.net.grpc.KvService;
+import io.conclave.net.grpc.LeaseKeepAliveRequest;
+import io.conclave.net.grpc.LeaseService;
+import io.conclave.net.grpc.PutRequest;
+import io.conclave.net.grpc.WatchCreateRequest;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Sends calls to members that hand them back. */
+@Timeout(60)
+final class HandedBackTest {
+  private static final PutRequest PUT = new PutRequest().key("a");
+
+  private final ScriptedMember first;
+  private final ScriptedMember second;
+  private Duration timeout = Duration.ofSeconds(10);
+  private Optional<Credentials> user = Optional.empty();
+
+  HandedBackTest() throws IOException {
+    first = new ScriptedMember();
+    second = new ScriptedMember();
+  }
+
+  @AfterEach
+  void stopMembers() throws IOException {
+    first.close();
+    second.close();
+  }
+
+  @Test
+  void aWriteIsRepeatedAtTheNextEndpoint() throws Failure {
+    first.cutOff();
+    try (Client client = client(first, second)) {
+      client.call(KvService.PUT, PUT);
+    }
+    assertEquals(1, first.callCount());
+    assertEquals(1, second.callCount());
+  }
+
+  @Test
+  void aLoginIsRepeatedAtTheNextEndpoint() throws Failure {
+    first.cutOff();
+    user = Optional.of(new Credentials("root", "secret"));
+    try (Client client = client(first, second)) {
+      client.call(KvService.PUT, PUT);
+    }
+    assertEquals(2, second.callCount());
+  }
+
+  @Test
+  void aWriteWithAnUnknownOutcomeIsNotRepeated() throws Failure {
+    first.thenFail(EtcdError.STOPPED.status());
+    try (Client client = client(first, second)) {
+      assertThrows(CallFailure.class, () -> client.call(KvService.PUT, PUT));
+    }
+    assertEquals(0, second.callCount());
+  }
+
+  @Test
+  void theOnlyEndpointGetsAWriteAndARenewalAgain() throws Failure {
+    try (Client client = client(first)) {
+      first.thenFail(EtcdError.HANDED_BACK.status());
+      client.call(KvService.PUT, PUT);
+      first.thenFail(EtcdError.HANDED_BACK.status());
+      client.callAny(LeaseService.LEASE_KEEP_ALIVE, new LeaseKeepAliveRequest().id(1));
+    }
+    assertEquals(4, first.callCount());
+  }
+
+  @Test
+  @Tag("gate")
+  void theTimeoutNamesTheCause() throws Failure {
+    first.cutOff();
+    timeout = Duration.ofSeconds(4);
+    try (Client client = client(first)) {
+      var failure = assertThrows(CallFailure.class, () -> client.call(KvService.PUT, PUT));
+      assertEquals("context deadline exceeded", failure.text());
+      assertTrue(
+          failure.detail().startsWith(first.url() + ": the member cannot serve"), failure::detail);
+    }
+  }
+
+  @Test
+  @Tag("gate")
+  void theLastAttemptWaitsAtTheOnlyEndpoint() throws Failure {
+    first.lag();
+    timeout = Duration.ofSeconds(6);
+    try (Client client = client(first)) {
+      client.call(KvService.PUT, PUT);
+    }
+    assertTrue(first.callCount() > 1);
+  }
+
+  @Test
+  void aCallForOneMemberIsNeverHandedBack() throws Failure {
+    first.lag();
+    try (Client cluster = client(first, second);
+        Client one = cluster.at(first.url())) {
+      one.call(KvService.PUT, PUT);
+    }
+    assertEquals(1, first.callCount());
+  }
+
+  @Test
+  void aWatchWarnsOnceAndContinues() throws Failure {
+    first.cutOff();
+    second.thenFail(EtcdError.HANDED_BACK.status());
+    var warnings = new ByteArrayOutputStream();
+    var printer = new PrintStream(warnings, true, StandardCharsets.UTF_8);
+    try (Client client = client(first, second);
+        var watch = new ResumingWatch(client, new WatchCreateRequest().key("a"), printer)) {
+      watch.next();
+    }
+    assertEquals(2, second.callCount());
+    assertEquals(1, warnings.toString(StandardCharsets.UTF_8).lines().count());
+  }
+
+  private Client client(ScriptedMember... members) throws Failure {
+    return new Client(
+        Stream.of(members).map(ScriptedMember::url).toList(),
+        new ConnectionSettings(
+            Optional.empty(),
+            false,
+            user,
+            timeout,
+            timeout,
+            Duration.ZERO,
+            Duration.ZERO,
+            Optional.empty(),
+            CallOptions.NONE));
+  }
+}
