@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -44,6 +45,7 @@ final class Endpoints implements AutoCloseable {
   private final Duration interval;
   private final RemoteCluster.Client questions;
   private final Semaphore failures = new Semaphore(0);
+  private final Semaphore uses = new Semaphore(0);
   private final Thread thread = Thread.ofVirtual().name("endpoints").unstarted(this::refreshLoop);
   private List<MemberUrl> peerUrls;
   private final List<String> problems = new ArrayList<>();
@@ -51,7 +53,7 @@ final class Endpoints implements AutoCloseable {
 
   /**
    * The endpoints in the order in which they are tried. The first gets all requests as long as it
-   * responds.
+   * responds, and {@link HealthChecks} finds no healthier one.
    */
   private volatile List<Endpoint> inOrder = List.of();
 
@@ -119,6 +121,26 @@ final class Endpoints implements AutoCloseable {
 
   List<Endpoint> inOrder() {
     return inOrder;
+  }
+
+  /** Returns the order for a client's new request or connection. */
+  List<Endpoint> use() {
+    if (uses.availablePermits() == 0) {
+      uses.release();
+    }
+    return inOrder;
+  }
+
+  /** Waits for a {@link #use}, unless there has been one since the last wait. */
+  void awaitUse(Duration timeout) throws InterruptedException {
+    if (uses.tryAcquire(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
+      uses.drainPermits();
+    }
+  }
+
+  synchronized void moveToEnd(List<MemberUrl> urls) {
+    inOrder =
+        inOrder.stream().sorted(Comparator.comparing(one -> urls.contains(one.url()))).toList();
   }
 
   /** Moves a failed endpoint to the end of the order, and triggers an early refresh. */

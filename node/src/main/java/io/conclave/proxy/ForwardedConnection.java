@@ -56,7 +56,7 @@ final class ForwardedConnection extends ChannelInboundHandlerAdapter {
     this.members = members;
     this.frozen = frozen;
     this.client = client;
-    endpoints.inOrder().forEach(endpoint -> attempts.add(new Attempt(endpoint, 0)));
+    endpoints.use().forEach(endpoint -> attempts.add(new Attempt(endpoint, 0)));
   }
 
   /** Takes over {@code client}, starting at its first byte. */

@@ -167,7 +167,7 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
     if (own.isPresent()) {
       respond(own.get());
     } else {
-      untried = new ArrayDeque<>(endpoints.inOrder());
+      untried = new ArrayDeque<>(endpoints.use());
       tryNext();
     }
   }

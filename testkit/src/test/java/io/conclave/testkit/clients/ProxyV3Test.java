@@ -28,6 +28,7 @@ import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -76,7 +77,11 @@ final class ProxyV3Test {
     peer.start();
     proxy = MemberProcess.prepare(LaunchCommand.member(), "proxy", home);
     proxy.start(
-        List.of("--proxy=on", "--proxy-dial-timeout=500", "--initial-cluster=a=" + peerUrl));
+        List.of(
+            "--proxy=on",
+            "--proxy-refresh-interval=1000",
+            "--proxy-dial-timeout=500",
+            "--initial-cluster=a=" + peerUrl));
     while (!endpoints().contains("http://")) {
       proxy.requireAlive();
       Thread.sleep(50);
@@ -94,7 +99,10 @@ final class ProxyV3Test {
 
   @BeforeEach
   void thaw() {
-    MEMBERS.forEach(member -> member.frozen = false);
+    for (FakeMember member : MEMBERS) {
+      member.frozen = false;
+      member.health = Health.SOUND;
+    }
     REQUESTS.clear();
   }
 
@@ -157,7 +165,7 @@ final class ProxyV3Test {
       assertTrue(REQUESTS.take().getLocalPort() != frozen.listener.getLocalPort());
       assertTrue(firstMember() != frozen);
       for (Socket skipped : frozen.ignored) {
-        assertTrue(skipped.getInputStream().readAllBytes().length <= PREFACE.length);
+        assertEquals(-1, skipped.getInputStream().read(), "more than the preface was sent");
       }
     }
   }
@@ -171,6 +179,36 @@ final class ProxyV3Test {
       assertEquals(-1, client.getInputStream().read());
       assertTrue(firstMember().listener.getLocalPort() != port);
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"CUT_OFF, SOUND", "FULL, SOUND", "CUT_OFF, FULL"})
+  void aNewGrpcConnectionReachesTheHealthierMember(Health first, Health second) throws Exception {
+    FakeMember failing = degrade(first, second);
+    while (firstMember() == failing) {
+      Thread.sleep(50);
+    }
+    try (Socket client = call()) {
+      assertArrayEquals(SETTINGS, client.getInputStream().readNBytes(SETTINGS.length));
+      assertTrue(REQUESTS.take().getLocalPort() != failing.listener.getLocalPort());
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"CUT_OFF", "FULL"})
+  void theOrderStaysIfAllMembersFailAlike(Health health) throws Exception {
+    FakeMember first = degrade(health, health);
+    for (int checks = first.checks.get() + 5; first.checks.get() < checks; Thread.sleep(50)) {
+      assertEquals(first, firstMember());
+    }
+  }
+
+  /** Changes the first member last, so that the order cannot change meanwhile. */
+  private static FakeMember degrade(Health ofFirst, Health ofSecond) {
+    FakeMember first = firstMember();
+    MEMBERS.get(1 - MEMBERS.indexOf(first)).health = ofSecond;
+    first.health = ofFirst;
+    return first;
   }
 
   @Test
@@ -203,12 +241,23 @@ final class ProxyV3Test {
         .orElseThrow();
   }
 
-  /** Responds to the preface of HTTP/2 unless it is frozen, and leaves the rest to the test. */
+  enum Health {
+    SOUND,
+    FULL,
+    CUT_OFF
+  }
+
+  /**
+   * Responds to checks of its health, and to the preface of HTTP/2 unless it is frozen. It leaves
+   * the rest to the test.
+   */
   private static final class FakeMember {
     final ServerSocket listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
     final List<Socket> ignored = new CopyOnWriteArrayList<>();
     final List<Socket> accepted = new CopyOnWriteArrayList<>();
+    final AtomicInteger checks = new AtomicInteger();
     volatile boolean frozen;
+    volatile Health health = Health.SOUND;
 
     FakeMember() throws IOException {
       Thread.startVirtualThread(this::accept);
@@ -224,11 +273,7 @@ final class ProxyV3Test {
           Socket socket = listener.accept();
           accepted.add(socket);
           socket.setSoTimeout((int) ProcessCluster.PATIENCE.toMillis());
-          if (frozen) {
-            ignored.add(socket);
-          } else {
-            Thread.startVirtualThread(() -> serve(socket));
-          }
+          Thread.startVirtualThread(() -> serve(socket));
         }
       } catch (IOException closed) {
         // The tests have ended.
@@ -238,7 +283,16 @@ final class ProxyV3Test {
     private void serve(Socket socket) {
       try {
         InputStream in = socket.getInputStream();
-        if (Arrays.equals(PREFACE, in.readNBytes(PREFACE.length))) {
+        byte[] start = in.readNBytes(PREFACE.length);
+        if (new String(start, US_ASCII).startsWith("GET /health")) {
+          reportHealth(socket, new String(start, US_ASCII).contains("?exclude=NO"));
+          return;
+        }
+        if (frozen) {
+          ignored.add(socket);
+          return;
+        }
+        if (Arrays.equals(PREFACE, start)) {
           socket.getOutputStream().write(SETTINGS);
           if (in.read() != CALL) {
             return; // a probe
@@ -247,6 +301,16 @@ final class ProxyV3Test {
         REQUESTS.add(socket);
       } catch (IOException closed) {
         // The proxy has given up this connection.
+      }
+    }
+
+    private void reportHealth(Socket socket, boolean ignoresSpace) throws IOException {
+      checks.incrementAndGet();
+      boolean passes = health == Health.SOUND || (health == Health.FULL && ignoresSpace);
+      String head = "HTTP/1.1 %d X\r\nContent-Length: 0\r\n\r\n".formatted(passes ? 200 : 503);
+      try (socket) {
+        socket.getOutputStream().write(head.getBytes(US_ASCII));
+        socket.getInputStream().readAllBytes();
       }
     }
 
