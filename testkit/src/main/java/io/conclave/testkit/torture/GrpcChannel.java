@@ -44,6 +44,11 @@ final class GrpcChannel implements AutoCloseable {
     }
   }
 
+  /** Sends the header of etcd's Go client, to which a member that cannot serve hands calls back. */
+  void takeCallsBack() {
+    client.setHeader("client-api-version", "3.5");
+  }
+
   /** Makes a call that has one response. */
   JsonResponse exchange(WireRequest request) throws IOException {
     Call call = start(request, true);

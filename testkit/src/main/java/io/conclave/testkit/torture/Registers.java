@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -40,6 +41,7 @@ final class Registers implements Workload {
   private final History history = new History();
   private final AtomicIntegerArray begun;
   private final AtomicLong acknowledged = new AtomicLong();
+  private final AtomicLong handedBack = new AtomicLong();
   private final Map<String, Long> indexes = new ConcurrentHashMap<>();
   private final Queue<String> seen = new ConcurrentLinkedQueue<>();
 
@@ -96,6 +98,13 @@ final class Registers implements Workload {
   }
 
   @Override
+  public Optional<String> details() {
+    return directory.equals(KeyGroup.ROOT)
+        ? Optional.of(handedBack + " writes handed back")
+        : Optional.empty();
+  }
+
+  @Override
   public List<String> violations() {
     List<String> violations = new ArrayList<>(seen);
     history.byKey().forEach((key, operations) -> check(key, operations, violations));
@@ -120,6 +129,10 @@ final class Registers implements Workload {
 
   void acknowledge() {
     acknowledged.incrementAndGet();
+  }
+
+  void countHandedBackWrite() {
+    handedBack.incrementAndGet();
   }
 
   /** Returns the value of a client's write. Every tenth is large enough for a value file. */

@@ -48,6 +48,9 @@ final class TransactionClient implements Runnable {
     this.pace = pace;
     this.random = new Random(seed * 1_000 + 100 + number);
     this.client = new V3Client(members, timeout, random);
+    if (number % 3 != 0) { // Each slot has clients of both kinds.
+      client.takeCallsBack();
+    }
   }
 
   @Override
@@ -109,6 +112,8 @@ final class TransactionClient implements Runnable {
     pending.returned(result);
     if (response.isOk()) {
       registers.acknowledge();
+    } else if (response.isHandedBack() && !(action instanceof Action.Read)) {
+      registers.countHandedBackWrite();
     }
     String value =
         switch (action) {

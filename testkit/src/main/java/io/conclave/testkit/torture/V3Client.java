@@ -24,12 +24,18 @@ final class V3Client implements AutoCloseable {
   private final Random random;
   private final MemberConnections gateways;
   private final Map<Integer, GrpcChannel> channels = new HashMap<>();
+  private boolean takesCallsBack;
 
   V3Client(List<URI> members, Duration timeout, Random random) {
     this.members = List.copyOf(members);
     this.timeout = timeout;
     this.random = random;
     this.gateways = new MemberConnections(members, timeout);
+  }
+
+  /** Makes this a client like etcd's for Go, which uses only gRPC and gets calls handed back. */
+  void takeCallsBack() {
+    takesCallsBack = true;
   }
 
   /** Sends the request once, to a random member. */
@@ -45,7 +51,9 @@ final class V3Client implements AutoCloseable {
   V3Response call(int member, WireRequest request, EtcdError... expected) {
     try {
       JsonResponse response =
-          random.nextBoolean() ? overGrpc(member, request) : gateways.exchange(member, request);
+          takesCallsBack || random.nextBoolean()
+              ? overGrpc(member, request)
+              : gateways.exchange(member, request);
       if (request.target().endsWith("keepalive")
           && response.isDone()
           && response.body().isMissingNode()) {
@@ -67,7 +75,11 @@ final class V3Client implements AutoCloseable {
 
   private JsonResponse overGrpc(int member, WireRequest request) throws IOException {
     if (!channels.containsKey(member)) {
-      channels.put(member, new GrpcChannel(members.get(member), timeout));
+      var channel = new GrpcChannel(members.get(member), timeout);
+      if (takesCallsBack) {
+        channel.takeCallsBack();
+      }
+      channels.put(member, channel);
     }
     try {
       return channels.get(member).exchange(request);

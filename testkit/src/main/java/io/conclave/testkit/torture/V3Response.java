@@ -25,7 +25,7 @@ record V3Response(Outcome outcome, JsonNode body) {
 
   /** Errors that are refusals whatever their code is, so clients repeat the request. */
   private static final List<String> REFUSALS =
-      List.of("too many", "no leader", MemberAccess.STARTING);
+      List.of("too many", "no leader", MemberAccess.STARTING, EtcdError.HANDED_BACK.message());
 
   enum Outcome {
     /** The request was applied. */
@@ -82,6 +82,10 @@ record V3Response(Outcome outcome, JsonNode body) {
 
   boolean isOk() {
     return outcome == Outcome.OK;
+  }
+
+  boolean isHandedBack() {
+    return EtcdError.HANDED_BACK.isIn(body.path("message").asText());
   }
 
   boolean hasCode(int code) {

@@ -23,6 +23,7 @@ final class V3ResponseTest {
           504 | {'code':4,'message':'context deadline exceeded'}    | UNKNOWN | false
           500 | not JSON                                            | UNKNOWN | false
           503 | {'code':14,'message':'etcdserver: not started'}     | FAIL    | false
+          500 | {'code':14,'message':'there is no connection available'} | FAIL | false
           503 | {'message':'too many requests'}                     | FAIL    | false
           429 | {'code':8,'message':'database space exceeded'}      | FAIL    | false
           400 | {'code':3,'message':'key is not provided'}          | FAIL    | true
