@@ -1,9 +1,13 @@
 package io.conclave.testkit.bench;
 
+import io.conclave.testkit.bench.page.ClientFaultFigures.Count;
 import io.conclave.testkit.bench.page.Comparison;
 import io.conclave.testkit.bench.page.FaultHeadline;
 import io.conclave.testkit.bench.page.Origin;
 import io.conclave.testkit.bench.page.Table;
+import io.conclave.testkit.faults.ClientFaultRun;
+import io.conclave.testkit.faults.ClientFaultRun.Counts;
+import io.conclave.testkit.faults.ClientFaultRun.Fault;
 import io.conclave.testkit.faults.FaultTable;
 import io.conclave.testkit.faults.RowResult;
 import io.conclave.testkit.process.LaunchCommand;
@@ -100,6 +104,35 @@ final class FaultBench implements Callable<Integer> {
       }
     }
     return new Table(origin, "Each of three rounds has new members.", samples.rows());
+  }
+
+  /** Measures once what etcd's Go client notices if it knows all members. */
+  static Table ofClient(Servers servers, Scale scale, Origin origin)
+      throws IOException, InterruptedException {
+    List<Fault> faults =
+        scale == Scale.SMOKE ? List.of(Fault.ISOLATED_FOLLOWER) : List.of(Fault.values());
+    var results = ClientFaultRun.measure(launchers(servers), faults, servers.home());
+    var samples = new Samples(servers.sides(), scale);
+    var errors = new StringBuilder("The client reports these errors:\n\n");
+    for (int row = 0; row < faults.size(); row++) {
+      String fault = faults.get(row).label;
+      Counts ours = results.getFirst().get(row);
+      Counts etcd = results.getLast().get(row);
+      for (Count count : Count.values()) {
+        samples.sideBySide(count.during(fault), value(count, ours), value(count, etcd));
+      }
+      errors.append("- %s: Conclave %s, etcd %s\n".formatted(fault, ours.errors(), etcd.errors()));
+    }
+    return new Table(origin, errors.toString(), samples.rows());
+  }
+
+  private static double value(Count count, Counts counts) {
+    return switch (count) {
+      case FAILED_CALLS -> counts.failedCalls();
+      case SILENT_WATCHES -> counts.silentWatches();
+      case LOST_LEASES -> counts.lostLeases();
+      case APPLIED_TWICE -> counts.appliedTwice();
+    };
   }
 
   private static List<String> headlineRows(Scale scale) {

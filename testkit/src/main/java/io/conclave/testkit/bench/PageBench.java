@@ -32,12 +32,13 @@ import picocli.CommandLine.Parameters;
     description = {
       "Measures this build, the previous release and etcd for the manual.",
       "",
-      "Each section prints all its rows. It saves those for users, without the previous release,"
-          + " in docs/reference/performance.json, and rewrites the pages with figures,"
-          + " the chart and the README. A section that fails keeps its old"
-          + " result. It needs Linux, etcd on the PATH, etcd and etcdctl 3.5 in the directory"
-          + " $ETCD35_BIN for the sections that use v3, openssl, 16 GB of memory, for 'slow-member'"
-          + " and 'fault-rounds' what 'conclave-bench faults' needs, and minio for 'copy'.",
+      "Each section prints all its rows. It saves those for users, without the previous release, in"
+          + " docs/reference/performance.json, and rewrites the pages with figures, the chart and"
+          + " the README. A section that fails keeps its old result. It needs Linux, etcd on the"
+          + " PATH, etcd and etcdctl 3.5 in the directory $ETCD35_BIN for the sections that use v3,"
+          + " openssl, 16 GB of memory, for 'slow-member', 'fault-rounds' and 'client-faults' what"
+          + " 'conclave-bench faults' needs, for the last also Go and Debian 12's"
+          + " golang-etcd-server-dev, and minio for 'copy'.",
       ""
     })
 final class PageBench implements Callable<Integer> {

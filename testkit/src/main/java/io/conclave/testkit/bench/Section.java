@@ -10,6 +10,7 @@ enum Section {
   TRANSACTIONS,
   SLOW_MEMBER,
   FAULT_ROUNDS,
+  CLIENT_FAULTS,
   FIRST_SECONDS,
   KUBERNETES,
   LISTS,
@@ -59,6 +60,7 @@ enum Section {
       case TRANSACTIONS -> writes.transactions();
       case SLOW_MEMBER -> FaultBench.section(servers, scale, origin);
       case FAULT_ROUNDS -> FaultBench.rounds(servers, scale, origin);
+      case CLIENT_FAULTS -> FaultBench.ofClient(servers, scale, origin);
       case FIRST_SECONDS -> requests.firstSeconds();
       case KUBERNETES -> objects.writes();
       case LISTS -> objects.lists();

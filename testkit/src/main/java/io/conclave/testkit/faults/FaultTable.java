@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -36,38 +37,20 @@ public record FaultTable(List<String> rows, int members, int clusters, boolean c
   /** Returns the results of each server. The logs stay below {@code home}. */
   public List<List<RowResult>> run(List<LaunchCommand> servers, Path home)
       throws IOException, InterruptedException {
-    var json = new ObjectMapper();
-    Map<Path, Process> runs = new ConcurrentHashMap<>();
-    Runnable stopAll = () -> runs.values().forEach(Process::destroy);
-    Runtime.getRuntime().addShutdownHook(new Thread(stopAll));
-    try {
-      for (int server = 0; server < servers.size(); server++) {
-        for (int first = 0; first < clusters; first++) {
-          Path directory = Files.createDirectories(directory(home, server, first));
-          List<String> share =
-              IntStream.iterate(first, i -> i < rows.size(), i -> i + clusters)
-                  .mapToObj(rows::get)
-                  .toList();
-          json.writeValue(
-              directory.resolve(RowRun.Plan.FILE).toFile(),
-              new RowRun.Plan(servers.get(server), members, checks, share));
-          runs.put(
-              directory,
-              Network.isolated(RowRun.class, directory)
-                  .redirectOutput(directory.resolve("log").toFile())
-                  .start());
-        }
+    Map<Path, RowRun.Plan> plans = new LinkedHashMap<>();
+    for (int server = 0; server < servers.size(); server++) {
+      for (int first = 0; first < clusters; first++) {
+        List<String> share =
+            IntStream.iterate(first, i -> i < rows.size(), i -> i + clusters)
+                .mapToObj(rows::get)
+                .toList();
+        plans.put(
+            directory(home, server, first),
+            new RowRun.Plan(servers.get(server), members, checks, share));
       }
-      for (var run : runs.entrySet()) {
-        if (run.getValue().waitFor() != 0) {
-          throw new IOException(
-              "The table failed. It needs Linux, root, iproute2, nftables, dnsmasq and cc.\n"
-                  + Files.readString(run.getKey().resolve("log")));
-        }
-      }
-    } finally {
-      stopAll.run();
     }
+    runIsolated(RowRun.class, plans);
+    var json = new ObjectMapper();
     List<List<RowResult>> results = new ArrayList<>();
     for (int server = 0; server < servers.size(); server++) {
       results.add(new ArrayList<>());
@@ -81,6 +64,35 @@ public record FaultTable(List<String> rows, int members, int clusters, boolean c
       }
     }
     return results;
+  }
+
+  /** Gives each plan a process in its directory, and waits until all have succeeded. */
+  static void runIsolated(Class<?> main, Map<Path, RowRun.Plan> plans)
+      throws IOException, InterruptedException {
+    Map<Path, Process> runs = new ConcurrentHashMap<>();
+    Runnable stopAll = () -> runs.values().forEach(Process::destroy);
+    Runtime.getRuntime().addShutdownHook(new Thread(stopAll));
+    try {
+      for (var plan : plans.entrySet()) {
+        Path directory = Files.createDirectories(plan.getKey());
+        new ObjectMapper()
+            .writeValue(directory.resolve(RowRun.Plan.FILE).toFile(), plan.getValue());
+        runs.put(
+            directory,
+            Network.isolated(main, directory)
+                .redirectOutput(directory.resolve("log").toFile())
+                .start());
+      }
+      for (var run : runs.entrySet()) {
+        if (run.getValue().waitFor() != 0) {
+          throw new IOException(
+              "The table failed. It needs Linux, root, iproute2, nftables, dnsmasq and cc.\n"
+                  + Files.readString(run.getKey().resolve("log")));
+        }
+      }
+    } finally {
+      stopAll.run();
+    }
   }
 
   private Path directory(Path home, int server, int row) {

@@ -4,6 +4,7 @@ import io.conclave.ctl.connection.Json;
 import io.conclave.testkit.process.FreePorts;
 import io.conclave.testkit.process.LaunchCommand;
 import io.conclave.testkit.process.MemberProcess;
+import io.conclave.testkit.process.Polling;
 import io.conclave.testkit.process.ProcessCluster;
 import io.conclave.testkit.process.SyncDelay;
 import io.conclave.testkit.wire.WireConnection;
@@ -26,6 +27,9 @@ import java.util.stream.Stream;
 /** Runs one member on each host, and injects the faults of disks and processors. */
 final class HostedCluster implements AutoCloseable {
   static final Duration TIMEOUT = Duration.ofSeconds(5);
+
+  /** After a fault of 30 s, TCP repeats a packet within 22 s. */
+  private static final int STALL_SECONDS_MAX = 30;
 
   final Network network;
   final Shell shell;
@@ -97,6 +101,36 @@ final class HostedCluster implements AutoCloseable {
     member(host).start(all);
   }
 
+  /** Starts the members that do not run, and waits until each has served a put. */
+  void startAndAwaitService() throws Exception {
+    start();
+    for (Host host : hosts()) {
+      MemberProcess member = member(host);
+      Polling.await(
+          () -> "a put" + member.logTail(),
+          () -> {
+            member.requireAlive();
+            return Client.writesAt(host);
+          });
+    }
+  }
+
+  /**
+   * Keeps an earlier fault out of the next row's figures. etcd 3.5 does not replace a stalled
+   * connection, and one between followers does not delay the recovery.
+   */
+  void endStalls() throws Exception {
+    for (int waited = 0; hasStalledConnection(); waited++) {
+      if (waited == STALL_SECONDS_MAX) {
+        System.out.println("Restarting the members, because a connection is still stalled");
+        close();
+        startAndAwaitService();
+        return;
+      }
+      Thread.sleep(Duration.ofSeconds(1));
+    }
+  }
+
   /** Returns the response of a member, or empty if none comes in time. */
   static Optional<WireResponse> send(URI member, WireRequest request) {
     try {
@@ -140,7 +174,7 @@ final class HostedCluster implements AutoCloseable {
   }
 
   /** Whether TCP waits to repeat a packet on an open connection of any host. */
-  boolean hasStalledConnection() throws IOException, InterruptedException {
+  private boolean hasStalledConnection() throws IOException, InterruptedException {
     for (Host host : hosts()) {
       if (new Shell(shell.directory(), host.runner())
           .run("ss -Htni state established")

@@ -2,7 +2,6 @@ package io.conclave.testkit.faults;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.conclave.testkit.process.LaunchCommand;
-import io.conclave.testkit.process.MemberProcess;
 import io.conclave.testkit.process.Polling;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -21,9 +20,6 @@ public final class RowRun {
   private static final int JUDGED_AT_SECONDS = 15;
   private static final int STEADY_SECONDS = 20;
   private static final int FAULT_SECONDS = 30;
-
-  /** After a fault of 30 s, TCP repeats a packet within 22 s. */
-  private static final int STALL_SECONDS_MAX = 30;
 
   private final HostedCluster cluster;
   private final boolean checks;
@@ -49,7 +45,7 @@ public final class RowRun {
     Plan plan = json.readValue(home.resolve(Plan.FILE).toFile(), Plan.class);
     try (var cluster = new HostedCluster(plan.server, plan.members, home)) {
       var run = new RowRun(cluster, plan.checks);
-      run.startAndAwaitService();
+      cluster.startAndAwaitService();
       try (var warmUp = new Load(cluster.hosts())) {
         warmUp.steadyUntil(plan.checks ? 5 : FAULT_SECONDS);
       }
@@ -59,7 +55,7 @@ public final class RowRun {
       long electedTerm = cluster.term();
       for (String row : plan.rows) {
         if (!plan.checks) {
-          run.endStalls();
+          cluster.endStalls();
         }
         if (cluster.term() != electedTerm) {
           run.forceElection();
@@ -72,42 +68,13 @@ public final class RowRun {
     }
   }
 
-  /**
-   * Keeps an earlier fault out of the next row's figures. etcd 3.5 does not replace a stalled
-   * connection, and one between followers does not delay the recovery.
-   */
-  private void endStalls() throws Exception {
-    for (int waited = 0; cluster.hasStalledConnection(); waited++) {
-      if (waited == STALL_SECONDS_MAX) {
-        System.out.println("Restarting the members, because a connection is still stalled");
-        cluster.close();
-        startAndAwaitService();
-        return;
-      }
-      Thread.sleep(Duration.ofSeconds(1));
-    }
-  }
-
   /** A leader that an earlier row's hand-over has chosen would be reluctant to hand over again. */
   private void forceElection() throws Exception {
     List<Host> hosts = cluster.leaderFirst();
     cluster.freezeOnly(hosts.subList(0, 1));
     Polling.await(() -> "an election", () -> hosts.stream().skip(1).anyMatch(HostedCluster::leads));
     cluster.freezeOnly(List.of());
-    startAndAwaitService();
-  }
-
-  private void startAndAwaitService() throws Exception {
-    cluster.start();
-    for (Host host : cluster.hosts()) {
-      MemberProcess member = cluster.member(host);
-      Polling.await(
-          () -> "a put" + member.logTail(),
-          () -> {
-            member.requireAlive();
-            return Client.writesAt(host);
-          });
-    }
+    cluster.startAndAwaitService();
   }
 
   private RowResult play(Row row) throws Exception {
@@ -142,7 +109,7 @@ public final class RowRun {
     }
     cluster.heal();
     long healedNanos = System.nanoTime();
-    startAndAwaitService();
+    cluster.startAndAwaitService();
     double recoverySeconds = (System.nanoTime() - healedNanos) / 1e9;
     if (checks) {
       violations.addAll(check.afterFault(healedNanos));

@@ -12,6 +12,7 @@ import io.conclave.programs.Needs;
 import io.conclave.programs.Program;
 import io.conclave.programs.TestProcess;
 import io.conclave.testkit.manual.ApplicationExamples.Held;
+import io.conclave.testkit.process.GoProgram;
 import io.conclave.testkit.process.ShellScript;
 import io.conclave.testkit.wire.JetcdErrors;
 import io.etcd.jetcd.Client;
@@ -171,25 +172,15 @@ final class ApplicationGuideTest {
   @Needs(Program.GO_WITH_ETCD)
   @Timeout(900) // The first run on a machine compiles gRPC.
   void theGoProgramFollowsThroughKills(@TempDir Path directory) throws Exception {
-
-    Files.writeString(
-        directory.resolve("follow.go"),
-        blocks("go").getFirst().replace("go.etcd.io/etcd/client/v3", "go.etcd.io/etcd/clientv3"));
-    var build =
-        ShellScript.run(
-            List.of("-c", "\"$0\" build follow.go", Program.GO_WITH_ETCD.command()),
-            directory,
-            Map.of(
-                "GO111MODULE",
-                "off",
-                "GOPATH",
-                "/usr/share/gocode",
-                "GOCACHE",
-                System.getProperty("user.home") + "/.cache/conclave-ci/go-build"));
-    assertEquals(0, build.exitCode(), build.output());
+    Path source =
+        Files.writeString(
+            directory.resolve("follow.go"),
+            blocks("go")
+                .getFirst()
+                .replace("go.etcd.io/etcd/client/v3", "go.etcd.io/etcd/clientv3"));
 
     assertFollowsThroughKills(
-        List.of(directory.resolve("follow").toString()),
+        List.of(GoProgram.build(source, directory.resolve("follow")).toString()),
         "map[/shop/config/port:%d]"::formatted,
         "map[]");
   }

@@ -53,6 +53,8 @@ public record Pages(Path root) {
       Table table = named.getValue();
       switch (named.getKey()) {
         case FaultHeadline.SECTION -> replace(PAGE, FaultHeadline.SECTION, faults(tables));
+        case ClientFaultFigures.SECTION ->
+            replace(FAULTS, ClientFaultFigures.SECTION, ClientFaultFigures.markdown(table));
         case ALL_FAULTS -> replace(FAULTS, ALL_FAULTS, withoutRepeatedCells(table.results()));
         default -> replace(table.rows().isEmpty() ? TOOLS : PAGE, named.getKey(), table.results());
       }
@@ -81,13 +83,17 @@ public record Pages(Path root) {
                     cells(
                         "Failed calls of 3 members: rolling restart at 300 calls a second",
                         found)));
-    for (FaultHeadline fault : FaultHeadline.IN_README) {
-      Headline.find(tables, FaultHeadline.SECTION, fault.failedCalls())
-          .ifPresent(
-              found ->
-                  figures.add(
-                      cells("Failed calls of about 1,200 at 3 members: " + fault.label(), found)));
-    }
+    Optional.ofNullable(tables.get(ClientFaultFigures.SECTION))
+        .ifPresent(table -> figures.add(ClientFaultFigures.inReadme(table)));
+    FaultHeadline fault = FaultHeadline.IN_README;
+    Headline.find(tables, FaultHeadline.SECTION, fault.failedCalls())
+        .ifPresent(
+            found ->
+                figures.add(
+                    cells(
+                        "Failed calls of about 1,200 by clients that each know one of 3 members: "
+                            + fault.label(),
+                        found)));
     write(CHART, Chart.svg(bars));
     replace(README, "headlines", Table.markdown(figures, column -> column == 0));
   }

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -62,7 +63,7 @@ final class PagesTest {
   }
 
   @Test
-  void theReadmeShowsNoFigureOfASingleRound(@TempDir Path copy) throws IOException {
+  void theReadmeShowsNoMedianOfASingleRound(@TempDir Path copy) throws IOException {
     Pages pages = PROJECT.copyTo(copy);
     FaultHeadline fault = FaultHeadline.ALL.getFirst();
     var failed =
@@ -103,6 +104,32 @@ final class PagesTest {
     assertTrue(page.contains("| failed calls | 0 | 2 | 0 |"), page);
     String readme = Files.readString(copy.resolve(Pages.README));
     assertTrue(readme.contains("rolling restart at 300 calls a second | 0 | 2 |"), readme);
+  }
+
+  @Test
+  void theFaultsOfAClientGetATableAndOneOfTwelveRowsInTheReadme(@TempDir Path copy)
+      throws IOException {
+    List<Comparison> rows = new ArrayList<>();
+    for (String fault : List.of("one fault", "another fault")) {
+      for (var count : ClientFaultFigures.Count.values()) {
+        double ours = rows.size();
+        rows.add(
+            new Comparison(
+                count.during(fault),
+                false,
+                List.of(ours),
+                List.of(),
+                List.of(100 + ours),
+                List.of()));
+      }
+    }
+    PROJECT.copyTo(copy).save(ClientFaultFigures.SECTION, new Table(RESTART.origin(), "", rows));
+    String page = Files.readString(copy.resolve(Pages.FAULTS));
+    assertTrue(page.contains("| another fault | 4 / 104 | 5 / 105 | 6 / 106 | 7 / 107 |\n"), page);
+    String readme = Files.readString(copy.resolve(Pages.README));
+    assertTrue(readme.contains("one round | 4 | 204 |\n"), readme);
+    assertTrue(
+        readme.lines().filter(line -> line.matches(".* \\| [\\d.,]+ \\|")).count() <= 12, readme);
   }
 
   @Test
