@@ -34,6 +34,7 @@ import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -54,6 +55,9 @@ final class KubernetesTest {
   private static final int OBJECTS = 500;
   private static final int OBJECT_BYTES = 200_000;
   private static final String CONFIG_MAPS = "/api/v1/namespaces/default/configmaps";
+  private static final int HANDED_BACK_MIN = 20;
+  private static final String UNAVAILABLE_TRANSACTIONS =
+      "grpc_server_handled_total(?=.*\"Unavailable\")(?=.*\"Txn\").*";
 
   /** kubeadm refuses loopback. This address only appears in flags that the test replaces. */
   private static final String NODE_ADDRESS = "192.0.2.1";
@@ -145,6 +149,41 @@ final class KubernetesTest {
                   version.contains("/") ? "apis" : "api", version, kind.replaceFirst("y$", "ie")),
           object);
     }
+  }
+
+  /**
+   * etcd's Go client repeats a write only after certain texts, and ADR 22 depends on one of them.
+   * This test fails if a new client no longer knows it, or if the member sends another.
+   */
+  @Test
+  void createsSucceedWhileAMemberWithoutPeersHandsThemBack() throws Exception {
+    try (var cluster = ProcessCluster.prepare(LaunchCommand.member(), 3, home)) {
+      cluster.form();
+      startApiServer("--watch-cache=false", cluster.members());
+      MemberProcess cutOff = cluster.member(3);
+      cutOff.terminate();
+      // Its peers still send to the old port, so it hears no leader.
+      cluster.start(cutOff, "--listen-peer-urls=" + FreePorts.take().peerUrl());
+      await(cutOff, cutOff.clientUrl().resolve("/version"));
+
+      // The client repeats reads after any text, so only transactions count.
+      var deadline = Deadline.after(ProcessCluster.PATIENCE);
+      for (int number = 0; sum(cutOff, UNAVAILABLE_TRANSACTIONS) < HANDED_BACK_MIN; number++) {
+        deadline.check(() -> "too few creates reach the member" + cutOff.logTail());
+        createStrictly(CONFIG_MAPS, "metadata: {name: " + name(number) + "}");
+      }
+      assertTrue(
+          sum(cutOff, "conclave_calls_handed_back_total") >= HANDED_BACK_MIN, cutOff::logTail);
+    }
+  }
+
+  /** Adds up the member's metrics whose names and labels match a pattern. */
+  private static double sum(MemberProcess member, String series) {
+    return Pattern.compile("(?m)^" + series + " (\\S+)$")
+        .matcher(ProcessCluster.ask(member, "/metrics"))
+        .results()
+        .mapToDouble(line -> Double.parseDouble(line.group(1)))
+        .sum();
   }
 
   /** This machine is no Kubernetes node, so failed checks are turned into warnings. */
@@ -250,14 +289,21 @@ final class KubernetesTest {
     }
   }
 
-  /** The certificate of etcd is valid for 127.0.0.1, so the API server shows it too. */
   private void startApiServer(String cacheFlag) throws Exception {
+    startApiServer(cacheFlag, List.of(member));
+  }
+
+  /** The certificate of etcd is valid for 127.0.0.1, so the API server shows it too. */
+  private void startApiServer(String cacheFlag, List<MemberProcess> endpoints) throws Exception {
     Path tokens = Files.writeString(home.resolve("tokens"), token + ",test,test,system:masters\n");
     apiServer.start(
         List.of(
             cacheFlag,
             "--request-timeout=5m",
-            "--etcd-servers=" + member.clientUrl(),
+            "--etcd-servers="
+                + endpoints.stream()
+                    .map(each -> each.clientUrl().toString())
+                    .collect(Collectors.joining(",")),
             "--etcd-cafile=" + pki("etcd/ca.crt"),
             "--etcd-certfile=" + pki("apiserver-etcd-client.crt"),
             "--etcd-keyfile=" + pki("apiserver-etcd-client.key"),
