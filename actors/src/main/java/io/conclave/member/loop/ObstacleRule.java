@@ -12,7 +12,8 @@ import java.util.OptionalLong;
  *   <li>After a few heartbeat intervals without progress, new writes are held. That costs nothing,
  *       because they could not succeed now, and their outcome stays certain.
  *   <li>After an election timeout or more, the member has an {@link Obstacle}, and sends its
- *       clients to the others. An ordinary election or a busy moment ends before that.
+ *       clients to the others. A hand-over or a busy moment ends before that, but the election
+ *       after a leader has fallen silent does not.
  * </ul>
  *
  * <p>Time is counted in ticks, so a pause of this process is no obstacle.

@@ -9,7 +9,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
@@ -58,6 +60,8 @@ public final class ClientMoves {
   /** The number of each address's next connections that are to be delayed. */
   private final Map<InetAddress, Integer> delays = new ConcurrentHashMap<>();
 
+  private final Set<CompletableFuture<Void>> runningDelays = ConcurrentHashMap.newKeySet();
+
   private final LongAdder handedBack = new LongAdder();
   private final AtomicBoolean hasLoggedBegin = new AtomicBoolean();
 
@@ -75,10 +79,12 @@ public final class ClientMoves {
     channel.closeFuture().addListener(closed -> connections.remove(connection));
   }
 
-  /** Has the calls checked that began before the present obstacle. */
+  /** Has the calls checked that began before a new obstacle, or ends the delays with the last. */
   public void onChange() {
     if (obstacle().isPresent()) {
       connections.forEach(GrpcConnection::checkCallsSoon);
+    } else {
+      runningDelays.forEach(delay -> delay.complete(null));
     }
   }
 
@@ -117,13 +123,20 @@ public final class ClientMoves {
     logBegin();
   }
 
-  /** Returns how long a new connection is to wait for the member's first frame. */
-  public Duration takeDelay(Channel channel) {
+  /** Completes when a new connection is to get the member's first frame. */
+  public CompletableFuture<Void> takeDelay(Channel channel) {
     if (delays.isEmpty() || obstacle().isEmpty()) {
-      return Duration.ZERO;
+      return CompletableFuture.completedFuture(null);
     }
     Integer left = delays.computeIfPresent(ClientAddress.addressOf(channel), (from, n) -> n - 1);
-    return left != null && left >= 0 ? CONNECTION_DELAY : Duration.ZERO;
+    var delay = new CompletableFuture<Void>();
+    runningDelays.add(delay); // This comes first, because the obstacle may end at any moment.
+    if (left == null || left < 0 || obstacle().isEmpty()) {
+      delay.complete(null);
+    }
+    return delay
+        .completeOnTimeout(null, CONNECTION_DELAY.toNanos(), TimeUnit.NANOSECONDS)
+        .whenComplete((over, never) -> runningDelays.remove(delay));
   }
 
   private void logBegin() {

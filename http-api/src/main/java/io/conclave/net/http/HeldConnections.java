@@ -36,7 +36,7 @@ public final class HeldConnections implements OtherProtocol {
   private final CompletableFuture<Void> released;
   private final TransferBudget budget;
   private final Duration timeout;
-  private final Function<Channel, Duration> delays;
+  private final Function<Channel, CompletableFuture<Void>> delays;
   private final Set<Held> held = ConcurrentHashMap.newKeySet();
 
   /**
@@ -44,7 +44,7 @@ public final class HeldConnections implements OtherProtocol {
    * @param admitsClients completes when a member that has started should attract calls
    * @param budget the budget for the bytes that clients send while they are held
    * @param timeout time after which a held connection is closed
-   * @param delays returns how long to hold a connection after the start
+   * @param delays returns the end of the time for which a connection is held after the start
    */
   public HeldConnections(
       OtherProtocol server,
@@ -52,7 +52,7 @@ public final class HeldConnections implements OtherProtocol {
       CompletableFuture<Void> admitsClients,
       TransferBudget budget,
       Duration timeout,
-      Function<Channel, Duration> delays) {
+      Function<Channel, CompletableFuture<Void>> delays) {
     this.delays = delays;
     this.server = server;
     this.started = started;
@@ -64,8 +64,8 @@ public final class HeldConnections implements OtherProtocol {
 
   @Override
   public void accept(Channel channel, Http2Setup setup) {
-    Duration delay = delays.apply(channel);
-    if (released.state() == Future.State.SUCCESS && delay.isZero()) {
+    CompletableFuture<Void> delay = delays.apply(channel);
+    if (released.state() == Future.State.SUCCESS && delay.isDone()) {
       server.accept(channel, setup);
     } else {
       channel
@@ -90,13 +90,13 @@ public final class HeldConnections implements OtherProtocol {
   private final class Held extends ChannelInboundHandlerAdapter {
     private final Channel channel;
     private final Http2Setup setup;
-    private final Duration delay;
+    private final CompletableFuture<Void> delay;
     private final FirstRequest first = new FirstRequest();
     private final ByteBuf received = Unpooled.buffer(0);
     private final TransferBudget.Reservation reservation;
     private final Future<?> expiry;
 
-    Held(Channel channel, Http2Setup setup, Duration delay) {
+    Held(Channel channel, Http2Setup setup, CompletableFuture<Void> delay) {
       this.delay = delay;
       this.setup = setup;
       this.channel = channel;
@@ -109,7 +109,7 @@ public final class HeldConnections implements OtherProtocol {
     public void handlerAdded(ChannelHandlerContext context) {
       held.add(this);
       if (released.isDone()) {
-        channel.eventLoop().schedule(this::release, delay.toNanos(), TimeUnit.NANOSECONDS);
+        var unused = delay.thenRun(this::releaseSoon);
       }
     }
 

@@ -40,11 +40,12 @@ final class HeldConnectionsTest {
   private final List<Channel> served = new ArrayList<>();
   private final Connections connections = new Connections(room, 1 << 10, false);
   private final List<Http2Setup> setups = new ArrayList<>();
+  private CompletableFuture<Void> delay = CompletableFuture.completedFuture(null);
   private HeldConnections held = holdUntil(CompletableFuture.completedFuture(null));
 
   private HeldConnections holdUntil(CompletableFuture<Void> admitsClients) {
     return new HeldConnections(
-        this::serve, started, admitsClients, room, TIMEOUT, channel -> Duration.ZERO);
+        this::serve, started, admitsClients, room, TIMEOUT, channel -> delay);
   }
 
   private void serve(Channel channel, Http2Setup setup) {
@@ -110,6 +111,18 @@ final class HeldConnectionsTest {
     admitsClients.complete(null);
     balancer.runPendingTasks();
     assertEquals(List.of(probe, balancer), served);
+  }
+
+  @Test
+  void aDelayedConnectionIsServedWhenItsDelayEnds() {
+    started.complete(null);
+    delay = new CompletableFuture<>();
+    EmbeddedChannel client = connect("PRI ");
+    client.runPendingTasks();
+    assertEquals(List.of(), served);
+    delay.complete(null);
+    client.runPendingTasks();
+    assertEquals(List.of(client), served);
   }
 
   @Test
