@@ -91,7 +91,8 @@ final class RangeWatch {
     List<KeyChange> found = readWhileRoom(selection);
     quiet &= found.isEmpty();
     if (!found.isEmpty()) {
-      reported = found.getFirst().revision();
+      // A lazy list holds one revision, and its end is costly to find.
+      reported = (found instanceof LazyList ? found.getFirst() : found.getLast()).revision();
     }
     return found;
   }

@@ -324,6 +324,21 @@ final class WatchStreamTest {
         stream.next().orElseThrow());
   }
 
+  /** Go's client resumes at the revision of a notification, and would get that event again. */
+  @Test
+  void aWatchWhoseLastEventIsTheNewestNeedsNoProgressToResume() {
+    watch(wish(0, DIRECTORY), 0);
+    puts("/d/1", "/d/2", "/d/3");
+    assertEquals(List.of("/d/1", "/d/2", "/d/3"), told());
+    apply(new Command.Compact(tree.revision()));
+    stream.prepareResumption();
+    assertEquals(Optional.empty(), stream.next());
+    puts("other", "other");
+    apply(new Command.Compact(tree.revision()));
+    stream.prepareResumption();
+    assertEquals(Optional.of(new WatchResponse.Progress(0, tree.revision())), stream.next());
+  }
+
   @Test
   void theChangesOfALargeRevisionAreNotCopied() {
     String[] many = IntStream.range(0, 5_000).mapToObj(i -> "/d/" + i).toArray(String[]::new);
