@@ -134,9 +134,7 @@ public final class ClientMoves {
     if (left == null || left < 0 || obstacle().isEmpty()) {
       delay.complete(null);
     }
-    return delay
-        .completeOnTimeout(null, CONNECTION_DELAY.toNanos(), TimeUnit.NANOSECONDS)
-        .whenComplete((over, never) -> runningDelays.remove(delay));
+    return delay.completeOnTimeout(null, CONNECTION_DELAY.toNanos(), TimeUnit.NANOSECONDS);
   }
 
   private void logBegin() {
@@ -147,9 +145,12 @@ public final class ClientMoves {
     }
   }
 
-  /** Forgets unused delays, and logs the end of an obstacle. Must be called every second. */
+  /**
+   * Forgets unused and past delays, and logs the end of an obstacle. Must be called every second.
+   */
   void sweep() {
     delays.clear();
+    runningDelays.removeIf(CompletableFuture::isDone);
     if (obstacle().isEmpty() && hasLoggedBegin.getAndSet(false)) {
       LOG.info("this member no longer sends its clients to the others");
     }
