@@ -33,15 +33,6 @@ import org.slf4j.LoggerFactory;
  * @see "docs/adr/0022-handing-calls-back.md"
  */
 public final class ClientMoves {
-  /** Go's client makes 100 attempts, so with one endpoint it then waits for twelve seconds. */
-  static final Duration HAND_BACK_DELAY = Duration.ofMillis(100);
-
-  /** A unary call that waits this long during an obstacle is stuck. */
-  private static final Duration UNARY_PATIENCE = Duration.ofMillis(25);
-
-  /** Resuming costs a login for each stream, so streams outlast an election after a timeout. */
-  private static final Duration STREAM_PATIENCE = Duration.ofSeconds(1);
-
   /** Go's client connects again at once, and this limits how often. */
   static final Duration CONNECTION_AGE_MIN = Duration.ofMillis(500);
 
@@ -86,20 +77,6 @@ public final class ClientMoves {
     } else {
       runningDelays.forEach(delay -> delay.complete(null));
     }
-  }
-
-  /** Returns how long a call may wait during an obstacle; empty if it is never stuck. */
-  static Optional<Duration> patience(Rpc<?, ?> call, Obstacle obstacle) {
-    if (call.equals(LeaseService.LEASE_KEEP_ALIVE)) {
-      // A renewal needs only the leader, so it may succeed during the other obstacles.
-      return Optional.of(obstacle == Obstacle.NO_LEADER ? UNARY_PATIENCE : STREAM_PATIENCE);
-    }
-    if (call.equals(WatchService.WATCH)) {
-      return Optional.of(STREAM_PATIENCE);
-    }
-    return call.streams() || CallTraits.waits(call)
-        ? Optional.empty()
-        : Optional.of(UNARY_PATIENCE);
   }
 
   static boolean obeysGoAway(String userAgent) {

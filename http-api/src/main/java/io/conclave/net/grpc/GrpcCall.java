@@ -2,7 +2,6 @@ package io.conclave.net.grpc;
 
 import io.conclave.base.Bytes;
 import io.conclave.member.Requester;
-import io.conclave.member.loop.Obstacle;
 import io.conclave.net.http.ClientAddress;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.transport.EventLoops;
@@ -13,7 +12,6 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Stream;
 import io.netty.util.AsciiString;
-import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -48,8 +46,6 @@ final class GrpcCall implements StreamHandler, IncomingMessages.Receiver {
   /** etcd's Go client sends this header, and repeats a call that is handed back. */
   private static final AsciiString API_VERSION = AsciiString.cached("client-api-version");
 
-  private static final Status HANDED_BACK = EtcdError.HANDED_BACK.status();
-
   /** A call passes through these phases in order, and may end in any of them. */
   private enum Phase {
     /** Only this phase reads input. A streaming call stays in it until it ends. */
@@ -67,6 +63,7 @@ final class GrpcCall implements StreamHandler, IncomingMessages.Receiver {
   private final ChannelHandlerContext context;
   private final IncomingMessages requests;
   private final GrpcResponseWriter response;
+  private final CallMove move;
   private final Runnable sending = this::runSendTask;
 
   /** The method being called, or null if the path names none. */
@@ -94,13 +91,6 @@ final class GrpcCall implements StreamHandler, IncomingMessages.Receiver {
 
   private boolean usesGzip;
 
-  // These two are set before another thread can know the call.
-  private boolean needsLeader;
-  private boolean isOfEtcdClient;
-
-  /** Whether a stream has sent nothing since its last request. */
-  private boolean awaitsResponse;
-
   /**
    * Only the event loop changes the phase. Other threads read it to drop the write of an ended call
    * that still waits for a leader.
@@ -118,9 +108,6 @@ final class GrpcCall implements StreamHandler, IncomingMessages.Receiver {
 
   private Future<?> deadlineTimer = awaited;
 
-  /** The timer that checks whether the call is stuck, or that hands it back. */
-  private Future<?> moveTimer = awaited;
-
   GrpcCall(
       GrpcServer server,
       GrpcConnection connection,
@@ -130,6 +117,7 @@ final class GrpcCall implements StreamHandler, IncomingMessages.Receiver {
     this.connection = connection;
     this.context = context;
     this.response = new GrpcResponseWriter(server, connection, context, stream, this::wakeUp);
+    this.move = new CallMove(server.moves(), connection, context.executor(), this);
     this.requests = new IncomingMessages(server, connection, context, stream, this);
   }
 
@@ -159,8 +147,8 @@ final class GrpcCall implements StreamHandler, IncomingMessages.Receiver {
       return;
     }
     usesGzip = "gzip".contentEquals(headers.get(ENCODING, ""));
-    isOfEtcdClient = headers.contains(API_VERSION);
-    needsLeader = "true".contentEquals(headers.get(HAS_LEADER, ""));
+    boolean needsLeader = "true".contentEquals(headers.get(HAS_LEADER, ""));
+    move.begin(headers.contains(API_VERSION), needsLeader);
     if (needsLeader && !server.hasLeader()) {
       end(EtcdError.NO_LEADER.status());
       return;
@@ -175,7 +163,7 @@ final class GrpcCall implements StreamHandler, IncomingMessages.Receiver {
         end(EtcdError.TOO_MANY_REQUESTS.status());
         return;
       }
-      if (watchMoves()) {
+      if (move.isSilentWatch(method)) {
         handBack(); // A watch that began here would resume at this member's old revision.
         return;
       }
@@ -250,61 +238,27 @@ final class GrpcCall implements StreamHandler, IncomingMessages.Receiver {
         token,
         address,
         connection.senders().ofToken(token),
-        new Requester(() -> phase == Phase.ENDED, this::repeatsElsewhere));
+        new Requester(() -> phase == Phase.ENDED, move::repeatsElsewhere));
   }
 
-  /** A call that requires a leader is not handed back for the lack of one. */
-  private boolean repeatsElsewhere() {
-    return isOfEtcdClient
-        && !(needsLeader && server.moves().obstacle().filter(Obstacle::isOfLeader).isPresent());
-  }
-
-  private boolean watchMoves() {
-    return server.moves().obstacle().filter(Obstacle::stopsLog).isPresent()
-        && method.equals(WatchService.WATCH)
-        && repeatsElsewhere();
-  }
-
-  /** Starts the timer that finds a stuck call, if the member has an obstacle. */
+  /** Has the call checked for being stuck, if it waits and the member has an obstacle. */
   void checkSoonIfStuck() {
-    Optional<Obstacle> obstacle = server.moves().obstacle();
-    if (obstacle.isPresent()
-        && moveTimer.isDone()
-        && (phase == Phase.RESPONDING || streamed != null)) {
-      ClientMoves.patience(method, obstacle.get())
-          .ifPresent(time -> after(time, this::moveIfStuck));
+    if (phase == Phase.RESPONDING || streamed != null) {
+      move.checkSoon(method);
     }
   }
 
-  private void after(Duration time, Runnable step) {
-    moveTimer.cancel(false);
-    moveTimer = context.executor().schedule(step, time.toNanos(), TimeUnit.NANOSECONDS);
+  /** Sends what the client of a stream needs in order to resume it at another member. */
+  void prepareResumption() {
+    streamed.prepareResumption();
+    runSendTask();
   }
 
-  /** Only the member can hand a unary call back, because only it knows what was proposed. */
-  private void moveIfStuck() {
-    if (server.moves().obstacle().isEmpty()) {
-      return;
-    }
-    if (streamed == null) {
-      connection.sendAway(isOfEtcdClient);
-    } else if (watchMoves()) {
-      streamed.prepareResumption();
-      runSendTask();
-      endNow(HANDED_BACK);
-    } else if (awaitsResponse && !method.equals(WatchService.WATCH)) {
-      if (repeatsElsewhere()) {
-        handBack();
-      } else {
-        connection.sendAway(isOfEtcdClient);
-      }
-    }
-  }
-
-  private void handBack() {
+  /** Ignores further requests, and soon tells the client to repeat the call elsewhere. */
+  void handBack() {
     if (!response.hasEnded()) {
       requests.close();
-      after(ClientMoves.HAND_BACK_DELAY, () -> endNow(HANDED_BACK));
+      move.endAfterDelay();
     }
   }
 
@@ -389,7 +343,7 @@ final class GrpcCall implements StreamHandler, IncomingMessages.Receiver {
               respondOnEventLoop(given, bug);
             });
       } else {
-        awaitsResponse = true;
+        move.awaitResponse(true);
         streamed.receive(request);
         wakeUp();
       }
@@ -421,7 +375,7 @@ final class GrpcCall implements StreamHandler, IncomingMessages.Receiver {
   private void response(Reply reply) {
     boolean isDuringRead = phase == Phase.DISPATCHING; // Responding may end the call.
     switch (reply) {
-      case Reply.Failed(Status status) when status.equals(HANDED_BACK) -> handBack();
+      case Reply.Failed(Status status) when status.equals(CallMove.HANDED_BACK) -> handBack();
       case Reply.Failed(Status status) -> end(status);
       case Reply.Done done when response.hasEnded() -> done.release(); // the client has gone
       case Reply.Done(Message result, Optional<Reservation> reservation) ->
@@ -498,7 +452,7 @@ final class GrpcCall implements StreamHandler, IncomingMessages.Receiver {
         streamed.end().ifPresent(this::end);
         break;
       }
-      awaitsResponse = false;
+      move.awaitResponse(false);
       streamed
           .memory()
           .ifPresentOrElse(
@@ -527,7 +481,7 @@ final class GrpcCall implements StreamHandler, IncomingMessages.Receiver {
     if (pathUntilDispatch != null && status.code() != Status.Code.OK) {
       server.calls().onEndedEarly(pathUntilDispatch, from, status);
     }
-    if (status.equals(HANDED_BACK) && !response.hasEnded()) {
+    if (status.equals(CallMove.HANDED_BACK) && !response.hasEnded()) {
       server.moves().countHandBack();
       connection.sendAway(
           true); // This comes first, so that the next attempt gets a new connection.
@@ -543,7 +497,7 @@ final class GrpcCall implements StreamHandler, IncomingMessages.Receiver {
     context.executor().execute(() -> endNow(EtcdError.NO_LEADER.status()));
   }
 
-  private void endNow(Status status) {
+  void endNow(Status status) {
     end(status);
     connection.flush(context);
   }
@@ -571,7 +525,7 @@ final class GrpcCall implements StreamHandler, IncomingMessages.Receiver {
     phase = Phase.ENDED;
     pathUntilDispatch = null;
     deadlineTimer.cancel(false);
-    moveTimer.cancel(false);
+    move.close();
     response.close();
     awaited.cancel(false);
     requests.close();
