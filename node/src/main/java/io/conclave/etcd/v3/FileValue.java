@@ -8,6 +8,7 @@ import io.conclave.base.Bytes;
 import io.conclave.base.UnreadableValue;
 import io.conclave.base.Value;
 import io.conclave.keyspace.key.ValueKeeper;
+import io.conclave.persistence.backup.PlacedValue;
 import io.conclave.persistence.disk.DurableFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -24,7 +25,7 @@ import java.util.zip.CRC32C;
  * @param checksum detects that etcd has overwritten the place since the value was first read
  */
 record FileValue(Path path, FileChannel file, long offset, int length, int checksum)
-    implements Value {
+    implements PlacedValue {
 
   /** Refers to {@code bytes}, which are at {@code offset} of the file. */
   static FileValue of(Path path, FileChannel file, long offset, Bytes bytes) {

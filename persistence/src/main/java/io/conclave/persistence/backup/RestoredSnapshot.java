@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
@@ -67,21 +68,37 @@ final class RestoredSnapshot {
   /** Returns the copies in the order in which a snapshot refers to the values. */
   private static List<Value> copyValues(KeySpace tree, SnapshotLoad load, Consumer<String> lines)
       throws IOException {
-    List<Value> copies = new ArrayList<>();
+    List<Value> values = new ArrayList<>();
     Progress progress = new Progress("storing the values", tree.storedBytes(), lines);
     try {
-      TreeCodec.forEachLarge(
-          tree,
-          value -> {
-            copies.add(load.keep(value.read()));
-            progress.add(value.length());
-          });
+      TreeCodec.forEachLarge(tree, values::add);
+      for (long place : places(values)) {
+        int number = (int) (place & Integer.MAX_VALUE);
+        Value value = values.get(number);
+        values.set(number, load.keep(value.read()));
+        progress.add(value.length());
+      }
     } catch (UncheckedIOException unwritten) {
       throw unwritten.getCause();
     } catch (UnreadableValue unreadable) {
       throw new IOException(unreadable.getMessage(), unreadable);
     }
     load.finish();
-    return copies;
+    return values;
+  }
+
+  /**
+   * Returns the positions in {@code values} in the order of the values' offsets, so that the source
+   * is read from its start to its end. Each is in the lower 31 bits, below the offset in KiB.
+   * Values without an offset keep their order.
+   */
+  private static long[] places(List<Value> values) {
+    long[] places = new long[values.size()];
+    for (int number = 0; number < places.length; number++) {
+      long kibibytes = values.get(number) instanceof PlacedValue placed ? placed.offset() >> 10 : 0;
+      places[number] = (kibibytes << 31) | number;
+    }
+    Arrays.sort(places);
+    return places;
   }
 }
