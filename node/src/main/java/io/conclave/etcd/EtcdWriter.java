@@ -1,5 +1,7 @@
 package io.conclave.etcd;
 
+import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
+
 import io.conclave.base.BinaryWriter;
 import io.conclave.base.Bytes;
 import io.conclave.base.MalformedData;
@@ -27,8 +29,10 @@ import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -159,11 +163,12 @@ public final class EtcdWriter {
   /**
    * Writes the data directory of one member of a new cluster, with a copy of a database. The log
    * begins at the database's own index, and elections continue above its term. The {@code member}
-   * directory appears only when it is complete.
+   * directory appears only when it is complete. The source is read once, so damage to its pages may
+   * show only during the copy. A failure therefore removes the directories that it has created.
    *
    * @param source a file of {@code snapshot save}, or a copy of {@code member/snap/db}
    * @param logDirectory the member's {@code --wal-dir}, which must be empty or missing
-   * @param bump see {@link RestoredDatabase#plan}
+   * @param bump see {@link RestoredDatabase#buckets}
    */
   public static void restore(
       Path source,
@@ -174,26 +179,47 @@ public final class EtcdWriter {
       Optional<Path> logDirectory,
       Consumer<String> progress)
       throws IOException {
+    List<Path> missing = new ArrayList<>();
+    for (Path wanted : List.of(directory, logDirectory.orElse(directory))) {
+      for (Path at = wanted;
+          at != null && Files.notExists(at, NOFOLLOW_LINKS);
+          at = at.getParent()) {
+        missing.add(at);
+      }
+    }
     try (BoltFile database = BoltFile.open(source)) {
       var position = new LogPosition(1, Math.max(1, V3Replay.consistentIndex(database)));
       var writer =
           new EtcdWriter(position, ConclaveBucket.newestTerm(database), self, members, progress);
-      BoltWriter copy =
-          RestoredDatabase.plan(
+      Map<String, Bucket> copy =
+          RestoredDatabase.buckets(
               database, writer.membersBucket(), position.index(), writer.raftState(), bump);
-      writer.write(directory, logDirectory, file -> writer.copyDatabase(copy, file));
+      writer.write(
+          directory, logDirectory, file -> writer.copyDatabase(copy, database.sizeBytes(), file));
+      missing.clear();
     } catch (MalformedData malformed) {
       throw new IOException(source + " is damaged: " + malformed.getMessage(), malformed);
+    } finally {
+      for (Path created : missing) {
+        if (Files.isDirectory(created, NOFOLLOW_LINKS)) {
+          created.toFile().delete(); // This deletes only an empty one.
+        }
+      }
     }
   }
 
-  private long copyDatabase(BoltWriter copy, Path file) throws IOException {
-    try (OutputStream out = open(file, "copying the v3 store", copy.sizeBytes())) {
-      copy.writeTo(out);
+  private long copyDatabase(Map<String, Bucket> copy, long expectedBytes, Path file)
+      throws IOException {
+    ByteBuffer head;
+    try (OutputStream out = open(file, "copying the v3 store", expectedBytes)) {
+      head = BoltWriter.writeOnce(copy, out);
+    }
+    try (FileChannel start = DurableFiles.open(file)) {
+      DurableFiles.writeFully(start, head);
     }
     DurableFiles.open(file.resolveSibling(RESTORED)).close();
     DurableFiles.force(file);
-    return copy.sizeBytes();
+    return Files.size(file);
   }
 
   /** Writes the v3 store to a file, and returns its size. */

@@ -267,13 +267,18 @@ public final class BoltFile implements Closeable {
   }
 
   private static ByteBuffer read(FileChannel file, long offset, int length) throws IOException {
-    ByteBuffer bytes = ByteBuffer.allocate(length).order(LITTLE_ENDIAN);
+    return fill(file, offset, ByteBuffer.allocate(length));
+  }
+
+  /** Reads what {@code bytes} still lack. Their beginning corresponds to {@code offset}. */
+  private static ByteBuffer fill(FileChannel file, long offset, ByteBuffer bytes)
+      throws IOException {
     while (bytes.hasRemaining()) {
       if (file.read(bytes, offset + bytes.position()) < 0) {
         throw new IOException("the database became shorter while it was read");
       }
     }
-    return bytes.flip();
+    return bytes.flip().order(LITTLE_ENDIAN);
   }
 
   /** Returns the failure for a finding in this file, such as {@code page 7 is missing}. */
@@ -318,7 +323,7 @@ public final class BoltFile implements Closeable {
                 .formatted(name(id), path, PATH_BYTES_MAX >> 20, HeapTooSmall.REMEDY));
       }
       if (pages > 1) {
-        page = read(file, id * meta.pageBytes, (int) length);
+        page = fill(file, id * meta.pageBytes, ByteBuffer.allocate((int) length).put(page));
       }
       elements(page, id, id * meta.pageBytes, depth, bytesLeft - length);
     }

@@ -27,7 +27,8 @@ import java.util.TreeMap;
  * <p>The meta pages come first and name the root page and the page count. So the entries are
  * visited twice: {@link #plan} lays out the pages from the lengths of the values, and {@link
  * #writeTo} repeats the layout and reads each value once. Every page is written after its children,
- * so the writer holds only one unfinished page for each level of a tree.
+ * so the writer holds only one unfinished page for each level of a tree. For a file, {@link
+ * #writeOnce} needs only one visit.
  *
  * <pre>
  * meta meta freelist | leaf leaf … branch leaf leaf … branch root | next bucket … | root bucket
@@ -41,6 +42,7 @@ public final class BoltWriter {
   private static final int META = 4;
   private static final int FREELIST = 16;
   private static final long FREELIST_PAGE = 2;
+  private static final int FIXED_BYTES = 3 * PAGE_BYTES;
   private static final int BUFFER_BYTES = 256 << 10;
 
   /** A leaf may end once at most this fraction of its pages is unused. */
@@ -76,9 +78,8 @@ public final class BoltWriter {
     void put(Bytes key, Value... parts) throws IOException;
   }
 
-  private BoltWriter(Map<String, Bucket> named) throws IOException {
+  private BoltWriter(Map<String, Bucket> named, Pages counted) throws IOException {
     named.forEach((name, bucket) -> buckets.put(Bytes.utf8(name), bucket));
-    Pages counted = new Pages(null);
     this.rootPage = writeBuckets(counted);
     this.pageCount = counted.next;
   }
@@ -89,7 +90,22 @@ public final class BoltWriter {
    * @throws IOException if a key is empty or longer than {@link #KEY_BYTES_MAX}
    */
   public static BoltWriter plan(Map<String, Bucket> buckets) throws IOException {
-    return new BoltWriter(buckets);
+    return new BoltWriter(buckets, new Pages(null));
+  }
+
+  /**
+   * Writes a database without a plan, and so with blank meta pages. It visits each bucket once, in
+   * the order of their names, and neither flushes nor closes {@code out}.
+   *
+   * @return the bytes with which the caller must overwrite the beginning
+   */
+  public static ByteBuffer writeOnce(Map<String, Bucket> buckets, OutputStream out)
+      throws IOException {
+    out.write(new byte[FIXED_BYTES]);
+    Output output = new Output(out);
+    BoltWriter written = new BoltWriter(buckets, new Pages(output));
+    output.drain();
+    return ByteBuffer.wrap(written.fixedPages());
   }
 
   public long sizeBytes() {
@@ -109,7 +125,7 @@ public final class BoltWriter {
 
   /** Returns the two meta pages and the empty freelist. */
   private byte[] fixedPages() {
-    ByteBuffer pages = ByteBuffer.allocate(3 * PAGE_BYTES).order(LITTLE_ENDIAN);
+    ByteBuffer pages = ByteBuffer.allocate(FIXED_BYTES).order(LITTLE_ENDIAN);
     for (int page = 0; page < 2; page++) {
       putHeader(pages.position(page * PAGE_BYTES), page, META, 0, 1);
       int meta = pages.position();

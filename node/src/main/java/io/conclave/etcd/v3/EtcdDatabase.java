@@ -110,9 +110,18 @@ final class EtcdDatabase {
 
   /** Returns the current revision, whose record a compaction may have removed. */
   static long newestRevision(BoltFile database) throws IOException {
+    return newestRevision(database, (position, record) -> {});
+  }
+
+  /** Like {@link #newestRevision(BoltFile)}, and passes the records on that it reads for that. */
+  static long newestRevision(BoltFile database, BoltFile.Visitor records) throws IOException {
     long[] newest = {Math.max(1, compactedRevision(database))};
     database.forEach(
-        "key", (position, record) -> newest[0] = Math.max(newest[0], revision(position)));
+        "key",
+        (position, record) -> {
+          newest[0] = Math.max(newest[0], revision(position));
+          records.visit(position, record);
+        });
     return newest[0];
   }
 

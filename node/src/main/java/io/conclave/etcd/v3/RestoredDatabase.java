@@ -1,7 +1,5 @@
 package io.conclave.etcd.v3;
 
-import static java.util.Objects.requireNonNull;
-
 import io.conclave.base.Bytes;
 import io.conclave.etcd.format.BoltFile;
 import io.conclave.etcd.format.BoltWriter;
@@ -10,12 +8,13 @@ import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Plans the database that {@code snapshot restore} writes: a copy for a new set of members. */
+/** The database that {@code snapshot restore} writes: a copy for a new set of members. */
 public final class RestoredDatabase {
   private RestoredDatabase() {}
 
   /**
-   * Returns the writer of the copy, which reads {@code source} again.
+   * Returns the buckets of the copy for {@link BoltWriter#writeOnce}, which reads and so checks
+   * every bucket of {@code source}.
    *
    * @param members the bucket of that name, from which etcd 3.6 reads its members
    * @param index the index at which the new log begins
@@ -23,7 +22,7 @@ public final class RestoredDatabase {
    *     because later releases of etcd 3.4 would take the file for one of 3.5, and refuse it
    * @param bump if above 0, the revision rises by this amount, and all older ones are compacted
    */
-  public static BoltWriter plan(
+  public static Map<String, Bucket> buckets(
       BoltFile source, Bucket members, long index, Map<Bytes, Bytes> raftState, long bump)
       throws IOException {
     EtcdDatabase.requireBuckets(source);
@@ -36,25 +35,26 @@ public final class RestoredDatabase {
     raftState.forEach(meta::replace);
     meta.put(Bytes.utf8("consistent_index"), EtcdExport.number(index));
     if (bump > 0) {
-      Bytes revision = KeyBucket.revisionBytes(bumped(source, bump));
-      Bucket keys = requireNonNull(buckets.get("key"));
       buckets.put(
           "key",
           entries -> {
-            keys.writeTo(entries);
+            long newest = EtcdDatabase.newestRevision(source, entries::put);
+            Bytes revision = KeyBucket.revisionBytes(bumped(newest, bump));
             entries.put(revision, Bytes.EMPTY);
+            // etcd carries out a scheduled compaction when it starts.
+            meta.put(Bytes.utf8("scheduledCompactRev"), revision);
           });
-      // etcd carries out a scheduled compaction when it starts.
-      meta.put(Bytes.utf8("scheduledCompactRev"), revision);
     }
-    buckets.put("meta", Bucket.of(meta));
-    buckets.put("members", members);
-    buckets.put("members_removed", Bucket.EMPTY);
-    return BoltWriter.plan(buckets);
+    // This bucket is written after the keys, and so includes their compaction.
+    buckets.put("meta", entries -> Bucket.of(meta).writeTo(entries));
+    for (var replaced : Map.of("members", members, "members_removed", Bucket.EMPTY).entrySet()) {
+      source.forEach(replaced.getKey(), (key, value) -> {}); // Damage here also refuses the file.
+      buckets.put(replaced.getKey(), replaced.getValue());
+    }
+    return buckets;
   }
 
-  private static long bumped(BoltFile source, long bump) throws IOException {
-    long revision = EtcdDatabase.newestRevision(source);
+  private static long bumped(long revision, long bump) throws IOException {
     // Half of the range stays free, so that later snapshots can be restored too.
     long bumpMax = EtcdDatabase.REVISION_MAX / 2 - revision;
     if (bump > bumpMax) {

@@ -40,7 +40,8 @@ public final class SnapshotHash {
     return verify(database, progress -> {});
   }
 
-  static boolean verify(BoltFile database, Consumer<String> lines) throws IOException {
+  /** Like {@link #verify(BoltFile)}, with a line of progress every few seconds. */
+  public static boolean verify(BoltFile database, Consumer<String> lines) throws IOException {
     try (InputStream in = Files.newInputStream(database.path())) {
       long size = database.channel().size();
       if (size % SECTOR_BYTES == 0) {

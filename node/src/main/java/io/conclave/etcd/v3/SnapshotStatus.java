@@ -16,10 +16,8 @@ import java.util.zip.CRC32C;
  * @param entries the entries of all buckets. etcdctl calls them keys, but they include old
  *     revisions, leases, users and metadata
  * @param sizeBytes the size of the pages, without the SHA-256 that may follow them
- * @param hasSha256 false for a copy of {@code member/snap/db}
  */
-public record SnapshotStatus(
-    long hash, long revision, long entries, long sizeBytes, boolean hasSha256) {
+public record SnapshotStatus(long hash, long revision, long entries, long sizeBytes) {
 
   /**
    * Reads a whole database.
@@ -31,7 +29,9 @@ public record SnapshotStatus(
   public static SnapshotStatus of(Path file, boolean checksSha256, Consumer<String> lines)
       throws IOException {
     try (BoltFile database = BoltFile.open(file)) {
-      boolean hasSha256 = checksSha256 && SnapshotHash.verify(database, lines);
+      if (checksSha256) {
+        SnapshotHash.verify(database, lines);
+      }
       var progress = new Progress("reading " + file, database.sizeBytes(), lines);
       Totals totals = new Totals();
       for (Bytes name : database.bucketNames()) {
@@ -50,7 +50,7 @@ public record SnapshotStatus(
             });
       }
       return new SnapshotStatus(
-          totals.hash.getValue(), totals.revision, totals.entries, database.sizeBytes(), hasSha256);
+          totals.hash.getValue(), totals.revision, totals.entries, database.sizeBytes());
     }
   }
 

@@ -1,11 +1,13 @@
 package io.conclave.ctl.v3;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.base.Bytes;
 import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
 import io.conclave.etcd.EtcdData;
@@ -13,10 +15,16 @@ import io.conclave.etcd.EtcdDirectory;
 import io.conclave.etcd.EtcdImport;
 import io.conclave.etcd.Samples;
 import io.conclave.etcd.format.BoltFile;
+import io.conclave.etcd.format.BoltWriter;
+import io.conclave.etcd.format.BoltWriter.Bucket;
 import io.conclave.etcd.v3.EtcdExport;
 import io.conclave.etcd.v3.ImportOptions;
+import io.conclave.keyspace.key.Revisions;
+import io.conclave.keyspace.key.ValueKeeper;
 import io.conclave.keyspace.state.KeySpace;
+import io.conclave.keyspace.state.KeySpaceImport;
 import io.conclave.persistence.backup.ClusterOrigin;
+import io.conclave.persistence.disk.DurableFiles;
 import io.conclave.raft.core.LogPosition;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -26,11 +34,14 @@ import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -94,6 +105,56 @@ final class EtcdutlTest {
     Files.createDirectories(data.resolve("member.tmp/snap"));
     restore("");
     assertTrue(assertThrows(Failure.class, () -> restore("")).getMessage().contains("not empty"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "--bump-revision=5 --mark-compacted"})
+  @EnabledOnOs(OS.LINUX)
+  void aRestoreReadsItsFileTwice(String flags) throws Exception {
+    restore(flags); // This loads the classes.
+    KeySpaceImport store = new KeySpaceImport(0, ValueKeeper.IN_HEAP);
+    for (int i = 0; i < 1000; i++) {
+      store.put(Bytes.utf8("k" + i), Bytes.adopt(new byte[5000]), Revisions.first(2 + i), 0);
+    }
+    try (var export =
+            EtcdExport.of(store.finish(0), new LogPosition(1, 1), ClusterOrigin.ETCD_3, home);
+        var out = Files.newOutputStream(snapshot)) {
+      export.writeTo(out);
+    }
+    data = home.resolve("large");
+    long before = bytesReadByThisThread();
+    restore(flags);
+    double passes = (bytesReadByThisThread() - before) / (double) Files.size(snapshot);
+    assertEquals(2, passes, 0.1);
+  }
+
+  private static long bytesReadByThisThread() throws IOException {
+    String line = Files.readAllLines(Path.of("/proc/thread-self/io")).getFirst();
+    return Long.parseLong(line.substring("rchar: ".length()));
+  }
+
+  /** The restore replaces two of these buckets, and so does not need their entries. */
+  @ParameterizedTest
+  @ValueSource(strings = {"key", "lease", "members", "members_removed", "zz"})
+  void aDamagedPageIsReportedAsSuchAndLeavesNoDirectory(String bucket) throws Exception {
+    Map<String, Bucket> buckets = new HashMap<>(Map.of("key", Bucket.EMPTY, "meta", Bucket.EMPTY));
+    buckets.put(bucket, Bucket.of(Map.of(Bytes.utf8("marked"), Bytes.EMPTY)));
+    var out = new ByteArrayOutputStream();
+    BoltWriter.plan(buckets).writeTo(out);
+    byte[] file = out.toByteArray();
+    int page = out.toString(ISO_8859_1).indexOf("marked") / 4096;
+    file[page * 4096]++;
+    Files.write(snapshot, file);
+    Path empty = Files.createDirectory(home.resolve("empty"));
+    data = empty.resolve("new/data");
+    for (String flag : List.of("--skip-hash-check", "")) {
+      String flags = "--wal-dir " + empty.resolve("new/log") + " " + flag;
+      assertEquals(
+          "Error: " + snapshot + " is damaged: page " + page + " has a wrong header",
+          assertThrows(Failure.class, () -> restore(flags)).getMessage());
+      assertEquals(List.of(), DurableFiles.list(empty));
+      assertTrue(Files.isDirectory(empty));
+    }
   }
 
   @Test

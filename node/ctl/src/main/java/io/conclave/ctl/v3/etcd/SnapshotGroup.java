@@ -32,6 +32,16 @@ public final class SnapshotGroup {
    * @param checksSha256 whether the SHA-256 at its end must be right, if there is one
    */
   static SnapshotStatus verify(Path file, boolean checksSha256, Console console) throws Failure {
+    requireDatabase(file, console);
+    try {
+      return SnapshotStatus.of(file, checksSha256, console.err()::println);
+    } catch (IOException damaged) {
+      throw Exit.ERROR.because(damaged.getMessage());
+    }
+  }
+
+  /** Refuses a file that does not begin like a database of etcd. */
+  static void requireDatabase(Path file, Console console) throws Failure {
     if (file.endsWith("snap/db") && !Files.isDirectory(file.getParent())) {
       console
           .err()
@@ -55,11 +65,6 @@ public final class SnapshotGroup {
     } catch (IOException otherFormat) {
       console.err().println(otherFormat.getMessage());
       throw Exit.ERROR.because("invalid database");
-    }
-    try {
-      return SnapshotStatus.of(file, checksSha256, console.err()::println);
-    } catch (IOException damaged) {
-      throw Exit.ERROR.because(damaged.getMessage());
     }
   }
 

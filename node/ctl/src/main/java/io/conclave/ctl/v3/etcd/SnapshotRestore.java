@@ -4,6 +4,8 @@ import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.v3.command.AdminCommand;
 import io.conclave.ctl.v3.command.Exit;
 import io.conclave.etcd.EtcdWriter;
+import io.conclave.etcd.format.BoltFile;
+import io.conclave.etcd.v3.SnapshotHash;
 import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.node.bootstrap.UrlAddresses;
@@ -93,20 +95,36 @@ public final class SnapshotRestore extends AdminCommand {
     if (log.isPresent()) {
       requireEmpty("wal-dir", log.get());
     }
-    if (!SnapshotGroup.verify(file, !skipHashCheck, console()).hasSha256() && !skipHashCheck) {
-      throw Exit.ERROR.because("snapshot missing hash but --skip-hash-check=false");
+    SnapshotGroup.requireDatabase(file, console());
+    if (!skipHashCheck && !verifyHash(file)) {
+      throw unlessDamaged(file, "snapshot missing hash but --skip-hash-check=false");
     }
     try {
       EtcdWriter.restore(file, bump, self, members, target, log, console().err()::println);
     } catch (IOException failed) {
-      throw Exit.ERROR.because(
-          "could not write " + target + " (" + SnapshotGroup.reason(failed) + ")");
+      throw unlessDamaged(
+          file, "could not write " + target + " (" + SnapshotGroup.reason(failed) + ")");
     }
     console()
         .err()
         .println(
             "Restored %s to %s. Start the member %s with this --data-dir."
                 .formatted(file, target, name));
+  }
+
+  /** Returns false if the file has no hash. */
+  private boolean verifyHash(Path file) throws Failure {
+    try (BoltFile database = BoltFile.open(file)) {
+      return SnapshotHash.verify(database, console().err()::println);
+    } catch (IOException damaged) {
+      throw Exit.ERROR.because(damaged.getMessage());
+    }
+  }
+
+  /** Returns a failure. If the file's pages are damaged, it throws that finding instead. */
+  private Failure unlessDamaged(Path file, String problem) throws Failure {
+    SnapshotGroup.verify(file, false, console());
+    return Exit.ERROR.because(problem);
   }
 
   /** Returns the members of {@code --initial-cluster}, which include this one. */
