@@ -56,7 +56,7 @@ public final class ClientFaultRun {
   }
 
   /**
-   * What the client has counted during one fault.
+   * The counts that the client reports for one fault.
    *
    * @param errors the number of failed calls for each error, and the keys that were written twice
    */
