@@ -37,6 +37,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Callable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -48,6 +49,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @SuppressWarnings("try") // A fault exists only to be closed.
 final class MovingClientsTest {
   private static final String HANDED_BACK = "14 there is no connection available";
+  private static final int UNAVAILABLE = 14;
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   @RegisterExtension
@@ -69,6 +71,7 @@ final class MovingClientsTest {
     strict.setHeader("hasleader", "true");
     GrpcStream<WatchResponse> watch = watch(go);
     GrpcStream<WatchResponse> strictWatch = watch(strict);
+    double before = handedBack(member);
     try (var unused = etcd.isolate(member)) {
       assertEquals(HANDED_BACK, watch.status());
       assertEquals(HANDED_BACK, status(go, KvService.PUT, put("/back")));
@@ -86,11 +89,11 @@ final class MovingClientsTest {
       assertEquals("0", status(go, ClusterService.MEMBER_LIST, new MemberListRequest()));
       assertEquals("14 etcdserver: no leader", strictWatch.status());
       assertEquals("14 etcdserver: no leader", status(strict, KvService.PUT, put("/back")));
-      assertTrue(handedBack(member) >= 7);
+      assertTrue(handedBack(member) >= before + 7);
     }
     write(go, "/later");
     var all = get("/back").rangeEnd(Bytes.utf8("/bacl"));
-    assertEquals(0, go.call(KvService.RANGE, all).count());
+    assertEquals(0, repeated(() -> go.call(KvService.RANGE, all)).count());
     assertTrue(etcd.log().contains("this member cannot serve, and sends its clients"));
     Polling.await(etcd::log, () -> etcd.log().contains("no longer sends its clients"));
   }
@@ -149,7 +152,11 @@ final class MovingClientsTest {
     return client;
   }
 
-  private static GrpcStream<WatchResponse> watch(GrpcClient client) throws IOException {
+  private static GrpcStream<WatchResponse> watch(GrpcClient client) throws Exception {
+    return repeated(() -> watchOnce(client));
+  }
+
+  private static GrpcStream<WatchResponse> watchOnce(GrpcClient client) throws IOException {
     GrpcStream<WatchResponse> stream = client.open(WatchService.WATCH);
     stream.send(
         new WatchRequest().createRequest(new WatchCreateRequest().key(Bytes.utf8("/watched"))));
@@ -163,14 +170,23 @@ final class MovingClientsTest {
     return (response.status() + " " + response.text()).strip();
   }
 
-  /** Repeats a put while the member is unavailable, as it is just after a fault. */
-  private static void write(GrpcClient client, String key) throws IOException {
+  private static void write(GrpcClient client, String key) throws Exception {
+    repeated(() -> client.call(KvService.PUT, put(key)));
+  }
+
+  /** Repeats a call while the member is unavailable, as it is just after a start or a fault. */
+  private static <T> T repeated(Callable<T> call) throws Exception {
     long deadline = System.nanoTime() + TIMEOUT.toNanos();
-    String status = status(client, KvService.PUT, put(key));
-    while (status.startsWith("14 ") && System.nanoTime() - deadline < 0) {
-      status = status(client, KvService.PUT, put(key));
+    while (true) {
+      try {
+        return call.call();
+      } catch (GrpcClient.ErrorStatus failed) {
+        if (failed.code() != UNAVAILABLE || System.nanoTime() - deadline > 0) {
+          throw failed;
+        }
+        Thread.sleep(10);
+      }
     }
-    assertEquals("0", status);
   }
 
   private static PutRequest put(String key) {
