@@ -14,6 +14,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.Set;
@@ -27,105 +29,156 @@ import java.util.TreeSet;
  * transfer can be resumed. Not thread-safe.
  */
 public final class SnapshotExport implements Closeable {
-  private final FileChannel channel;
-  private final UnchangedFile source;
-  private final SnapshotFile file;
-  private final ValueLog values;
-  private final Runnable hold;
+  /** A part ends with the piece that gives it this size in the export. */
+  private static final int PART_BYTES = 128 << 10;
 
-  /** The pieces of the file by their offset in the export; empty if the file is sent as it is. */
-  private final NavigableMap<Long, Piece> pieces = new TreeMap<>();
+  private final Path path;
+  private final FileChannel channel;
+  private final ValueLog values;
+
+  /** The parts by their offsets in the export. */
+  private final NavigableMap<Long, Part> parts = new TreeMap<>();
 
   private final SnapshotOffer offer;
   private final Bytes ending;
+  private final Runnable hold;
   private final ReadAhead rendered;
 
-  /**
-   * @param ordinal that of the first piece that it becomes in the export
-   */
-  private record Piece(byte kind, long fileOffset, int length, long ordinal) {}
+  /** Consecutive pieces of the file. */
+  private static final class Part {
+    private final long fileOffset;
 
-  private SnapshotExport(
-      FileChannel channel, UnchangedFile source, SnapshotFile file, ValueLog values, Runnable hold)
-      throws IOException {
-    this.channel = channel;
-    this.source = source;
-    this.file = file;
-    this.values = values;
-    this.hold = hold;
-    if (file.values().files().isEmpty()) {
-      long end = SnapshotFile.BEGIN + file.offer().sizeBytes();
-      this.offer = file.offer();
-      this.ending = source.read(end, (int) (channel.size() - end));
-    } else {
-      ExportSum sum = index();
-      this.offer = new SnapshotOffer(file.meta(), sum.bytes(), sum.crc());
-      this.ending = SnapshotFile.ending(sum.pieces(), sum.bytes(), sum.crc(), file.owner());
+    /** The ordinal of the first piece in the file. */
+    private final long fileOrdinal;
+
+    /** The ordinal of the first piece in the export. */
+    private final long ordinal;
+
+    private int length;
+    private int pieces;
+
+    private Part(long fileOffset, long fileOrdinal, long ordinal) {
+      this.fileOffset = fileOffset;
+      this.fileOrdinal = fileOrdinal;
+      this.ordinal = ordinal;
     }
-    NavigableSet<Long> bounds = new TreeSet<>(pieces.keySet());
+
+    private Part next(long nextOrdinal) {
+      return new Part(fileOffset + length, fileOrdinal + pieces, nextOrdinal);
+    }
+  }
+
+  private SnapshotExport(Path path, FileChannel channel, ValueLog values) throws IOException {
+    this.path = path;
+    this.channel = channel;
+    this.values = values;
+    var sum = new ExportSum();
+    parts.put(0L, new Part(SnapshotFile.BEGIN, 0, 0));
+    SnapshotFile file =
+        SnapshotReader.verify(path, channel, (kind, content) -> index(kind, content, sum));
+    this.offer = new SnapshotOffer(file.meta(), sum.bytes(), sum.crc());
+    this.ending = SnapshotFile.ending(sum.pieces(), sum.bytes(), sum.crc(), file.owner());
+    readSuspects(values.suspectAmong(file.values().files()));
+    NavigableSet<Long> bounds = new TreeSet<>(parts.keySet());
     bounds.add(offer.sizeBytes());
     this.rendered = new ReadAhead(bounds, this::render);
+    this.hold = values.hold(file.values().files());
   }
 
   /**
-   * Verifies a snapshot file. Its values stay readable until {@link #close}, even if newer
-   * snapshots replace them. Each is verified when it is read.
+   * Verifies a snapshot file, for which it reads the file once. Its values stay readable until
+   * {@link #close}, even if newer snapshots replace them. Each is verified when it is read.
    *
    * @throws IOException also if a value is known to be damaged
    */
   public static SnapshotExport open(Path path, ValueLog values) throws IOException {
     FileChannel channel = FileChannel.open(path, READ);
-    Runnable hold = () -> {};
+    Runnable whileOpening = values.hold();
     try {
-      // The checksums come first, so that they describe the bytes that are then verified.
-      var source = new UnchangedFile(path, channel);
-      SnapshotFile file = SnapshotReader.verify(path);
-      hold = values.hold(file.values().files());
-      return new SnapshotExport(channel, source, file, values, hold);
+      return new SnapshotExport(path, channel, values);
     } catch (IOException | RuntimeException failed) {
-      hold.run();
       channel.close();
       throw failed;
+    } finally {
+      whileOpening.run();
     }
   }
 
-  /** Reads only the values in suspect files, so that no transfer begins which would fail again. */
-  private ExportSum index() throws IOException {
-    var sum = new ExportSum();
-    Set<Long> suspect = values.suspectAmong(file.values().files());
-    for (long at = SnapshotFile.BEGIN; at < SnapshotFile.BEGIN + file.offer().sizeBytes(); ) {
-      ByteBuffer header = source.read(at, SnapshotFile.HEADER_BYTES).asBuffer();
-      var piece = new Piece(header.get(), at + header.limit(), header.getInt(), sum.pieces());
-      pieces.put(sum.bytes(), piece);
-      Bytes content = source.read(piece.fileOffset, piece.length);
-      sum.addStored(piece.kind, content);
-      if (piece.kind == SnapshotFile.HANDLES && !suspect.isEmpty()) {
-        for (Handle handle : SnapshotFile.handles(content)) {
-          if (suspect.contains(handle.file())) {
-            readValue(handle);
+  private void index(byte kind, Bytes content, ExportSum sum) {
+    if (sum.bytes() - parts.lastKey() >= PART_BYTES) {
+      parts.put(sum.bytes(), parts.lastEntry().getValue().next(sum.pieces()));
+    }
+    Part part = parts.lastEntry().getValue();
+    part.length += SnapshotFile.HEADER_BYTES + content.length();
+    part.pieces++;
+    sum.addStored(kind, content);
+  }
+
+  /** Reads the values in suspect files, so that no transfer begins which would fail again. */
+  private void readSuspects(Set<Long> suspect) throws IOException {
+    if (suspect.isEmpty()) {
+      return;
+    }
+    for (Part part : parts.values()) {
+      for (Piece piece : readPieces(part)) {
+        if (piece.kind == SnapshotFile.HANDLES) {
+          for (Handle handle : SnapshotFile.handles(piece.content)) {
+            if (suspect.contains(handle.file())) {
+              readValue(handle);
+            }
           }
         }
       }
-      at = piece.fileOffset + piece.length;
     }
-    return sum;
   }
 
-  /** Returns the pieces that one piece of the file becomes, with their headers. */
+  private record Piece(byte kind, Bytes content) {}
+
+  /** Verifies the pieces again, because a follower cannot report a damaged download. */
+  private List<Piece> readPieces(Part part) throws IOException {
+    ByteBuffer in = ByteBuffer.allocate(part.length);
+    while (in.hasRemaining()) {
+      requireUnchanged(channel.read(in, part.fileOffset + in.position()) >= 0);
+    }
+    Bytes all = Bytes.adopt(in.flip().array());
+    List<Piece> pieces = new ArrayList<>();
+    while (in.hasRemaining()) {
+      requireUnchanged(in.remaining() >= SnapshotFile.HEADER_BYTES);
+      byte kind = in.get();
+      int length = in.getInt();
+      int crc = in.getInt();
+      requireUnchanged(length >= 0 && length <= in.remaining());
+      Bytes content = all.view(in.position(), in.position() + length);
+      long ordinal = part.fileOrdinal + pieces.size();
+      requireUnchanged(SnapshotFile.crc(ordinal, kind, content.asBuffer()) == crc);
+      pieces.add(new Piece(kind, content));
+      in.position(in.position() + length);
+    }
+    return pieces;
+  }
+
+  private void requireUnchanged(boolean holds) throws IOException {
+    if (!holds) {
+      throw new IOException("Snapshot " + path + " has changed while it was being sent.");
+    }
+  }
+
+  /** Returns the pieces that a part of the file becomes, with their headers. */
   private Bytes render(long begin, int length) throws IOException {
-    Piece piece = requireNonNull(pieces.get(begin));
-    Bytes content = source.read(piece.fileOffset, piece.length);
+    Part part = requireNonNull(parts.get(begin));
     ByteBuffer out = ByteBuffer.allocate(length);
-    long ordinal = piece.ordinal;
-    if (piece.kind == SnapshotFile.HANDLES) {
-      for (Handle handle : SnapshotFile.handles(content)) {
-        int crc = DiskValue.crc32cIn(handle.checksum());
-        out.put(SnapshotFile.header(ordinal++, SnapshotFile.VALUE, handle.length(), crc));
-        readValue(handle).writeTo(out);
+    long ordinal = part.ordinal;
+    for (Piece piece : readPieces(part)) {
+      if (piece.kind == SnapshotFile.HANDLES) {
+        for (Handle handle : SnapshotFile.handles(piece.content)) {
+          int crc = DiskValue.crc32cIn(handle.checksum());
+          out.put(SnapshotFile.header(ordinal++, SnapshotFile.VALUE, handle.length(), crc));
+          readValue(handle).writeTo(out);
+        }
+      } else {
+        ByteBuffer exported = ExportSum.renumbered(piece.kind, piece.content, ordinal).asBuffer();
+        out.put(SnapshotFile.header(ordinal++, piece.kind, exported)).put(exported);
       }
-    } else {
-      ByteBuffer exported = ExportSum.renumbered(piece.kind, content, ordinal).asBuffer();
-      out.put(SnapshotFile.header(ordinal, piece.kind, exported)).put(exported);
     }
     return Bytes.adopt(out.array());
   }
@@ -151,9 +204,6 @@ public final class SnapshotExport implements Closeable {
   /** Returns {@code length} bytes of the transferable part, or fewer at its end. */
   public Bytes read(long offset, int length) throws IOException {
     int available = (int) Math.min(length, offer.sizeBytes() - offset);
-    if (pieces.isEmpty()) {
-      return source.read(SnapshotFile.BEGIN + offset, available);
-    }
     ByteBuffer chunk = ByteBuffer.allocate(available);
     rendered.read(offset, chunk);
     return Bytes.adopt(chunk.array());

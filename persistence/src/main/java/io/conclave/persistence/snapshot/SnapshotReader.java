@@ -20,6 +20,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.BiConsumer;
 import java.util.function.LongConsumer;
 import java.util.zip.CRC32C;
 
@@ -35,6 +36,7 @@ public final class SnapshotReader {
   private long containedBytes;
   private long position;
   private LongConsumer onProgress = position -> {};
+  private BiConsumer<Byte, Bytes> onPiece = (kind, content) -> {};
 
   /** Number of pieces read so far. {@code kind} and {@code content} describe the latest one. */
   private long pieces;
@@ -46,6 +48,9 @@ public final class SnapshotReader {
   @FunctionalInterface
   public interface Parts {
     default void meta(SnapshotMeta meta) {}
+
+    /** Is called before the tree, value or handles of each piece. */
+    default void beginPiece() {}
 
     void tree(Bytes piece);
 
@@ -92,8 +97,22 @@ public final class SnapshotReader {
     try (FileChannel channel = FileChannel.open(path, READ)) {
       var reader = new SnapshotReader(path, channel);
       reader.onProgress = onProgress;
-      SnapshotOffer sent = reader.readTransferablePart(tree);
-      return new SnapshotFile(path, sent, reader.readOwner(sent), reader.largeValues());
+      return reader.readWhole(tree);
+    }
+  }
+
+  /** Verifies an open file, and visits each piece of its transferable part. */
+  static SnapshotFile verify(Path path, FileChannel channel, BiConsumer<Byte, Bytes> visitor)
+      throws IOException {
+    var reader = new SnapshotReader(path, channel);
+    reader.onPiece = visitor;
+    return reader.readWhole(piece -> {});
+  }
+
+  private SnapshotFile readWhole(Parts tree) throws IOException {
+    try {
+      SnapshotOffer sent = readTransferablePart(tree);
+      return new SnapshotFile(path, sent, readOwner(sent), largeValues());
     } catch (MalformedData | BufferUnderflowException e) {
       throw damage(path, "its content is malformed, " + e.getMessage());
     }
@@ -156,6 +175,7 @@ public final class SnapshotReader {
         kind == SnapshotFile.TREE || kind == SnapshotFile.VALUE || kind == SnapshotFile.HANDLES;
         next()) {
       Bytes piece = Bytes.adopt(content.array());
+      tree.beginPiece();
       if (kind == SnapshotFile.TREE) {
         bytes += piece.length();
         tree.tree(piece);
@@ -212,6 +232,9 @@ public final class SnapshotReader {
       throw new DamagedData("Piece " + pieces + " of a snapshot has a wrong checksum.");
     }
     pieces++;
+    if (kind != SnapshotFile.OWNER && kind != SnapshotFile.MANIFEST) {
+      onPiece.accept(kind, Bytes.adopt(content.array()));
+    }
     onProgress.accept(position);
   }
 
