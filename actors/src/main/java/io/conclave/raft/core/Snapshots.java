@@ -21,12 +21,9 @@ final class Snapshots {
   /** A log that takes this much heap is worth a snapshot, however few entries it has. */
   private static final long LARGE_LOG_BYTES = 32 << 20;
 
-  /** A snapshot during a longer replay would delay the start, and be outdated at its end. */
-  private static final long SHORT_REPLAY_ENTRIES = 10_000;
-
   private final MemberState member;
 
-  /** The index at which a long replay of the journal ends, or 0. */
+  /** Where the replay of the journal ends. An earlier snapshot would be outdated at once. */
   private final long replayEnd;
 
   private Optional<SnapshotMeta> newest;
@@ -45,8 +42,7 @@ final class Snapshots {
 
   Snapshots(MemberState member, RecoveredState recovered) {
     this.member = member;
-    long commit = recovered.hardState().commit();
-    this.replayEnd = commit - recovered.covered().index() > SHORT_REPLAY_ENTRIES ? commit : 0;
+    this.replayEnd = recovered.hardState().commit();
     this.newest = recovered.snapshot();
     this.bootstrapHash = recovered.bootstrapHash();
   }

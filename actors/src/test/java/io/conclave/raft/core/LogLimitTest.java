@@ -109,7 +109,7 @@ final class LogLimitTest {
   }
 
   @Test
-  void aLongReplayEndsBeforeASnapshotBegins() {
+  void aReplayEndsBeforeASnapshotBegins() {
     assertEquals(30_000, appliedAtFirstSnapshot(RaftOptions.DEFAULT, 30_000));
   }
 
