@@ -88,6 +88,11 @@ public interface ValueStore {
     return () -> {};
   }
 
+  /** Whether a transfer or a backup is reading all values, or preparing to do so. */
+  default boolean isExporting() {
+    return false;
+  }
+
   /** Returns the current figures of the store. Never blocks. */
   default Usage usage() {
     return new Usage(0, 0);

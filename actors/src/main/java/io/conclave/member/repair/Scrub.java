@@ -29,6 +29,9 @@ final class Scrub {
   /** The first pass leaves the disk to the start, and to the clients that reconnect. */
   static final long FIRST_PASS_TICKS = 10 * TICKS_PER_SECOND;
 
+  /** A pass leaves the disk to transfers and backups, but in total only for this long. */
+  static final long POSTPONED_TICKS_MAX = 600 * TICKS_PER_SECOND;
+
   /** Limit on the bytes of suspected files that one tick verifies; more than a file by default. */
   private static final long SUSPECTED_BYTES_PER_TICK = 48 << 20;
 
@@ -44,6 +47,7 @@ final class Scrub {
   private Deque<DiskValue> suspected = new ArrayDeque<>();
   private Deque<DiskValue> pass = new ArrayDeque<>();
   private long ticksUntilPass = FIRST_PASS_TICKS;
+  private long postponedTicks;
 
   /** The bytes that the pass may still read; negative after a large value. */
   private long credit;
@@ -64,7 +68,17 @@ final class Scrub {
 
   /** Takes the next step, and may block on the disk. */
   void tick() {
-    if (bytesPerTick > 0 && pass.isEmpty() && --ticksUntilPass <= 0) {
+    if (bytesPerTick > 0 && pass.isEmpty() && --ticksUntilPass > 0) {
+      postponedTicks = 0;
+    } else if (bytesPerTick > 0
+        && !(store.isExporting() && postponedTicks++ < POSTPONED_TICKS_MAX)) {
+      continuePass();
+    }
+    verifySuspected();
+  }
+
+  private void continuePass() {
+    if (pass.isEmpty()) {
       ticksUntilPass = pauseTicks;
       pass = valuesIn(any -> true);
     }
@@ -77,6 +91,9 @@ final class Scrub {
         suspectedFiles.add(file);
       }
     }
+  }
+
+  private void verifySuspected() {
     suspectedFiles.addAll(store.takeSuspectedFiles());
     if (suspected.isEmpty() && !suspectedFiles.isEmpty()) {
       suspected = valuesIn(suspectedFiles::contains);

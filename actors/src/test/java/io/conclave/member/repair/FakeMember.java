@@ -19,6 +19,7 @@ final class FakeMember implements ValueStore {
   final List<Stored> values = new ArrayList<>();
   KeySpace tree = KeySpace.initial(1000);
   boolean diskIsFull;
+  boolean isExporting;
   long verifiedBytes;
 
   FakeMember() {
@@ -121,5 +122,10 @@ final class FakeMember implements ValueStore {
   @Override
   public Usage usage() {
     return new Usage(values.stream().mapToLong(Stored::length).sum(), damaged().size());
+  }
+
+  @Override
+  public boolean isExporting() {
+    return isExporting;
   }
 }

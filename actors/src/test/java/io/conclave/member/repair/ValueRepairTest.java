@@ -278,6 +278,22 @@ final class ValueRepairTest implements ValueFetcher.Port {
   }
 
   @Test
+  void theScrubWaitsForAnExportButNotForEver() {
+    fill("/k", 10, 2000);
+    var scrub =
+        new Scrub(self, this::tree, new ScrubPace(1 << 20, Duration.ofHours(1)), unused -> {});
+    self.isExporting = true;
+
+    for (int i = 1; i < Scrub.FIRST_PASS_TICKS + Scrub.POSTPONED_TICKS_MAX; i++) {
+      scrub.tick();
+    }
+    assertEquals(0, self.verifiedBytes);
+    scrub.tick();
+
+    assertEquals(10 * 2000, self.verifiedBytes);
+  }
+
+  @Test
   void theSurveyNamesKeysAsText() {
     self.apply(put("a\nb\\ü", 2000));
     self.values.getFirst().damage();

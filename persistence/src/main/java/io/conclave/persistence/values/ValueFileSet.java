@@ -169,6 +169,10 @@ final class ValueFileSet {
     return () -> holds.remove(hold);
   }
 
+  boolean isHeld() {
+    return !holds.isEmpty();
+  }
+
   /**
    * Keeps all files open until the result is run, or until deleted files take more than is free.
    * That includes later files, because a rewrite may move the values of the reader there. It

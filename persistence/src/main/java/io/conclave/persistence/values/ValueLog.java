@@ -364,6 +364,11 @@ public final class ValueLog implements ValueStore {
     return files.holdWhileRoom();
   }
 
+  @Override
+  public boolean isExporting() {
+    return files.isHeld();
+  }
+
   /** Returns the number of file descriptors in use. */
   public int openFiles() {
     return files.openCount();
