@@ -30,6 +30,7 @@ import io.conclave.keyspace.tree.StoredNode;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -150,7 +151,7 @@ public final class TreeCodec {
    *     copying. An exception from it aborts the writing
    */
   public static void write(KeySpace tree, Consumer<Bytes> chunks) {
-    write(tree, new Blocks(chunks, ValueWriter.INLINE), INLINE_VERSION);
+    writePartly(tree, tree.storedNodes(), true, ValueWriter.INLINE, chunks);
   }
 
   /**
@@ -161,8 +162,23 @@ public final class TreeCodec {
    *     Reader} needs the same values in the same order
    */
   public static void write(KeySpace tree, Consumer<Bytes> chunks, Consumer<Value> large) {
+    write(tree, List.of(), chunks, large);
+  }
+
+  /**
+   * Like {@link #write(KeySpace, Consumer, Consumer)}.
+   *
+   * @param first large values of the tree, which are passed on before all others, in this order
+   */
+  public static void write(
+      KeySpace tree, List<Value> first, Consumer<Bytes> chunks, Consumer<Value> large) {
     if (separatesValues(tree)) {
-      write(tree, new Blocks(chunks, new ValueWriter.Numbering(large)), VERSION);
+      var numbering = new ValueWriter.Numbering(large);
+      var blocks = new Blocks(chunks, numbering);
+      writeHeader(tree, true, blocks, VERSION);
+      blocks.close(); // an older program must see the version before the first large value
+      first.forEach(numbering::numberOf);
+      writeRecords(tree, tree.storedNodes(), true, blocks);
     } else {
       write(tree, chunks);
     }
@@ -170,7 +186,8 @@ public final class TreeCodec {
 
   /** Passes each large value of {@code tree} and its histories on once, without reading it. */
   public static void forEachLarge(KeySpace tree, Consumer<Value> large) {
-    write(tree, new Blocks(piece -> {}, new ValueWriter.Numbering(large)), VERSION);
+    var blocks = new Blocks(piece -> {}, new ValueWriter.Numbering(large));
+    writeRecords(tree, tree.storedNodes(), true, blocks);
   }
 
   /** Whether {@link #write(KeySpace, Consumer, Consumer)} passes the large values on separately. */
@@ -190,21 +207,19 @@ public final class TreeCodec {
       boolean isWhole,
       ValueWriter values,
       Consumer<Bytes> chunks) {
-    write(tree, nodes, isWhole, new Blocks(chunks, values), INLINE_VERSION);
+    var blocks = new Blocks(chunks, values);
+    writeHeader(tree, isWhole, blocks, INLINE_VERSION);
+    writeRecords(tree, nodes, isWhole, blocks);
   }
 
-  private static void write(KeySpace tree, Blocks blocks, int version) {
-    write(tree, tree.storedNodes(), true, blocks, version);
-  }
-
-  private static void write(
-      KeySpace tree, Iterator<StoredNode> nodes, boolean isWhole, Blocks blocks, int version) {
+  private static void writeHeader(KeySpace tree, boolean isWhole, Blocks blocks, int version) {
     blocks.records.writeByte(HEADER).writeByte(version);
     int versionMax = isWhole ? Integer.MAX_VALUE : CommandCodec.ROLLBACK_VERSION;
     StoredParts.write(blocks.records, tree.storedHeader().limitedTo(versionMax));
-    if (version > INLINE_VERSION) {
-      blocks.close(); // an older program must see the version before the first large value
-    }
+  }
+
+  private static void writeRecords(
+      KeySpace tree, Iterator<StoredNode> nodes, boolean isWhole, Blocks blocks) {
     if (isWhole && tree.auth().hasBegun()) {
       blocks.records.writeByte(AUTH);
       AuthCodec.write(blocks.records, tree.auth());

@@ -55,7 +55,7 @@ interface ValueWriter {
       }
     }
 
-    private int numberOf(Value value) {
+    int numberOf(Value value) {
       int hash = System.identityHashCode(value);
       int mask = slots.length - 1;
       for (int at = hash & mask; slots[at] != 0; at = (at + 1) & mask) {

@@ -7,8 +7,8 @@ import static java.nio.file.StandardOpenOption.WRITE;
 import io.conclave.base.Bytes;
 import io.conclave.base.UnreadableValue;
 import io.conclave.base.Value;
+import io.conclave.keyspace.PlacedValue;
 import io.conclave.keyspace.key.ValueKeeper;
-import io.conclave.persistence.backup.PlacedValue;
 import io.conclave.persistence.disk.DurableFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -65,6 +65,11 @@ record FileValue(Path path, FileChannel file, long offset, int length, int check
     CRC32C crc = new CRC32C();
     crc.update(value.read().unsafeArray());
     return (int) crc.getValue();
+  }
+
+  @Override
+  public long place() {
+    return offset;
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.conclave.persistence.backup;
 
 import io.conclave.base.UnreadableValue;
 import io.conclave.base.Value;
+import io.conclave.keyspace.FileOrder;
 import io.conclave.keyspace.TreeCodec;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.persistence.disk.DiskReserve;
@@ -15,7 +16,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
@@ -48,9 +48,13 @@ final class RestoredSnapshot {
     SnapshotLoad load = values.beginLoad(index, 0);
     boolean saved = false;
     try {
-      Iterator<Value> copies = copyValues(tree, load, progress).iterator();
+      List<Value> found = new ArrayList<>();
+      TreeCodec.forEachLarge(tree, found::add);
+      List<Value> all = FileOrder.sorted(found);
+      var copied = new Progress("storing the values", tree.storedBytes(), progress);
+      Iterator<Value> copies = copy(all, load, copied).iterator();
       SnapshotHandle.Tree withCopies =
-          pieces -> TreeCodec.write(tree, pieces, value -> pieces.large(copies.next()));
+          pieces -> TreeCodec.write(tree, all, pieces, value -> pieces.large(copies.next()));
       SnapshotWriter.save(
           SnapshotName.of(handle.meta(), handle.owner()).in(snapshots),
           new SnapshotHandle(handle.meta(), handle.owner(), withCopies),
@@ -65,17 +69,12 @@ final class RestoredSnapshot {
     }
   }
 
-  /** Returns the copies in the order in which a snapshot refers to the values. */
-  private static List<Value> copyValues(KeySpace tree, SnapshotLoad load, Consumer<String> lines)
+  private static List<Value> copy(List<Value> values, SnapshotLoad load, Progress progress)
       throws IOException {
-    List<Value> values = new ArrayList<>();
-    Progress progress = new Progress("storing the values", tree.storedBytes(), lines);
+    List<Value> copies = new ArrayList<>(values.size());
     try {
-      TreeCodec.forEachLarge(tree, values::add);
-      for (long place : places(values)) {
-        int number = (int) (place & Integer.MAX_VALUE);
-        Value value = values.get(number);
-        values.set(number, load.keep(value.read()));
+      for (Value value : values) {
+        copies.add(load.keep(value.read()));
         progress.add(value.length());
       }
     } catch (UncheckedIOException unwritten) {
@@ -84,21 +83,6 @@ final class RestoredSnapshot {
       throw new IOException(unreadable.getMessage(), unreadable);
     }
     load.finish();
-    return values;
-  }
-
-  /**
-   * Returns the positions in {@code values} in the order of the values' offsets, so that the source
-   * is read from its start to its end. Each is in the lower 31 bits, below the offset in KiB.
-   * Values without an offset keep their order.
-   */
-  private static long[] places(List<Value> values) {
-    long[] places = new long[values.size()];
-    for (int number = 0; number < places.length; number++) {
-      long kibibytes = values.get(number) instanceof PlacedValue placed ? placed.offset() >> 10 : 0;
-      places[number] = (kibibytes << 31) | number;
-    }
-    Arrays.sort(places);
-    return places;
+    return copies;
   }
 }

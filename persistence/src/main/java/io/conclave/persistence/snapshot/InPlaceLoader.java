@@ -50,8 +50,12 @@ public final class InPlaceLoader implements SnapshotReader.Parts {
   }
 
   @Override
-  public void tree(Bytes piece) {
+  public void beginPiece() {
     HeapRoom.require(reader.unbuiltBytes());
+  }
+
+  @Override
+  public void tree(Bytes piece) {
     reader.accept(piece);
   }
 

@@ -18,8 +18,8 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Produces the consecutive parts of a long stream before their readers need them. Values lie in the
- * order of writing, so an export reads all over the disk, which only parallel reads do quickly.
+ * Produces the consecutive parts of a long stream before their readers need them. The export of a
+ * snapshot in the order of its keys reads all over the disk, which only parallel reads do quickly.
  * Several readers may be at different offsets. Not thread-safe.
  */
 final class ReadAhead implements AutoCloseable {

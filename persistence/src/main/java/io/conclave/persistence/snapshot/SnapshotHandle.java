@@ -2,6 +2,7 @@ package io.conclave.persistence.snapshot;
 
 import io.conclave.base.Bytes;
 import io.conclave.base.Value;
+import io.conclave.keyspace.FileOrder;
 import io.conclave.keyspace.TreeCodec;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.persistence.values.ValueLog;
@@ -40,7 +41,7 @@ public record SnapshotHandle(
 
     static Tree of(KeySpace tree) {
       return pieces -> {
-        TreeCodec.write(tree, pieces, pieces::large);
+        TreeCodec.write(tree, FileOrder.ofKeys(tree), pieces, pieces::large);
         if (!TreeCodec.separatesValues(tree)) {
           TreeCodec.forEachLarge(tree, pieces::copied);
         }

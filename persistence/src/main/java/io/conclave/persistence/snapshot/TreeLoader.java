@@ -91,8 +91,12 @@ public final class TreeLoader implements SnapshotReader.Parts {
   }
 
   @Override
-  public void tree(Bytes piece) {
+  public void beginPiece() {
     HeapRoom.require(reader.unbuiltBytes() + freeBytesMin);
+  }
+
+  @Override
+  public void tree(Bytes piece) {
     reader.accept(piece);
   }
 

@@ -4,6 +4,7 @@ import io.conclave.base.Bytes;
 import io.conclave.base.UnreadableValue;
 import io.conclave.base.Value;
 import io.conclave.keyspace.DiskValue;
+import io.conclave.keyspace.PlacedValue;
 import java.util.IdentityHashMap;
 import java.util.List;
 
@@ -12,7 +13,7 @@ import java.util.List;
  * cached there afterwards. All trees share this object, so they all follow when the value moves to
  * another file. No lock is held while the disk is read.
  */
-final class StoredValue implements DiskValue {
+final class StoredValue implements DiskValue, PlacedValue {
   private final int length;
   private volatile Bytes cachedOrNull;
 
@@ -46,6 +47,11 @@ final class StoredValue implements DiskValue {
   /** Returns the current place. The value must have been written. */
   synchronized Handle handle() {
     return new Handle(fileOrNull.number(), offset, length, checksum);
+  }
+
+  @Override
+  public synchronized long place() {
+    return fileOrNull == null ? 0 : (fileOrNull.number() << Integer.SIZE) + offset;
   }
 
   /** Sets or clears the bytes in the heap. Only a value that has been written may be cleared. */

@@ -26,6 +26,7 @@ import io.conclave.persistence.FreeSpace;
 import io.conclave.persistence.backup.Backup;
 import io.conclave.persistence.disk.DiskReserve;
 import io.conclave.persistence.disk.DurableFiles;
+import io.conclave.persistence.values.Handle;
 import io.conclave.persistence.values.ValueLog;
 import io.conclave.raft.core.SnapshotMeta;
 import io.conclave.raft.core.Stamp;
@@ -35,7 +36,9 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -477,6 +480,39 @@ final class ValueFilesTest {
     assertEquals(3000 * VALUE_BYTES, follower.disk.writtenBytes());
     assertEquals(0, follower.disk.readBytes());
     assertTrue(Files.size(follower.newestSnapshot()) < offer.sizeBytes() / 8);
+  }
+
+  @Test
+  void aLargeStoreIsSentInTheOrderOfItsFilesAndCanBeResumed() throws IOException {
+    member.upgraded();
+    for (int i = 0; i < 1100; i++) {
+      member.put(i * 7919 % 10_007, i % 20 == 0 ? 100 : 70_000);
+    }
+    SnapshotMeta meta = member.save();
+    List<Handle> handles = handlesIn(member.newestSnapshot()).subList(0, 1045);
+    var byPlace = Comparator.comparingLong(Handle::file).thenComparingLong(Handle::offset);
+    assertEquals(handles.stream().distinct().sorted(byPlace).toList(), handles);
+
+    SnapshotOffer offer = member.transferred.offer(meta).orElseThrow();
+    fetch(new Member("b"), offer, offer.sizeBytes() / 3).close();
+    Member follower = new Member("b");
+    assertTrue(fetch(follower, offer, offer.sizeBytes()).finish());
+
+    assertEquals(member.tree, follower.transferred.receivedTree(meta));
+    assertEquals(member.tree, new Member("a").tree);
+  }
+
+  private static List<Handle> handlesIn(Path snapshot) throws IOException {
+    List<Handle> handles = new ArrayList<>();
+    SnapshotReader.readIntactPieces(
+        snapshot,
+        (kind, content) -> {
+          if (kind == SnapshotFile.HANDLES) {
+            handles.addAll(SnapshotFile.handles(content));
+          }
+          return true;
+        });
+    return handles;
   }
 
   /** A kill leaves the file unclosed, and a power loss may also cut it anywhere. */
