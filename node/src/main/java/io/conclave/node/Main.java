@@ -3,6 +3,7 @@ package io.conclave.node;
 import com.typesafe.config.Config;
 import io.conclave.client.DnsCache;
 import io.conclave.member.ExitCode;
+import io.conclave.net.access.AccessLog;
 import io.conclave.net.http.HostWhitelist;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.net.tls.CipherWarmUp;
@@ -150,6 +151,7 @@ public final class Main {
     try {
       stop.run();
     } finally {
+      AccessLog.closeAll();
       LogLevels.end();
       StopSignals.dieOfReceivedSignal();
     }

@@ -7,6 +7,8 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
@@ -27,11 +29,14 @@ public final class AccessLog {
   /** Lines gather for this long after a write, so that a busy member makes few system calls. */
   private static final Duration PAUSE = Duration.ofMillis(10);
 
-  private static final Duration CLOSE_TIMEOUT = Duration.ofMillis(300);
+  /** A stop waits this long for a slow pipe or a hung disk. */
+  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
+
+  private static final Set<AccessLog> WRITING = ConcurrentHashMap.newKeySet();
 
   /** The file of the log. Only the log's thread calls it. */
   public interface Output {
-    /** Appends whole lines. After a failure the file has none of them. */
+    /** Appends whole lines. After a failure they all count as lost. */
     void write(Bytes lines) throws IOException;
 
     void close() throws IOException;
@@ -56,6 +61,7 @@ public final class AccessLog {
   /** The size of the queued lines and of those that are being written. */
   private long queuedBytes;
 
+  private long queuedLines;
   private boolean isClosed;
 
   /** The number of lost lines that the file mentions. Only the log's thread uses it. */
@@ -73,6 +79,7 @@ public final class AccessLog {
    */
   public static AccessLog start(Settings settings, LongSupplier revision) {
     var log = new AccessLog(settings, revision);
+    WRITING.add(log);
     log.writer.start();
     return log;
   }
@@ -94,6 +101,7 @@ public final class AccessLog {
     }
     queued.add(line);
     queuedBytes += line.bytes;
+    queuedLines++;
     if (queued.size() == 1) {
       notifyAll();
     }
@@ -107,25 +115,46 @@ public final class AccessLog {
    * Reports lost lines in the member's log. It is called periodically, because the file may hang.
    */
   public void warnOfLoss() {
-    long total = lost.get();
-    if (total > warnedOf.get() && warnings.isDue()) {
-      LOG.atWarn()
-          .addKeyValue("lines", total - warnedOf.getAndSet(total))
-          .addKeyValue("cause", problem)
-          .log("the access log has lost lines: check its disk, or lower --access-log-level");
+    if (lost.get() > warnedOf.get() && warnings.isDue()) {
+      warn();
     }
   }
 
-  /** Writes the queued lines and closes the file, but does not wait for a hung disk. */
+  private void warn() {
+    long total = lost.get();
+    LOG.atWarn()
+        .addKeyValue("lines", total - warnedOf.getAndSet(total))
+        .addKeyValue("cause", problem)
+        .log("the access log has lost lines: check its disk, or lower --access-log-level");
+  }
+
+  /** Closes the logs of a process that is about to end, and does not wait for its actors. */
+  public static void closeAll() {
+    WRITING.forEach(AccessLog::close);
+  }
+
+  /** Writes the queued lines and closes the file, or reports the lines that are left. */
   public void close() {
     synchronized (this) {
       isClosed = true;
       notifyAll();
     }
     try {
-      writer.join(CLOSE_TIMEOUT);
+      if (!writer.join(CLOSE_TIMEOUT)) {
+        countQueuedAsLost();
+      }
     } catch (InterruptedException ending) {
       Thread.currentThread().interrupt();
+    }
+    if (lost.get() > warnedOf.get()) {
+      warn();
+    }
+  }
+
+  private synchronized void countQueuedAsLost() {
+    if (WRITING.remove(this)) {
+      problem = "the file is written too slowly for the stop";
+      lost.addAndGet(queuedLines);
     }
   }
 
@@ -140,6 +169,8 @@ public final class AccessLog {
       LOG.warn("the access log could not be closed: {}", failed.toString());
     } catch (InterruptedException ending) {
       Thread.currentThread().interrupt();
+    } finally {
+      WRITING.remove(this);
     }
   }
 
@@ -173,11 +204,12 @@ public final class AccessLog {
         problem = String.valueOf(failed.getMessage());
         lost.addAndGet(next - first);
       }
-      release(bytes);
+      release(next - first, bytes);
     }
   }
 
-  private synchronized void release(long bytes) {
+  private synchronized void release(int lines, long bytes) {
+    queuedLines -= lines;
     queuedBytes -= bytes;
   }
 }

@@ -1,13 +1,17 @@
 package io.conclave.node.flags;
 
+import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
+
 import io.conclave.base.Bytes;
 import io.conclave.net.access.AccessFilter;
 import io.conclave.net.access.AccessLog;
 import io.conclave.node.log.AccessLogFile;
+import io.conclave.node.log.InheritedOutput;
 import io.conclave.node.log.LogFile;
 import io.conclave.node.log.LogOutputs;
 import io.conclave.node.log.StartupLog;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
@@ -29,6 +33,7 @@ public record AccessLogFlags(Path file, AccessFilter filter, Optional<LogFile.Ro
     // The warnings about the rotation come with the member's own log.
     Optional<LogFile.Rotation> rotation = LogFlags.rotation(values, StartupLog.silent());
     if (rotation.isPresent()
+        && LogFile.mayRotate(file)
         && values.list(Flag.LOG_OUTPUTS).stream().map(LogOutputs::fileOf).anyMatch(file::equals)) {
       throw StartRefused.flags(
           "with --enable-log-rotation, --access-log and --log-outputs must name different files");
@@ -43,7 +48,9 @@ public record AccessLogFlags(Path file, AccessFilter filter, Optional<LogFile.Ro
   /** Refuses the start if the file cannot be written, so that no request goes unrecorded. */
   public void check(StartupLog log) throws StartRefused {
     try {
-      new AccessLogFile(file, rotation).probe();
+      if (inherited().isEmpty()) {
+        new AccessLogFile(file, rotation).probe();
+      }
     } catch (IOException failed) {
       throw StartRefused.because(
           "--access-log: the file cannot be opened: %s", StartRefused.problemOf(failed));
@@ -52,6 +59,15 @@ public record AccessLogFlags(Path file, AccessFilter filter, Optional<LogFile.Ro
   }
 
   public AccessLog.Settings settings() {
-    return new AccessLog.Settings(filter, new AccessLogFile(file, rotation));
+    return new AccessLog.Settings(
+        filter, inherited().orElseGet(() -> new AccessLogFile(file, rotation)));
+  }
+
+  private Optional<AccessLog.Output> inherited() {
+    boolean isRotated =
+        rotation.isPresent()
+            && LogFile.mayRotate(file)
+            && Files.isRegularFile(file, NOFOLLOW_LINKS);
+    return isRotated ? Optional.empty() : InheritedOutput.at(file).map(output -> output);
   }
 }

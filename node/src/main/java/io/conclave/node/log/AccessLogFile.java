@@ -31,8 +31,7 @@ public final class AccessLogFile implements AccessLog.Output {
 
   public AccessLogFile(Path path, Optional<LogFile.Rotation> rotation) {
     this.path = path;
-    // A rotation would rename a link such as /dev/stdout.
-    this.rotation = rotation.filter(rules -> !path.startsWith("/dev") && !path.startsWith("/proc"));
+    this.rotation = rotation;
   }
 
   /** Creates the file, or fails if it cannot be written. */
@@ -69,9 +68,7 @@ public final class AccessLogFile implements AccessLog.Output {
     if (file.isEmpty()) {
       file = Optional.of(open());
     }
-    LogFile current = file.get();
-    attempt(() -> current.prepareFor(lines.length()));
-    current.appendWhole(lines.unsafeArray());
+    file.get().append(lines.unsafeArray(), this::attempt);
   }
 
   private void attempt(LogFile.Step step) {

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.io.RandomAccessFile;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -24,6 +25,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.locks.Lock;
 import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
 
@@ -43,6 +45,7 @@ public final class LogFile implements LogOutputs.Output {
   private final InstantSource clock;
   private final boolean isPrivate;
   private final Runner cleanups;
+  private final Lock lock;
   private final String stem;
   private final String extension;
 
@@ -99,28 +102,45 @@ public final class LogFile implements LogOutputs.Output {
     this.isPrivate = isPrivate;
     this.cleanups = cleanups;
     this.file = file.toAbsolutePath();
-    this.rotation = rotation;
+    this.rotation = rotation.filter(rules -> mayRotate(this.file));
     this.clock = clock;
     String name = String.valueOf(this.file.getFileName());
     int dot = name.lastIndexOf('.');
     this.stem = (dot < 0 ? name : name.substring(0, dot)) + "-";
     this.extension = dot < 0 ? "" : name.substring(dot);
     Path directory = this.file.getParent();
-    if (rotation.isPresent() && directory != null && !Files.isDirectory(directory)) {
+    if (this.rotation.isPresent() && directory != null && !Files.isDirectory(directory)) {
       Files.createDirectories(directory);
     }
     open();
+    this.lock = OutputLocks.of(this.file);
+  }
+
+  /** A rotation would rename a link such as {@code /dev/stdout}. */
+  public static boolean mayRotate(Path file) {
+    return file.startsWith("/dev/shm") || !(file.startsWith("/dev") || file.startsWith("/proc"));
   }
 
   @Override
   public void write(char level, String text) throws IOException {
-    byte[] bytes = text.getBytes(UTF_8);
+    append(text.getBytes(UTF_8), Step::run);
+  }
+
+  /**
+   * Appends lines. If the disk takes only a part of them, that part is removed again.
+   *
+   * @param preparation runs the rotation, after whose failure the lines go to the open file
+   */
+  void append(byte[] lines, Runner preparation) throws IOException {
+    lock.lock();
     try {
-      if (rotation.isPresent()) {
-        prepareFor(bytes.length);
+      try {
+        preparation.run(() -> prepareFor(lines.length));
+      } finally {
+        appendWhole(lines);
       }
     } finally {
-      out.write(bytes);
+      lock.unlock();
     }
   }
 
@@ -128,7 +148,7 @@ public final class LogFile implements LogOutputs.Output {
    * Rotates the file if it has no room for {@code bytes}. The path is examined each time, because
    * another program may truncate, rename or delete the file.
    */
-  void prepareFor(int bytes) throws IOException {
+  private void prepareFor(int bytes) throws IOException {
     BasicFileAttributes now;
     try {
       now = Files.readAttributes(file, BasicFileAttributes.class);
@@ -145,14 +165,16 @@ public final class LogFile implements LogOutputs.Output {
     }
   }
 
-  /** Appends lines. If the disk takes only a part of them, that part is removed again. */
-  void appendWhole(byte[] lines) throws IOException {
-    long size = out.getChannel().size();
+  private void appendWhole(byte[] lines) throws IOException {
+    long size = file.toFile().length();
     try {
       out.write(lines);
     } catch (IOException failed) {
-      if (out.getChannel().size() > size) {
-        out.getChannel().truncate(size);
+      if (file.toFile().length() > size
+          && OutputLocks.identity(file).orElse(file).equals(openKey)) {
+        try (var open = new RandomAccessFile(file.toFile(), "rw")) {
+          open.setLength(size);
+        }
       }
       throw failed;
     }

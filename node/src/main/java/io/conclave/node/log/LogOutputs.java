@@ -25,7 +25,9 @@ public final class LogOutputs {
   private static final String FILE_URL = "file://";
   static final Output STDERR = LogOutputs::printToStderr;
   static final Output STDOUT =
-      (level, text) -> System.out.print(StandardStream.OUT.format(Priority.ofLevel(level), text));
+      (level, text) ->
+          InheritedOutput.OUT.print(
+              System.out, StandardStream.OUT.format(Priority.ofLevel(level), text));
 
   private static volatile LogOutputs current = new LogOutputs(List.of(STDERR), true);
 
@@ -117,7 +119,7 @@ public final class LogOutputs {
 
   /** Writes lines to stderr, whatever the outputs are. */
   public static void printToStderr(char level, String text) {
-    System.err.print(StandardStream.ERR.format(Priority.ofLevel(level), text));
+    InheritedOutput.ERR.print(System.err, StandardStream.ERR.format(Priority.ofLevel(level), text));
   }
 
   /** Whether one of these outputs is a file. */

@@ -79,6 +79,17 @@ final class LogOutputsTest {
   }
 
   @Test
+  void aFileWithoutRotationFollowsLogrotate() throws IOException {
+    Path path = directory.resolve("etcd.log");
+    var file = new LogFile(path, Optional.empty(), () -> now);
+    file.write('I', "before\n");
+    Path rotated = Files.move(path, directory.resolve("etcd.log.1"));
+    file.write('I', "after\n");
+    assertEquals("before\n", Files.readString(rotated));
+    assertEquals("after\n", Files.readString(path));
+  }
+
+  @Test
   void theNewestBackupsAreKeptAndCompressed() throws IOException {
     String newest = "etcd-1970-01-04T00-00-00.000.log.gz";
     assertEquals(

@@ -28,6 +28,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The flags and the file of the access log, with a real member. */
 @Tag("campaign")
@@ -147,6 +149,37 @@ final class AccessLogFileTest {
     member.start(List.of("--access-log=" + file, "--log-outputs=" + file, "--enable-log-rotation"));
     assertEquals(1, member.awaitExit(ProcessCluster.PATIENCE).orElseThrow());
     assertTrue(member.log().contains("must name different files"), member::log);
+  }
+
+  /** The script runs the member, and passes both its outputs on to the file {@code $0}. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "exec \"$@\" >\"$0\" 2>&1",
+        "exec \"$@\" \"--log-outputs=$0\" >\"$0\"",
+        "mkfifo \"$0.pipe\"; (while IFS= read -r line; do printf '%s\\n"
+            + "' \"$line\"; done <\"$0.pipe\" >\"$0\") & exec \"$@\" >\"$0.pipe\" 2>&1"
+      })
+  void aStandardOutputThatBothLogsShareGetsWholeLines(String script) throws Exception {
+    Path file = home.resolve("output");
+    member.close();
+    member =
+        MemberProcess.prepare(
+            LaunchCommand.member().under(List.of("sh", "-c", script, file.toString())),
+            "two",
+            home);
+    try (var client = start("--access-log=stdout")) {
+      for (int i = 0; i < 50; i++) {
+        put(client, "/" + "k".repeat(20_000));
+        client.call(AuthService.ROLE_ADD, new AuthRoleAddRequest().name("r" + i));
+      }
+    }
+    member.terminate();
+    var whole = Pattern.compile("\\{\"time[^{]*\\{\"op\":\"put\",\"key\":\"/k{20000}\"}[^{]*}");
+    await("the last line", () -> Files.readString(file).contains("node: stopped"));
+    List<String> lines = Files.readAllLines(file);
+    assertEquals(50, lines.stream().filter(whole.asMatchPredicate()).count());
+    assertEquals(50, lines.stream().filter(line -> line.matches("[0-9].* auth: .*role.*")).count());
   }
 
   @Test
