@@ -19,6 +19,7 @@ import io.conclave.keyspace.CommandCodec;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.member.MemberReply;
+import io.conclave.net.clients.ClientRequest;
 import io.conclave.net.http.ClientAddress;
 import io.conclave.net.http.MessageErrors;
 import io.conclave.net.http.RequestBodies;
@@ -275,6 +276,7 @@ public final class AuthRoute {
 
   private CompletionStage<HttpResponse> change(
       AuthChange change, HttpRequest request, Access allowed) {
+    ClientRequest.of(request).note(line -> line.describe(change));
     Optional<Result.Refused> refusal = access.refusalOf(access.auth(), change);
     return refusal.isPresent()
         ? Responses.now(changed(refusal.get()))

@@ -2,6 +2,7 @@ package io.conclave.api.v3;
 
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.key.KeyRange;
+import io.conclave.keyspace.key.KeyRanges;
 import io.conclave.net.access.AccessLine;
 import io.conclave.net.access.AccessLog;
 import io.conclave.net.clients.ClientId;
@@ -15,9 +16,12 @@ import io.conclave.net.grpc.Rpc;
 import io.conclave.net.grpc.Status;
 import io.conclave.net.grpc.StreamedCall;
 import io.conclave.net.grpc.WatchRequest;
+import java.util.ArrayDeque;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongFunction;
 
 /**
@@ -52,14 +56,16 @@ public final class LoggedCalls implements Calls {
   @Override
   public CompletionStage<Reply> handle(Rpc<?, ?> call, Message request, Credentials from) {
     AccessLine line = lines.begin(call, request);
-    CompletionStage<Reply> reply = calls.handle(call, request, from);
+    var readable = new AtomicReference<>(KeyRanges.ALL);
+    CompletionStage<Reply> reply = calls.handle(call, request, from.withOnFiltered(readable::set));
     var unused =
         reply.whenComplete(
             (given, failure) -> {
+              line.limitTo(readable.get());
               switch (given) {
                 case null ->
                     end(line, from, failure instanceof CancellationException ? CANCELED : CRASHED);
-                case Reply.Failed failed -> end(line, from, failed.status());
+                case Reply.Failed failed -> end(line, request, from, failed.status());
                 case Reply.Done done -> {
                   CallLines.addResponse(line, request, done.message());
                   end(line, from, Status.OK);
@@ -85,6 +91,13 @@ public final class LoggedCalls implements Calls {
     end(line, from, mayQuote ? CRASHED : status);
   }
 
+  private void end(AccessLine line, Message request, Credentials from, Status status) {
+    if (status.code() != Status.Code.OK) {
+      lines.addPossibleCauses(line, request);
+    }
+    end(line, from, status);
+  }
+
   private void end(AccessLine line, Credentials from, Status status) {
     line.setClient(userOf(from, status), from.client().address());
     CallLines.end(line, status);
@@ -106,14 +119,17 @@ public final class LoggedCalls implements Calls {
   }
 
   /**
-   * A stream of requests gets a line for each new watch and each renewal. Any other stream gets one
-   * with its first response or its end.
+   * A watch gets its line when it is created or refused. Any other request gets one with its
+   * refusal, with its first response, or at the end of the stream.
    */
   private final class LoggedStream extends StreamedCall.Filter {
     private final Rpc<?, ?> method;
     private final Credentials from;
-    private Optional<Message> unanswered = Optional.empty();
+    private final Queue<Message> unanswered = new ArrayDeque<>(1);
     private boolean hasRequest;
+
+    /** Whether the next response was taken back, and so has its line. */
+    private boolean isRepeated;
 
     LoggedStream(StreamedCall call, Rpc<?, ?> method, Credentials from) {
       super(call);
@@ -125,49 +141,60 @@ public final class LoggedCalls implements Calls {
     public void receive(Message request) {
       if (!method.clientStreams() && !hasRequest) {
         hasRequest = true;
-        unanswered = Optional.of(request);
+        unanswered.add(request);
       }
       call.receive(request);
       if (request instanceof WatchRequest watch) {
         watch.createRequest().ifPresent(this::logAtOnce);
-      } else if (method.clientStreams()) {
+      } else if (method.clientStreams() && call.refusal().isPresent()) {
         logAtOnce(request);
+      } else if (method.clientStreams()) {
+        unanswered.add(request);
       }
     }
 
     private void logAtOnce(Message request) {
-      LoggedCalls.this.end(lines.begin(method, request), from, call.refusal().orElse(Status.OK));
+      LoggedCalls.this.end(
+          lines.begin(method, request), request, from, call.refusal().orElse(Status.OK));
     }
 
-    private void logUnanswered(Optional<Message> response, Status status) {
-      if (unanswered.isPresent()) {
-        Message request = unanswered.get();
-        unanswered = Optional.empty();
-        AccessLine line = lines.begin(method, request);
-        response.ifPresent(first -> CallLines.addResponse(line, request, first));
-        LoggedCalls.this.end(line, from, status);
+    private void logUnanswered(Status status) {
+      while (!unanswered.isEmpty()) {
+        Message request = unanswered.remove();
+        LoggedCalls.this.end(lines.begin(method, request), request, from, status);
       }
     }
 
     @Override
     public Optional<Message> next() {
       Optional<Message> next = call.next();
-      if (next.isPresent()) {
-        logUnanswered(next, Status.OK);
+      if (next.isPresent() && isRepeated) {
+        isRepeated = false;
+      } else if (next.isPresent() && !unanswered.isEmpty()) {
+        Message request = unanswered.remove();
+        AccessLine line = lines.begin(method, request);
+        CallLines.addResponse(line, request, next.get());
+        LoggedCalls.this.end(line, from, CallLines.statusOf(next.get()));
       }
       return next;
     }
 
     @Override
+    public void takeBack() {
+      isRepeated = true;
+      call.takeBack();
+    }
+
+    @Override
     public Optional<Status> end() {
       Optional<Status> end = call.end();
-      end.ifPresent(status -> logUnanswered(Optional.empty(), status));
+      end.ifPresent(this::logUnanswered);
       return end;
     }
 
     @Override
     public void close() {
-      logUnanswered(Optional.empty(), CANCELED);
+      logUnanswered(CANCELED);
       call.close();
     }
   }

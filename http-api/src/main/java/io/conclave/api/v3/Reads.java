@@ -81,7 +81,15 @@ final class Reads {
       Credentials from, boolean isSerializable, Permission needed, FilteredRead read) {
     Function<KeySpace, CompletionStage<Reply>> check =
         tree ->
-            checked(from, tree, needed, caller -> read.apply(tree, caller, readable(tree, caller)));
+            checked(
+                from,
+                tree,
+                needed,
+                caller -> {
+                  KeyRanges readable = readable(tree, caller);
+                  from.onFiltered().accept(readable);
+                  return read.apply(tree, caller, readable);
+                });
     return isSerializable ? check.apply(keys.newest()) : withLinearizableTree(from, check);
   }
 

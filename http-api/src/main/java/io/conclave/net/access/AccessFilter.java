@@ -32,7 +32,8 @@ public record AccessFilter(Level level, List<Bytes> prefixes) {
     return hasLevel
         && (prefixes.isEmpty()
             || line.hasUnknownKeys
-            || line.keys.stream().anyMatch(keys -> overlaps(keys.range())));
+            || line.keys.stream().anyMatch(keys -> overlaps(keys.range()))
+            || line.possibleKeys.stream().anyMatch(this::overlaps));
   }
 
   private boolean overlaps(KeyRange range) {

@@ -30,6 +30,8 @@ final class AccessJson {
     }
     json.raw(']');
     line.arguments.forEach(argument -> field(argument.field(), argument.text()));
+    line.roles.forEach(this::write);
+    line.deleted.ifPresent(count -> json.raw(",\"deleted\":").number(count));
     line.succeeded.ifPresent(held -> json.raw(",\"succeeded\":").raw(held.toString()));
     json.raw(
         switch (line.result) {
@@ -53,7 +55,20 @@ final class AccessJson {
     if (!keys.branch().isEmpty()) {
       json.raw(",\"branch\":\"").raw(keys.branch()).raw('"');
     }
+    if (!keys.change().isEmpty()) {
+      json.raw(",\"change\":\"").raw(keys.change()).raw('"');
+    }
     json.raw('}');
+  }
+
+  private void write(AccessLine.Roles roles) {
+    json.raw(",\"").raw(roles.field()).raw("\":[");
+    for (int i = 0; i < roles.names().size(); i++) {
+      json.raw(i == 0 ? "\"" : ",\"");
+      roles.names().get(i).utf8().codePoints().forEach(this::write);
+      json.raw('"');
+    }
+    json.raw(']');
   }
 
   /** Writes the line that stands in the place of lost ones. */

@@ -2,10 +2,12 @@ package io.conclave.net.access;
 
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.key.KeyRange;
+import io.conclave.keyspace.key.KeyRanges;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * The line of one request in the access log. It has no field for a value, a password or a token.
@@ -26,14 +28,23 @@ public final class AccessLine {
    * A key or a range that a request names.
    *
    * @param branch the branches of a transaction that lead to the operation, or else ""
+   * @param change what happens to a permission of v2, or else ""
    */
-  record Keys(String operation, KeyRange range, String branch) {}
+  record Keys(String operation, KeyRange range, String branch, String change) {}
+
+  /** The roles that a user of v2 gets or loses. */
+  record Roles(String field, List<Bytes> names) {}
 
   /** A name or an id that a request has instead of keys, or beside them. */
   record Argument(String field, Bytes text) {}
 
   final Bytes call;
-  final List<Keys> keys = new ArrayList<>(2);
+  List<Keys> keys = new ArrayList<>(2);
+
+  /** Keys that the request may concern without naming them. Only the filter sees them. */
+  List<KeyRange> possibleKeys = List.of();
+
+  List<Roles> roles = List.of();
   final List<Argument> arguments = new ArrayList<>();
   InetAddress address = InetAddress.getLoopbackAddress();
   String user = "";
@@ -41,6 +52,7 @@ public final class AccessLine {
   boolean isFailedLogin;
   boolean hasUnknownKeys;
   Optional<Boolean> succeeded = Optional.empty();
+  OptionalLong deleted = OptionalLong.empty();
   Result result = Result.OK;
   String status = "";
   String error = "";
@@ -63,9 +75,56 @@ public final class AccessLine {
 
   /** Adds a range. Its bytes are copied if they share an array with the rest of the request. */
   public void addKeys(String operation, KeyRange range, String branch) {
-    keys.add(
-        new Keys(operation, new KeyRange(range.key().trimmed(), range.end().trimmed()), branch));
-    bytes += (long) OBJECT_BYTES + range.key().length() + range.end().length() + branch.length();
+    add(new Keys(operation, trimmed(range), branch, ""));
+  }
+
+  void addPermission(String change, KeyRange range) {
+    add(new Keys("permission", trimmed(range), "", change));
+  }
+
+  private void add(Keys more) {
+    keys.add(more);
+    KeyRange range = more.range();
+    bytes +=
+        (long) OBJECT_BYTES + range.key().length() + range.end().length() + more.branch().length();
+  }
+
+  private static KeyRange trimmed(KeyRange range) {
+    return new KeyRange(range.key().trimmed(), range.end().trimmed());
+  }
+
+  /** Replaces each range by its parts that the client may read. */
+  public void limitTo(KeyRanges readable) {
+    if (readable.encloses(KeyRange.ALL)) {
+      return;
+    }
+    List<Keys> requested = keys;
+    keys = new ArrayList<>();
+    for (Keys each : requested) {
+      if (each.range().isOneKey()) {
+        keys.add(each);
+      } else {
+        readable.within(each.range()).forEach(part -> addKeys(each.operation(), part, ""));
+      }
+    }
+  }
+
+  /** Lets the line pass a filter for these keys. */
+  public void addPossibleKeys(KeyRange range) {
+    possibleKeys = possibleKeys.isEmpty() ? new ArrayList<>() : possibleKeys;
+    possibleKeys.add(range);
+    bytes += (long) OBJECT_BYTES + range.key().length() + range.end().length();
+  }
+
+  void setRoles(List<Roles> changed) {
+    roles = changed;
+    for (Roles each : changed) {
+      each.names().forEach(name -> bytes += (long) OBJECT_BYTES + name.length());
+    }
+  }
+
+  public void setDeleted(long count) {
+    deleted = OptionalLong.of(count);
   }
 
   public void addArgument(String field, Bytes text) {

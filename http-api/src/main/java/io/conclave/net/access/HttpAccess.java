@@ -1,5 +1,8 @@
 package io.conclave.net.access;
 
+import io.conclave.auth.AuthChange;
+import io.conclave.auth.Role;
+import io.conclave.auth.Scope;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.command.KeyEvent;
 import io.conclave.keyspace.command.V2Error;
@@ -8,6 +11,7 @@ import io.conclave.keyspace.key.KeyRange;
 import io.conclave.net.access.AccessLine.Result;
 import java.net.InetAddress;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -24,11 +28,16 @@ public final class HttpAccess {
   private static final Bytes BACKUP = Bytes.utf8("/v2/backup");
   private static final Bytes GATEWAY = Bytes.utf8("/v3");
   private static final Bytes AUTH = Bytes.utf8("/v2/auth");
+  private static final Map<String, Bytes> NAMED_BY_PATH =
+      Map.of("name", Bytes.utf8("/v2/auth/users/"), "role", Bytes.utf8("/v2/auth/roles/"));
   private static final Bytes SLASH = Bytes.utf8("/");
   private static final Set<String> READS = Set.of("GET", "HEAD", "OPTIONS");
   private static final Set<Integer> REFUSALS = Set.of(401, 403, 413, 421, 429, 503);
 
+  private static final int NOT_MODIFIED = 304;
+
   private final AccessLine line;
+  private final Bytes path;
   private Optional<KeyPath> key = Optional.empty();
   private String operation;
   private boolean coversSubtree;
@@ -36,6 +45,7 @@ public final class HttpAccess {
   private boolean isOverloaded;
 
   public HttpAccess(String method, Bytes path) {
+    this.path = path;
     Bytes route = path;
     for (Bytes known : KEY_ROUTES) {
       if (path.startsWith(known)
@@ -49,7 +59,9 @@ public final class HttpAccess {
     line = new AccessLine(Bytes.utf8(method + " ").concat(route), isWrite);
     operation = watches ? "watch" : !isWrite ? "get" : method.equals("DELETE") ? "delete" : "put";
     coversSubtree = watches;
-    if (path.equals(BACKUP)) {
+    if (method.equals("OPTIONS")) {
+      key = Optional.empty(); // A browser's preflight succeeds for anybody, and reads nothing.
+    } else if (path.equals(BACKUP)) {
       line.addKeys(operation, KeyRange.ALL, "");
     } else if (isWrite && (path.startsWith(GATEWAY) || path.startsWith(AUTH))) {
       line.markUnknownKeys(); // A v3 call that is carried out has a line of its own instead.
@@ -60,6 +72,42 @@ public final class HttpAccess {
   public void describe(boolean isWatch, boolean isRecursive) {
     operation = isWatch ? "watch" : operation;
     coversSubtree = isRecursive;
+  }
+
+  /** Adds the roles or permissions that a change of v2 grants and revokes. */
+  public void describe(AuthChange change) {
+    if (change instanceof AuthChange.PutUser put) {
+      List<Bytes> granted =
+          Stream.concat(put.roles().list().stream(), put.grant().stream()).toList();
+      List<AccessLine.Roles> changed =
+          Stream.of(
+                  new AccessLine.Roles("granted_roles", granted),
+                  new AccessLine.Roles("revoked_roles", put.revoke()))
+              .filter(roles -> !roles.names().isEmpty())
+              .toList();
+      line.setRoles(changed);
+      if (granted.size() + put.revoke().size() == 1) {
+        line.addArgument("role", changed.getFirst().names().getFirst());
+      }
+    } else if (change instanceof AuthChange.PutRole put) {
+      addPermissions("grant", put.permissions());
+      addPermissions("grant", put.grant());
+      addPermissions("revoke", put.revoke());
+    }
+  }
+
+  private void addPermissions(String verb, Role.Permissions permissions) {
+    permissions.read().list().forEach(keys -> line.addPermission(verb + " read", rangeOf(keys)));
+    permissions.write().list().forEach(keys -> line.addPermission(verb + " write", rangeOf(keys)));
+  }
+
+  /** The pattern has not been checked yet. */
+  private static KeyRange rangeOf(Bytes pattern) {
+    if (pattern.isEmpty() || Scope.isRange(pattern)) {
+      return KeyRange.of(pattern);
+    }
+    Scope scope = Scope.of(pattern);
+    return new KeyRange(scope.key(), scope.end());
   }
 
   /** Records the result of a read or write. A directory stands for the keys below it. */
@@ -90,24 +138,41 @@ public final class HttpAccess {
   /** Returns the complete line. */
   public AccessLine end(String user, InetAddress address, int status) {
     line.setClient(user, address);
-    key.ifPresent(this::addKeys);
+    boolean isDone = status < 300 || status == NOT_MODIFIED;
+    key.ifPresent(named -> addKeys(named, isDone));
+    NAMED_BY_PATH.forEach(this::addName);
     boolean isRefused =
         isOverloaded
             || error.map(V2Error.Code.QUOTA_EXCEEDED::equals).orElse(REFUSALS.contains(status));
     line.end(
-        status < 400 ? Result.OK : isRefused ? Result.REFUSED : Result.FAILED,
+        isDone ? Result.OK : isRefused ? Result.REFUSED : Result.FAILED,
         Integer.toString(status),
         error.map(V2Error.Code::message).orElse(""));
     return line;
   }
 
-  private void addKeys(KeyPath path) {
-    if (!path.isRoot()) {
-      line.addKeys(operation, KeyRange.of(path.bytes()), "");
+  /** After a failed login, the field {@code name} has the name of the attempt. */
+  private void addName(String field, Bytes route) {
+    int end = path.length() - (path.isEmpty() || path.at(path.length() - 1) != '/' ? 0 : 1);
+    if (path.startsWith(route)
+        && end > route.length()
+        && !(line.isFailedLogin && field.equals("name"))) {
+      line.addArgument(field, path.slice(route.length(), end));
     }
-    if (coversSubtree || path.isRoot()) {
-      Bytes prefix = path.isRoot() ? SLASH : path.bytes().concat(SLASH);
-      line.addKeys(operation, KeyRange.withPrefix(prefix), "");
+  }
+
+  private void addKeys(KeyPath named, boolean isDone) {
+    if (!named.isRoot()) {
+      line.addKeys(operation, KeyRange.of(named.bytes()), "");
     }
+    if (coversSubtree || named.isRoot()) {
+      line.addKeys(operation, below(named), "");
+    } else if (!isDone) {
+      line.addPossibleKeys(below(named)); // Only a result tells whether the key is a directory.
+    }
+  }
+
+  private static KeyRange below(KeyPath directory) {
+    return KeyRange.withPrefix(directory.isRoot() ? SLASH : directory.bytes().concat(SLASH));
   }
 }

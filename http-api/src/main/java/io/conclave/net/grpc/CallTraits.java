@@ -37,28 +37,19 @@ public final class CallTraits {
    * its first operation.
    */
   public static Optional<KeyRange> keys(Message request) {
-    return switch (request) {
-      case RangeRequest range -> shortened(range.key(), range.rangeEnd());
-      case PutRequest put -> shortened(put.key(), Bytes.EMPTY);
-      case DeleteRangeRequest delete -> shortened(delete.key(), delete.rangeEnd());
-      case Compare compare -> shortened(compare.key(), compare.rangeEnd());
-      case TxnRequest txn when !txn.success().isEmpty() -> keys(txn.success().getFirst());
-      case TxnRequest txn when !txn.failure().isEmpty() -> keys(txn.failure().getFirst());
-      case TxnRequest txn when !txn.compare().isEmpty() -> keys(txn.compare().getFirst());
-      case WatchRequest watch ->
-          watch.createRequest().flatMap(create -> shortened(create.key(), create.rangeEnd()));
-      case RequestOp operation ->
-          Optional.<Message>empty()
-              .or(operation::requestPut)
-              .or(operation::requestRange)
-              .or(operation::requestDeleteRange)
-              .or(operation::requestTxn)
-              .flatMap(CallTraits::keys);
-      default -> Optional.empty();
-    };
+    KeyRange found = null;
+    for (RequestKeys keys : RequestKeys.of(request)) {
+      if (!keys.isComparison()) {
+        return shortened(keys.range());
+      }
+      found = found == null ? keys.range() : found;
+    }
+    return found == null ? Optional.empty() : shortened(found);
   }
 
-  private static Optional<KeyRange> shortened(Bytes key, Bytes end) {
+  private static Optional<KeyRange> shortened(KeyRange range) {
+    Bytes key = range.key();
+    Bytes end = range.end();
     return key.isEmpty()
         ? Optional.empty()
         : Optional.of(

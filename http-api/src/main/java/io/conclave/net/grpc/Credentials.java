@@ -1,9 +1,11 @@
 package io.conclave.net.grpc;
 
+import io.conclave.keyspace.key.KeyRanges;
 import io.conclave.member.Requester;
 import io.conclave.net.clients.Client;
 import io.conclave.net.http.ClientAddress;
 import io.conclave.net.wire.Waiter;
+import java.util.function.Consumer;
 
 /**
  * The data that identifies the client of a call.
@@ -12,9 +14,23 @@ import io.conclave.net.wire.Waiter;
  * @param client the connection on which the call arrived
  * @param sender the client's row in the member's table
  * @param requester has gone once the client has canceled the call, or its deadline has passed
+ * @param onFiltered learns the keys that the client may read, if the call leaves out all others
  */
-public record Credentials(String token, ClientAddress client, Client sender, Requester requester) {
+public record Credentials(
+    String token,
+    ClientAddress client,
+    Client sender,
+    Requester requester,
+    Consumer<KeyRanges> onFiltered) {
   private static final String SCHEME = "Bearer ";
+
+  public Credentials(String token, ClientAddress client, Client sender, Requester requester) {
+    this(token, client, sender, requester, readable -> {});
+  }
+
+  public Credentials withOnFiltered(Consumer<KeyRanges> listener) {
+    return new Credentials(token, client, sender, requester, listener);
+  }
 
   /** Strips the scheme of RFC 6750, which generic HTTP tools put before the token. */
   public static String tokenOf(String header) {

@@ -273,7 +273,7 @@ final class EveryCallLoggedTest {
 
   private void leasesAndLocks() throws Exception {
     call(LeaseService.LEASE_GRANT, new LeaseGrantRequest().id(LEASE).ttl(600));
-    assertEquals("abc", log.all().getLast().path("id").asText());
+    assertEquals("0000000000000abc", log.all().getLast().path("id").asText());
     Bytes held =
         call(LockService.LOCK, new LockRequest().name("/l").lease(LEASE), "put /l/../l0").key();
     call(LeaseService.LEASE_KEEP_ALIVE, new LeaseKeepAliveRequest().id(LEASE));

@@ -1,0 +1,46 @@
+package io.conclave.net.access;
+
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.conclave.base.Bytes;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+
+/** Runs an access log in memory. */
+public final class WrittenLines implements AccessLog.Output {
+  private static final ObjectMapper JSON =
+      new ObjectMapper().enable(JsonParser.Feature.STRICT_DUPLICATE_DETECTION);
+
+  private final List<String> lines = new CopyOnWriteArrayList<>();
+
+  private WrittenLines() {}
+
+  /** Returns the lines that {@code use} causes, with single quotes and without time and address. */
+  public static List<String> of(
+      AccessFilter.Level level, List<String> prefixes, Consumer<AccessLog> use) {
+    var output = new WrittenLines();
+    var filter = new AccessFilter(level, prefixes.stream().map(Bytes::utf8).toList());
+    AccessLog log = AccessLog.start(new AccessLog.Settings(filter, output), () -> 1);
+    try {
+      use.accept(log);
+    } finally {
+      log.close();
+    }
+    return List.copyOf(output.lines);
+  }
+
+  @Override
+  public void write(Bytes written) throws IOException {
+    for (String line : written.utf8().lines().toList()) {
+      JsonNode shortened = ((ObjectNode) JSON.readTree(line)).without(List.of("time", "address"));
+      lines.add(shortened.toString().replace('"', '\''));
+    }
+  }
+
+  @Override
+  public void close() {}
+}
