@@ -16,9 +16,22 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.Set;
 
 /** The flags of the access log. */
 public record AccessLogFlags(Path file, AccessFilter filter, Optional<LogFile.Rotation> rotation) {
+  private static final Set<String> SWITCHES =
+      Set.of("true", "false", "on", "off", "yes", "no", "none");
+
+  /** Warns if a second occurrence of a flag replaces the first, and so leaves keys unrecorded. */
+  static void warnIfReplaced(Flag flag, String before, String now, StartupLog log) {
+    if (flag == Flag.ACCESS_LOG_PREFIXES && !before.equals(now)) {
+      log.warn(
+          "access-log-prefixes is given more than once, so '%s' has no effect: give one list with commas"
+              .formatted(before));
+    }
+  }
+
   static Optional<AccessLogFlags> of(FlagValues values, StartupLog log) throws StartRefused {
     String name = values.text(Flag.ACCESS_LOG);
     if (name.isEmpty()) {
@@ -28,6 +41,18 @@ public record AccessLogFlags(Path file, AccessFilter filter, Optional<LogFile.Ro
         }
       }
       return Optional.empty();
+    }
+    if (SWITCHES.contains(name.toLowerCase(Locale.ROOT))) {
+      log.warn(
+          "--access-log takes the name of a file, so the log goes to the file '%s': leave the flag out to have no log"
+              .formatted(name));
+    }
+    for (String prefix : values.list(Flag.ACCESS_LOG_PREFIXES)) {
+      if (prefix.endsWith("*")) {
+        log.warn(
+            "--access-log-prefixes: '%s' is no pattern, and matches only keys with a * at that place: remove the *"
+                .formatted(prefix));
+      }
     }
     Path file = LogOutputs.fileOf(name);
     // The warnings about the rotation come with the member's own log.

@@ -169,7 +169,11 @@ final class ConfigFile {
   }
 
   private void add(Entry entry) {
-    entries.put(entry.name(), entry);
+    Entry before = entries.put(entry.name(), entry);
+    if (before != null) {
+      Flag.named(entry.name())
+          .ifPresent(flag -> AccessLogFlags.warnIfReplaced(flag, before.text(), entry.text(), log));
+    }
   }
 
   private String readValue(JsonParser parser, String key) throws IOException, StartRefused {

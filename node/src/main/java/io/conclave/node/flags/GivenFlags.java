@@ -112,6 +112,9 @@ final class GivenFlags {
         return;
       }
     }
+    if (name.equals(otherName)) {
+      AccessLogFlags.warnIfReplaced(flag, values.get(flag), value, log);
+    }
     names.put(flag, name);
     // As in etcd, repeated feature gates add up.
     values.merge(
