@@ -79,7 +79,7 @@ public final class ReadThreads {
 
   @SuppressWarnings("EnumOrdinal") // The list is built from values().
   public Executor pool(Pool kind) {
-    return read -> pools.get(kind.ordinal()).execute(new Turns.Turn(client, read));
+    return read -> pools.get(kind.ordinal()).execute(new Turns.Turn(client.tenant(), read));
   }
 
   /**

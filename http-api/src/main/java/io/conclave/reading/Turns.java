@@ -1,6 +1,5 @@
 package io.conclave.reading;
 
-import io.conclave.net.clients.ClientId;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -27,12 +26,17 @@ final class Turns {
   private final int spareThreads;
 
   /** The clients with unfinished reads. The one that has waited longest for a turn comes first. */
-  private final LinkedHashMap<ClientId, Backlog> backlogs = new LinkedHashMap<>();
+  private final LinkedHashMap<String, Backlog> backlogs = new LinkedHashMap<>();
 
   private int running;
   private long contendedUntil;
 
-  record Turn(ClientId client, Runnable read) {}
+  /**
+   * One read.
+   *
+   * @param client see {@link io.conclave.net.clients.ClientId#tenant}
+   */
+  record Turn(String client, Runnable read) {}
 
   private static final class Backlog {
     final Queue<Turn> waiting = new ArrayDeque<>();

@@ -6,8 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.conclave.net.clients.ClientId;
 import io.conclave.reading.ReadThreads.Pool;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -36,6 +38,19 @@ final class ReadThreadsTest {
     } finally {
       end.complete(null);
     }
+  }
+
+  @Test
+  void aUserHasOneTurnAtAllItsAddresses() throws InterruptedException {
+    var end = new CompletableFuture<Void>();
+    var order = new LinkedBlockingQueue<String>();
+    threads.pool(Pool.OLD_LARGE).execute(end::join);
+    for (String each : List.of("ann@1", "ann@2", "ann@3", "bob@1")) {
+      var client = new ClientId(each.substring(0, 3), each.substring(4));
+      threads.of(client).pool(Pool.OLD_LARGE).execute(() -> order.add(each));
+    }
+    end.complete(null);
+    assertEquals(List.of("ann@1", "bob@1"), List.of(order.take(), order.take()));
   }
 
   @Test

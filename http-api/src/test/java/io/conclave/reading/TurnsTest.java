@@ -2,7 +2,6 @@ package io.conclave.reading;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.conclave.net.clients.ClientId;
 import io.conclave.reading.Turns.Turn;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -14,7 +13,7 @@ final class TurnsTest {
   private static final Turn C = of("c");
 
   private static Turn of(String name) {
-    return new Turn(new ClientId(name, "::1"), () -> {});
+    return new Turn(name, () -> {});
   }
 
   private static int addTen(Turns turns, Turn turn) {
