@@ -34,9 +34,7 @@ import io.conclave.keyspace.state.StoreStats.Counter;
 import io.conclave.keyspace.tree.BulkDelete;
 import io.conclave.keyspace.tree.Directory;
 import io.conclave.keyspace.tree.FileNode;
-import io.conclave.keyspace.tree.FlatWalk;
 import io.conclave.keyspace.tree.InheritedTtl;
-import io.conclave.keyspace.tree.KeyCount;
 import io.conclave.keyspace.tree.Leases;
 import io.conclave.keyspace.tree.Node;
 import io.conclave.keyspace.tree.PathSpans;
@@ -50,15 +48,9 @@ import java.util.function.Consumer;
 /**
  * Applies the writes of one {@link KeySpaceBatch} to keys and leases, and updates the store index,
  * both histories and the statistics. {@link V2Writes} and {@link Transaction} decide which keys to
- * write.
+ * write, and {@link RangeDeletes} how to delete many.
  */
 final class KeyWrites {
-  /** Fewer keys are taken out of the tree one by one. */
-  private static final int MANY_KEYS = 1024;
-
-  /** Finding the keys of a lease in the tree takes about a sixteenth of the time of a delete. */
-  private static final int VISITS_PER_DELETE = 16;
-
   private final TreeEdit tree;
   private final ValueKeeper values;
   private Object leasesOwner = new Object();
@@ -277,7 +269,11 @@ final class KeyWrites {
   }
 
   private boolean keepsLargeDeletes() {
-    return version >= CommandVersion.LARGE_DELETE.number;
+    return supports(CommandVersion.LARGE_DELETE);
+  }
+
+  boolean supports(CommandVersion needed) {
+    return version >= needed.number;
   }
 
   private void flushChanges() {
@@ -447,20 +443,8 @@ final class KeyWrites {
   }
 
   private void end(Lease lease) {
-    long at = index + 1;
-    if (lease.isLarge() && version >= CommandVersion.UNLIMITED.number) {
-      removeInBulk(BulkDelete.ofLease(tree.root(), lease.id()), at);
-    } else if (!isWorthCutting(lease)
-        || !cutOut(BulkDelete.ofLease(tree.frozenRoot(), lease.id()), at)) {
-      for (Bytes key : lease.keys()) {
-        remove(key, at);
-      }
-    }
+    RangeDeletes.ofLease(this, lease);
     leases = leases.without(leases.findOrNull(lease.id()), leasesOwner);
-  }
-
-  private boolean isWorthCutting(Lease lease) {
-    return lease.lazyKeys().size() >= Math.max(MANY_KEYS, tree.root().keys() / VISITS_PER_DELETE);
   }
 
   Outcome renew(List<Long> ids) {
@@ -515,28 +499,8 @@ final class KeyWrites {
     removeKey(key, Counter.DELETE_SUCCESS, Action.DELETE, at);
   }
 
-  /** Deletes each key of a range as {@link #remove} does, and returns their number. */
-  long removeEach(KeyRange range, long at) {
-    long count = range.isOneKey() ? 0 : KeyCount.of(tree.root(), range);
-    if (count >= MANY_KEYS && cutOut(BulkDelete.ofRange(tree.frozenRoot(), range), at)) {
-      return count;
-    }
-    List<Bytes> keys = new ArrayList<>();
-    for (FlatWalk walk = new FlatWalk(tree.root(), range); walk.next(); ) {
-      keys.add(walk.key());
-    }
-    keys.forEach(key -> remove(key, at));
-    return keys.size();
-  }
-
-  /**
-   * Has the effect of a {@link #remove} of each deleted key, but changes the tree only once. Does
-   * nothing and returns false if the history must have these keys one by one.
-   */
-  private boolean cutOut(BulkDelete.Split split, long at) {
-    if (!keepsLargeDeletes() || InheritedTtl.appliesToAny(tree.root(), split.deleted())) {
-      return false;
-    }
+  /** Has the effect of a {@link #remove} of each deleted key, but changes the tree only once. */
+  void cutOut(BulkDelete.Split split, long at) {
     int count = split.deleted().keys();
     leases = leases.withoutKeys(split.deleted(), leasesOwner);
     leasesOwner = new Object(); // the deferred events read these leases later
@@ -546,7 +510,6 @@ final class KeyWrites {
     index += count;
     change(at, new RevisionChanges.Removed(split.deleted()));
     extraIndexes += count - 1;
-    return true;
   }
 
   /** Builds the events that the v2 history keeps, and defers the earlier ones. */
@@ -579,7 +542,7 @@ final class KeyWrites {
    * There is no v2 event for each key, so the v2 watches of these keys have to start again with a
    * read.
    */
-  private void removeInBulk(BulkDelete.Split split, long at) {
+  void removeInBulk(BulkDelete.Split split, long at) {
     count(Counter.DELETE_SUCCESS);
     index++;
     tree.replaceRoot(split.kept());

@@ -230,13 +230,12 @@ final class Transaction {
   /** Returns the number of deleted keys. */
   private long delete(KeyRange range) {
     long bytesMax = Math.max(COPIED_BYTES_MAX, BYTES_MAX - deletedBytes);
-    if (!limitsBytes && !range.isOneKey()) {
-      long bytes = RangeReader.copiedBytes(writes.root(), range, bytesMax);
-      if (bytes > bytesMax) {
-        return writes.removeInBulk(range, revision);
-      }
-      deletedBytes += bytes;
-    }
-    return writes.removeEach(range, revision);
+    long bytes =
+        limitsBytes || range.isOneKey()
+            ? 0
+            : RangeReader.copiedBytes(writes.root(), range, bytesMax);
+    boolean isTooLarge = bytes > bytesMax;
+    deletedBytes += isTooLarge ? 0 : bytes;
+    return RangeDeletes.ofRange(writes, range, isTooLarge, revision);
   }
 }
