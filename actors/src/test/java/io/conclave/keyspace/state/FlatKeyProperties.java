@@ -16,6 +16,7 @@ import io.conclave.keyspace.command.KeyOperation.Range;
 import io.conclave.keyspace.command.KeyResult;
 import io.conclave.keyspace.command.KeyResult.KeyValue;
 import io.conclave.keyspace.command.Outcome;
+import io.conclave.keyspace.command.V2Error;
 import io.conclave.keyspace.key.FlatKey;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.key.KeyRange;
@@ -30,9 +31,11 @@ import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
 import io.conclave.raft.core.Stamp;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 import java.util.random.RandomGeneratorFactory;
@@ -207,6 +210,126 @@ final class FlatKeyProperties {
     assertEquals(empty, tree.treeBytes());
   }
 
+  /**
+   * Mixes both APIs, TTLs, leases, quotas and compactions. A twin applies the decoded commands in
+   * batches and restarts from its snapshots, and must never differ.
+   */
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 3, 4, 5, 6})
+  void aTwinThatRestartsAgreesInAMixedSeries(long seed) {
+    RandomGenerator random = RandomGeneratorFactory.of("L64X128MixRandom").create(seed);
+    apply(new Command.Sync());
+    KeySpaceBatch twin = tree.batch();
+    long time = 10;
+    Set<Object> outcomes = new HashSet<>();
+    for (int i = 0; i < ROUNDS; i++) {
+      time += random.nextInt(200);
+      Command command = mixedCommand(random, time);
+      String context = "seed " + seed + ", round " + i;
+      var stamp = new Stamp(time, 1_700_000_000_000L);
+      KeySpace.Result result = tree.apply(command, stamp);
+      Outcome ofTwin =
+          twin.apply(CommandCodec.decode(CommandCodec.encode(command)), stamp).outcome();
+      assertEquals(resolved(result.outcome()), resolved(ofTwin), context);
+      outcomes.add(
+          ofTwin instanceof Outcome.Refused(V2Error error) ? error.code() : ofTwin.getClass());
+      tree = result.after();
+      hearAll();
+      past.put(tree.revision(), List.copyOf(all(tree)));
+      assertEquals(past.lastEntry().getValue(), List.copyOf(watched.values()), context);
+      assertEquals(watched.size(), tree.keyCount(), context);
+      if (random.nextInt(40) == 0) {
+        twin = restarted(twin.seal(), context).batch();
+      }
+    }
+    assertTrue(
+        outcomes.containsAll(
+            List.of(V2Error.Code.QUOTA_EXCEEDED, Outcome.Operated.class, Outcome.Renewed.class)));
+  }
+
+  private static Outcome resolved(Outcome outcome) {
+    return outcome instanceof Outcome.Operated done
+        ? done.withResult(done.result().resolved())
+        : outcome;
+  }
+
+  private KeySpace restarted(KeySpace twin, String context) {
+    var reader = new TreeCodec.Reader();
+    TreeCodec.write(twin, reader::accept, reader::acceptLarge);
+    KeySpace restored = reader.finish().withHistory(tree.history().limits());
+    assertEquals(tree, restored, context);
+    assertEquals(tree.treeBytes(), restored.treeBytes(), context);
+    assertEquals(tree.keysHash(), restored.keysHash(), context);
+    assertEquals(tree.nextExpiry(), restored.nextExpiry(), context);
+    for (long at : past.descendingKeySet().stream().limit(6).toList()) {
+      Optional<List<KeyValue>> expected = tree.at(at).map(old -> past.get(at));
+      assertEquals(expected, restored.at(at).map(old -> List.copyOf(all(old))), context);
+    }
+    return restored;
+  }
+
+  private Command mixedCommand(RandomGenerator random, long time) {
+    long lease = 1 + random.nextInt(LEASES);
+    long revision = Math.max(1, tree.revision() - random.nextInt(30));
+    return switch (random.nextInt(24)) {
+      case 0, 1, 2, 3, 4, 5, 6, 7 -> KeySpaceProperties.randomCommand(random, tree.index());
+      case 8, 9 -> new Command.Grant(lease, 2 + random.nextInt(20));
+      case 10 ->
+          random.nextBoolean()
+              ? new Command.Revoke(lease)
+              : new Command.RevokeUnused(List.of(lease));
+      case 11 -> new Command.KeepAlive(List.of(lease));
+      case 12 -> new Command.ExpireLeases(tree.leaseClock().runningUntil(time));
+      case 13 ->
+          random.nextBoolean() ? new Command.Compact(revision) : new Command.AutoCompact(revision);
+      case 14 ->
+          new Command.SetQuota(
+              Bytes.utf8(random.nextBoolean() ? "/a/" : "/b/"), 100L * random.nextInt(20));
+      case 15, 16 -> new Command.Operate(transaction(random));
+      default -> new Command.Operate(write(random, mixedKey(random)));
+    };
+  }
+
+  /** Many keys are those of v2's commands, or lie beside or below them. */
+  private Bytes mixedKey(RandomGenerator random) {
+    Bytes knownOrNull = watched.ceilingKey(Bytes.utf8("/").concat(key(random, 3)));
+    return knownOrNull == null || random.nextInt(4) == 0
+        ? key(random, 5)
+        : random.nextBoolean() ? knownOrNull : knownOrNull.concat(key(random, 2));
+  }
+
+  private static KeyOperation write(RandomGenerator random, Bytes key) {
+    Bytes value = Bytes.utf8(random.nextInt(8) == 0 ? "L".repeat(1020 + random.nextInt(8)) : "v1");
+    return random.nextInt(5) > 0
+        ? new Put(
+            key,
+            value,
+            Math.max(0, random.nextInt(-LEASES, LEASES + 1)),
+            false,
+            false,
+            random.nextBoolean())
+        : new DeleteRange(random.nextBoolean() ? KeyRange.of(key) : KeyRange.withPrefix(key), true);
+  }
+
+  /** The writes of a branch have disjoint keys, as the API demands. */
+  private KeyOperation transaction(RandomGenerator random) {
+    Bytes key = mixedKey(random);
+    var exists =
+        new KeyOperation.Compare(
+            KeyRange.of(key),
+            KeyOperation.Target.VERSION,
+            KeyOperation.Relation.GREATER,
+            0,
+            Bytes.EMPTY);
+    return new KeyOperation.Txn(
+        List.of(exists),
+        List.of(
+            write(random, key.concat(Bytes.utf8("/a"))),
+            write(random, key.concat(Bytes.utf8("/b"))),
+            Range.of(range(random))),
+        List.of(write(random, key)));
+  }
+
   private static KeyResult.Found read(KeySpace from, Range range) {
     return (KeyResult.Found) ((Outcome.Operated) from.read(range)).result();
   }
@@ -244,18 +367,22 @@ final class FlatKeyProperties {
   /** Checks that the changes reproduce all keys, and that reads at older revisions are correct. */
   private void checkHistory(RandomGenerator random, String context) {
     past.put(tree.revision(), List.copyOf(model.values()));
-    for (var next = tree.changes().from(heardOf + 1);
-        next.isPresent();
-        next = tree.changes().from(heardOf + 1)) {
-      heardOf = next.get().revision();
-      next.get().forEach(KeyRange.ALL, this::hear);
-    }
+    hearAll();
     assertEquals(List.copyOf(model.values()), List.copyOf(watched.values()), context);
     long revision = past.firstKey() + random.nextLong(tree.revision() - past.firstKey() + 1);
     if (random.nextInt(10) == 0) {
       for (long at : List.of(past.ceilingKey(revision), past.firstKey())) {
         assertEquals(past.get(at), all(tree.at(at).orElseThrow()), context + ", at " + at);
       }
+    }
+  }
+
+  private void hearAll() {
+    for (var next = tree.changes().from(heardOf + 1);
+        next.isPresent();
+        next = tree.changes().from(heardOf + 1)) {
+      heardOf = next.get().revision();
+      next.get().forEach(KeyRange.ALL, this::hear);
     }
   }
 

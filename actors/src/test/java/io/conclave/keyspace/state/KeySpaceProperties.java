@@ -100,7 +100,7 @@ final class KeySpaceProperties {
     return restore.finish();
   }
 
-  private static Command randomCommand(RandomGenerator random, long index) {
+  static Command randomCommand(RandomGenerator random, long index) {
     StringBuilder path = new StringBuilder("/");
     for (int depth = random.nextInt(random.nextInt(20) == 0 ? 1 : 5); depth >= 0; depth--) {
       path.append('/').append(NAMES.get(random.nextInt(NAMES.size())));
