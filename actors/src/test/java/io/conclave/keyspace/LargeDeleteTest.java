@@ -52,6 +52,21 @@ final class LargeDeleteTest {
   }
 
   @Test
+  void aRangeThatEndsInsideADirectoryLeavesItsOtherKeys() {
+    for (int i = 0; i < 1_100; i++) {
+      store.apply(put("/a/" + i, 1));
+    }
+    List.of("/b/1", "/b/2", "/b/3").forEach(key -> store.apply(put(key, 1)));
+    var range = new KeyRange(Bytes.utf8("/"), Bytes.utf8("/b/2"));
+
+    store.apply(new Command.Operate(new KeyOperation.DeleteRange(range, false)));
+
+    assertEquals(
+        List.of("/b/2", "/b/3"),
+        read(store.tree, KeyRange.ALL).stream().map(each -> each.key().utf8()).toList());
+  }
+
+  @Test
   void deletesOfAFullHeapCauseNoCompaction() {
     var policy =
         new CompactionPolicy(Retention.UNLIMITED, new TreeLimit(-1, 6_000_000), 2_000_000, 0);

@@ -50,6 +50,15 @@ final class WriteTurnsTest {
   }
 
   @Test
+  void finishedWritesGiveTheirMemoryBack() {
+    for (int i = 0; i < 30_000; i++) {
+      add(1, "a");
+      finishAll();
+    }
+    assertEquals(30_000, started.size());
+  }
+
+  @Test
   void aWriteAboveTheLimitRunsAloneAndIsNotPassed() {
     add(1, "a1");
     add(9, "b1");
