@@ -1,7 +1,5 @@
 package io.conclave.node.flags;
 
-import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
-
 import io.conclave.base.Bytes;
 import io.conclave.net.access.AccessFilter;
 import io.conclave.net.access.AccessLog;
@@ -73,8 +71,8 @@ public record AccessLogFlags(Path file, AccessFilter filter, Optional<LogFile.Ro
   /** Refuses the start if the file cannot be written, so that no request goes unrecorded. */
   public void check(StartupLog log) throws StartRefused {
     try {
-      if (inherited().isEmpty()) {
-        new AccessLogFile(file, rotation).probe();
+      if (output() instanceof AccessLogFile named) {
+        named.probe();
       }
     } catch (IOException failed) {
       throw StartRefused.because(
@@ -84,15 +82,14 @@ public record AccessLogFlags(Path file, AccessFilter filter, Optional<LogFile.Ro
   }
 
   public AccessLog.Settings settings() {
-    return new AccessLog.Settings(
-        filter, inherited().orElseGet(() -> new AccessLogFile(file, rotation)));
+    return new AccessLog.Settings(filter, output());
   }
 
-  private Optional<AccessLog.Output> inherited() {
-    boolean isRotated =
-        rotation.isPresent()
-            && LogFile.mayRotate(file)
-            && Files.isRegularFile(file, NOFOLLOW_LINKS);
-    return isRotated ? Optional.empty() : InheritedOutput.at(file).map(output -> output);
+  /** A file with a name of its own is opened by that name, so that the log follows a rotation. */
+  private AccessLog.Output output() {
+    Optional<InheritedOutput> inherited = InheritedOutput.share(file);
+    return inherited.isEmpty() || (LogFile.mayRotate(file) && Files.isRegularFile(file))
+        ? new AccessLogFile(file, rotation)
+        : inherited.get();
   }
 }

@@ -7,9 +7,11 @@ import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.ByteBuffer;
+import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
@@ -17,8 +19,9 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
 /**
- * A standard output, which both logs write through its inherited descriptor. Opening its path again
- * would fail for a socket, and give a file a second offset. Thread-safe.
+ * A standard output, which is written through its inherited descriptor. Opening its path again
+ * would fail for a socket. If the access log goes to the same place, no line of either log is
+ * overwritten, cut or mixed with another. Thread-safe.
  */
 public final class InheritedOutput implements AccessLog.Output {
   static final InheritedOutput OUT = new InheritedOutput(FileDescriptor.out, "/dev/stdout");
@@ -26,62 +29,115 @@ public final class InheritedOutput implements AccessLog.Output {
 
   private static final long FULL_PIPE_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
-  private final FileOutputStream out;
+  /** After this much of the access log, the member's log has its turn at a slow pipe. */
+  private static final int TURN_BYTES = 512;
+
+  private final FileDescriptor descriptor;
   private final Path device;
   private final Lock lock;
-
-  /** Whether a failed write has left a part of a line. */
-  private boolean isInLine;
+  private volatile Optional<Writer> shared = Optional.empty();
 
   private InheritedOutput(FileDescriptor descriptor, String device) {
-    this.out = new FileOutputStream(descriptor);
+    this.descriptor = descriptor;
     this.device = Path.of(device);
     this.lock = OutputLocks.of(this.device);
   }
 
-  /** Returns the standard output that a path names, or that leads to the same file. */
-  public static Optional<InheritedOutput> at(Path path) {
+  /**
+   * Prepares the standard outputs that lead to the access log's path for sharing it.
+   *
+   * @return the output that the path names, or else the first that leads there
+   */
+  public static synchronized Optional<InheritedOutput> share(Path path) {
     Optional<Object> identity = OutputLocks.identity(path);
-    return Stream.concat(
-            Stream.of(OUT, ERR).filter(output -> output.device.equals(path)),
-            Stream.of(OUT, ERR)
-                .filter(output -> identity.isPresent())
-                .filter(output -> OutputLocks.identity(output.device).equals(identity)))
-        .findFirst();
+    List<InheritedOutput> found =
+        (path.equals(ERR.device) ? Stream.of(ERR, OUT) : Stream.of(OUT, ERR))
+            .filter(
+                output ->
+                    output.device.equals(path)
+                        || (identity.isPresent()
+                            && identity.equals(OutputLocks.identity(output.device))))
+            .toList();
+    found.forEach(
+        output -> output.shared = output.shared.or(() -> Optional.of(output.new Writer())));
+    return found.stream().findFirst();
   }
 
   /** Writes lines of the member's log, for which a host program may have replaced the stream. */
   void print(PrintStream stream, String lines) {
-    lock.lock();
-    try {
+    if (shared.isEmpty()) {
       stream.print(lines);
-    } finally {
-      lock.unlock();
+      return;
+    }
+    try {
+      shared.orElseThrow().append(Bytes.utf8(lines));
+    } catch (IOException unwritable) {
+      // The log has no other place to report this.
     }
   }
 
-  /** The calling thread must never be interrupted, because that would close the descriptor. */
   @Override
   public void write(Bytes lines) throws IOException {
-    lock.lock();
-    try {
-      FileChannel channel = out.getChannel();
-      if (Files.isRegularFile(device)) {
-        channel.position(channel.size()); // A descriptor that appends may share the file.
+    Writer writer = shared.orElseThrow();
+    int from = 0;
+    for (int end = 1; end <= lines.length(); end++) {
+      if (end == lines.length()
+          || (!writer.isFile && end - from >= TURN_BYTES && lines.at(end - 1) == '\n')) {
+        writer.append(lines.view(from, end));
+        from = end;
       }
-      ByteBuffer rest = (isInLine ? Bytes.utf8("\n").concat(lines) : lines).asBuffer();
-      while (rest.hasRemaining()) {
-        if (channel.write(rest) == 0) { // The parent has made the pipe non-blocking.
-          LockSupport.parkNanos(FULL_PIPE_PAUSE_NANOS);
-        } else {
-          isInLine = rest.get(rest.position() - 1) != '\n';
-        }
-      }
-    } finally {
-      lock.unlock();
     }
   }
 
   @Override
   public void close() {}
+
+  /** Only a channel can move the offset, and tell how much a full pipe has taken. */
+  private final class Writer {
+    private final boolean isFile = Files.isRegularFile(device);
+    private FileChannel channel = newChannel();
+
+    /** Whether a failed write has left a part of a line. */
+    private boolean isInLine;
+
+    /** An interrupt closes the channel, which must leave the descriptor open. */
+    private FileChannel newChannel() {
+      return new FileOutputStream(descriptor) {
+        @Override
+        public void close() {}
+      }.getChannel();
+    }
+
+    void append(Bytes lines) throws IOException {
+      boolean wasInterrupted = false;
+      lock.lock();
+      try {
+        ByteBuffer rest = (isInLine ? Bytes.utf8("\n").concat(lines) : lines).asBuffer();
+        while (rest.hasRemaining()) {
+          try {
+            writeSome(rest);
+          } catch (ClosedByInterruptException closed) {
+            wasInterrupted |= Thread.interrupted();
+            channel = newChannel();
+          }
+        }
+      } finally {
+        lock.unlock();
+        if (wasInterrupted) {
+          Thread.currentThread().interrupt();
+        }
+      }
+    }
+
+    private void writeSome(ByteBuffer rest) throws IOException {
+      if (isFile) {
+        channel.position(channel.size()); // The other log may have an offset of its own.
+      }
+      if (channel.write(rest) == 0) { // The parent has made the pipe non-blocking.
+        LockSupport.parkNanos(FULL_PIPE_PAUSE_NANOS);
+      } else {
+        isInLine = rest.get(rest.position() - 1) != '\n';
+      }
+    }
+  }
 }

@@ -112,7 +112,7 @@ public final class LogFile implements LogOutputs.Output {
     if (this.rotation.isPresent() && directory != null && !Files.isDirectory(directory)) {
       Files.createDirectories(directory);
     }
-    open();
+    open(isPrivate);
     this.lock = OutputLocks.of(this.file);
   }
 
@@ -184,13 +184,13 @@ public final class LogFile implements LogOutputs.Output {
     out.close();
   }
 
-  private void open() throws IOException {
-    out = create(file, true);
+  private void open(boolean hides) throws IOException {
+    out = create(file, true, hides);
     openKey = Files.readAttributes(file, BasicFileAttributes.class).fileKey();
   }
 
-  private FileOutputStream create(Path path, boolean appends) throws IOException {
-    if (isPrivate && path.getFileSystem().supportedFileAttributeViews().contains("posix")) {
+  private FileOutputStream create(Path path, boolean appends, boolean hides) throws IOException {
+    if (hides && path.getFileSystem().supportedFileAttributeViews().contains("posix")) {
       try {
         Files.createFile(
             path,
@@ -204,7 +204,8 @@ public final class LogFile implements LogOutputs.Output {
 
   private void reopen() throws IOException {
     FileOutputStream before = out;
-    open();
+    open(
+        isPrivate || rotation.isEmpty()); // The access log may share a file that logrotate renames.
     before.close();
   }
 
@@ -255,7 +256,7 @@ public final class LogFile implements LogOutputs.Output {
   }
 
   private void compress(Path plain) throws IOException {
-    try (OutputStream to = create(Path.of(plain + GZIP), false);
+    try (OutputStream to = create(Path.of(plain + GZIP), false, isPrivate);
         OutputStream zipped = new GZIPOutputStream(to)) {
       Files.copy(plain, zipped);
     }

@@ -156,6 +156,8 @@ final class AccessLogFileTest {
   @ValueSource(
       strings = {
         "exec \"$@\" >\"$0\" 2>&1",
+        "exec \"$@\" >\"$0\" 2>\"$0\"",
+        "exec \"$@\" \"--access-log=$0\" >\"$0\" 2>&1",
         "exec \"$@\" \"--log-outputs=$0\" >\"$0\"",
         "mkfifo \"$0.pipe\"; (while IFS= read -r line; do printf '%s\\n"
             + "' \"$line\"; done <\"$0.pipe\" >\"$0\") & exec \"$@\" >\"$0.pipe\" 2>&1"
@@ -176,9 +178,10 @@ final class AccessLogFileTest {
     }
     member.terminate();
     var whole = Pattern.compile("\\{\"time[^{]*\\{\"op\":\"put\",\"key\":\"/k{20000}\"}[^{]*}");
-    await("the last line", () -> Files.readString(file).contains("node: stopped"));
+    await(
+        "50 whole lines",
+        () -> Files.readAllLines(file).stream().filter(whole.asMatchPredicate()).count() == 50);
     List<String> lines = Files.readAllLines(file);
-    assertEquals(50, lines.stream().filter(whole.asMatchPredicate()).count());
     assertEquals(50, lines.stream().filter(line -> line.matches("[0-9].* auth: .*role.*")).count());
   }
 
