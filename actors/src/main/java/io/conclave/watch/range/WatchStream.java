@@ -118,6 +118,11 @@ public final class WatchStream {
     end(id, Math.max(1, Math.max(all.changes().first(), all.changes().compacted())), "");
   }
 
+  /** Whether the watch that was just created has ended at once, at a compacted revision. */
+  public boolean isLatestCompacted() {
+    return responses.peekLast() instanceof WatchResponse.Canceled ended && ended.compacted() > 0;
+  }
+
   private long freeId() {
     while (watches.containsKey(nextId)) {
       nextId++;

@@ -163,11 +163,23 @@ final class CallLines {
     }
     if (response instanceof TxnResponse txn) {
       line.setSucceeded(txn.succeeded());
+      deletes(txn).reduce(Long::sum).ifPresent(line::setDeleted);
     } else if (response instanceof DeleteRangeResponse done) {
       line.setDeleted(done.deleted());
     } else if (request instanceof LeaseGrantRequest grant && grant.id() == 0) {
       addArguments(line, response);
     }
+  }
+
+  private static Stream<Long> deletes(TxnResponse txn) {
+    return txn.responses().stream()
+        .flatMap(
+            each ->
+                each.responseTxn()
+                    .map(CallLines::deletes)
+                    .orElseGet(
+                        () ->
+                            each.responseDeleteRange().map(DeleteRangeResponse::deleted).stream()));
   }
 
   /** The response to a renewal reports a missing lease only by its TTL. */

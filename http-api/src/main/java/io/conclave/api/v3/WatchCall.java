@@ -243,7 +243,10 @@ final class WatchCall implements StreamedCall {
     }
     bytes += spec.bytes();
     watches.create(spec, from);
-    refused = watches.latestRefusal().map(EtcdError.INVALID_PLAIN::status);
+    refused =
+        watches.isLatestCompacted()
+            ? Optional.of(EtcdError.COMPACTED.status())
+            : watches.latestRefusal().map(EtcdError.INVALID_PLAIN::status);
     return true;
   }
 

@@ -104,7 +104,11 @@ public final class AccessLine {
       if (each.range().isOneKey()) {
         keys.add(each);
       } else {
-        readable.within(each.range()).forEach(part -> addKeys(each.operation(), part, ""));
+        List<KeyRange> parts = readable.within(each.range());
+        parts.forEach(part -> addKeys(each.operation(), part, ""));
+        if (parts.isEmpty()) {
+          addPossibleKeys(each.range()); // This amounts to a refusal.
+        }
       }
     }
   }

@@ -15,6 +15,7 @@ import io.conclave.net.grpc.AuthRoleAddRequest;
 import io.conclave.net.grpc.AuthService;
 import io.conclave.net.grpc.AuthenticateRequest;
 import io.conclave.net.grpc.Calls;
+import io.conclave.net.grpc.CampaignRequest;
 import io.conclave.net.grpc.ChangeListRequest;
 import io.conclave.net.grpc.ChangeListResponse;
 import io.conclave.net.grpc.ClusterService;
@@ -22,6 +23,7 @@ import io.conclave.net.grpc.Compare;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.DeleteRangeRequest;
 import io.conclave.net.grpc.DeleteRangeResponse;
+import io.conclave.net.grpc.ElectionService;
 import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.HistoryService;
 import io.conclave.net.grpc.KvService;
@@ -31,6 +33,7 @@ import io.conclave.net.grpc.LeaseKeepAliveRequest;
 import io.conclave.net.grpc.LeaseKeepAliveResponse;
 import io.conclave.net.grpc.LeaseRevokeRequest;
 import io.conclave.net.grpc.LeaseService;
+import io.conclave.net.grpc.LeaseTimeToLiveRequest;
 import io.conclave.net.grpc.LockRequest;
 import io.conclave.net.grpc.LockService;
 import io.conclave.net.grpc.MemberRemoveRequest;
@@ -40,6 +43,7 @@ import io.conclave.net.grpc.RangeRequest;
 import io.conclave.net.grpc.Reply;
 import io.conclave.net.grpc.RequestOp;
 import io.conclave.net.grpc.ResponseHeader;
+import io.conclave.net.grpc.ResponseOp;
 import io.conclave.net.grpc.Rpc;
 import io.conclave.net.grpc.Status;
 import io.conclave.net.grpc.StreamedCall;
@@ -175,6 +179,7 @@ final class LoggedCallsTest implements Calls {
         line(HistoryService.CHANGE_LIST, new ChangeListRequest().key("/a/1")));
     prefixes = List.of("/b/");
     assertEquals("", line(HistoryService.CHANGE_LIST, history));
+    assertHas("'keys':[],", line(HistoryService.CHANGE_LIST, history.key("/b/").rangeEnd("/b0")));
   }
 
   @Test
@@ -183,6 +188,12 @@ final class LoggedCallsTest implements Calls {
     assertEquals("", line(KvService.TXN, new TxnRequest().failure(put("/own", 1))));
     assertHas("'refused'", line(KvService.TXN, new TxnRequest().failure(put("/own", LEASE))));
     assertHas("'refused'", line(LockService.LOCK, new LockRequest().name("/own").lease(LEASE)));
+    assertHas(
+        "'refused'",
+        line(ElectionService.CAMPAIGN, new CampaignRequest().name("/own").lease(LEASE)));
+    assertHas(
+        "'op':'list'",
+        line(LeaseService.LEASE_TIME_TO_LIVE, new LeaseTimeToLiveRequest().id(LEASE).keys(true)));
     assertHas("'op':'revoke'", line(LeaseService.LEASE_REVOKE, new LeaseRevokeRequest().id(LEASE)));
     reply = Reply.of(new TxnResponse());
     assertEquals("", line(KvService.TXN, new TxnRequest().failure(put("/own", LEASE))));
@@ -229,6 +240,10 @@ final class LoggedCallsTest implements Calls {
         "'at_revision':'16'", line(KvService.RANGE, new RangeRequest().key("k").revision(16)));
     reply = Reply.of(new DeleteRangeResponse());
     assertHas("'deleted':0", line(KvService.DELETE_RANGE, new DeleteRangeRequest().key("k")));
+    var two = new ResponseOp().responseDeleteRange(new DeleteRangeResponse().deleted(2));
+    var inner = new ResponseOp().responseTxn(new TxnResponse().responses(List.of(two)));
+    reply = Reply.of(new TxnResponse().responses(List.of(two, inner)));
+    assertHas("'deleted':4", line(KvService.TXN, new TxnRequest()));
   }
 
   @Test

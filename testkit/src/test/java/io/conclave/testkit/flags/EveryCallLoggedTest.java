@@ -261,6 +261,11 @@ final class EveryCallLoggedTest {
         "get /a/1");
     call(BrowseService.BROWSE_COMPARE, new BrowseCompareRequest().before(SECRET));
     call(KvService.COMPACT, new CompactionRequest().revision(revision));
+    var tooOld = new WatchCreateRequest().key("/w").startRevision(1);
+    GrpcStream<?> canceled =
+        root.start(WatchService.WATCH, List.of(new WatchRequest().createRequest(tooOld)), false);
+    log.next(WatchService.WATCH.path(), "failed");
+    canceled.close();
     call(
         QuotaService.QUOTA_SET,
         new QuotaSetRequest().prefix("/a/").limitBytes(1),
