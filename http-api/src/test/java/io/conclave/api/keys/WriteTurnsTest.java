@@ -1,6 +1,8 @@
 package io.conclave.api.keys;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -45,6 +47,7 @@ final class WriteTurnsTest {
   void clientsTakeTurnsAndEachKeepsItsOrder() {
     add(1, "a1", "a2", "a3", "a4", "a5", "b1", "b2", "c1");
     assertEquals(List.of("a1", "a2", "b1"), started);
+    assertTrue(turns.hasWaiting("a"));
     finishAll();
     assertEquals(List.of("a1", "a2", "b1", "b2", "c1", "a3", "a4", "a5"), started);
   }
@@ -56,6 +59,20 @@ final class WriteTurnsTest {
       finishAll();
     }
     assertEquals(30_000, started.size());
+  }
+
+  @Test
+  void aClientWhoseWritesHaveFinishedMayUseTheReserveAgain() {
+    for (int i = 0; i < 100; i++) {
+      add(1, "a");
+      finishAll();
+    }
+    var filling = new WriteTurns.Turn("b", 1, 1000, () -> {});
+    assertEquals(WriteTurns.Admission.RUNS, turns.add(filling));
+    assertEquals(WriteTurns.Admission.REFUSED, turns.add(filling));
+    add(1, "a");
+    assertEquals(101, started.size());
+    assertFalse(turns.hasWaiting("a"));
   }
 
   @Test

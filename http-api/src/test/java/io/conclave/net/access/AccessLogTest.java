@@ -30,7 +30,9 @@ final class AccessLogTest implements AccessLog.Output {
   public void write(Bytes lines) throws IOException {
     boolean fails = isFull;
     if (!fails) {
-      written.addAll(lines.utf8().lines().toList());
+      synchronized (attempts) {
+        written.addAll(lines.utf8().lines().toList());
+      }
     }
     attempts.release();
     if (fails) {
@@ -116,6 +118,25 @@ final class AccessLogTest implements AccessLog.Output {
     assertEquals(2, written.size());
     assertEquals(7, JSON.readTree(written.getFirst()).path("revision").asLong());
     assertEquals(2, JSON.readTree(written.getLast()).path("lost").asLong());
+  }
+
+  @Test
+  void theQueueIsBoundedAndWrittenLinesLeaveIt() throws Exception {
+    var everything = new AccessFilter(AccessFilter.Level.ALL, List.of());
+    AccessLog log = AccessLog.start(new AccessLog.Settings(everything, this), () -> 7);
+    KeyRange large = range("k".repeat(1 << 20), "");
+    synchronized (attempts) {
+      for (int i = 0; i < 40; i++) {
+        log.add(line(true, AccessLine.Result.OK, large));
+      }
+    }
+    long lost = log.lostLines();
+    assertTrue(lost >= 8 && lost < 39, "lost " + lost);
+    attempts.acquire(40 - (int) lost);
+    log.add(line(true, AccessLine.Result.OK, large));
+    log.close();
+    assertEquals(lost, log.lostLines());
+    assertEquals(41 - lost, written.stream().filter(line -> !line.contains("\"lost\"")).count());
   }
 
   @Test

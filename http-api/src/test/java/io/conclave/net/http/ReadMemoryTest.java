@@ -2,6 +2,7 @@ package io.conclave.net.http;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.net.wire.TransferBudget;
 import io.conclave.net.wire.Waiter;
@@ -35,6 +36,7 @@ final class ReadMemoryTest {
     var other = part.reserveAnyway(BYTES);
     CompletableFuture<String> result = read(() -> false, ReadMemoryTest::takeAll);
     assertFalse(result.isDone());
+    assertEquals(1, part.waiters());
     other.release();
     assertEquals("read", result.join());
     assertEquals(0, part.reserved());
@@ -53,6 +55,35 @@ final class ReadMemoryTest {
           }
         };
     assertEquals("refused", read(() -> true, first).join());
+    assertEquals(0, part.reserved());
+  }
+
+  @Test
+  void takenMemoryOutlastsItsAttempt() {
+    var memory = new ReadMemory(budget, part, Optional.empty());
+    memory.requireForValues(10_000);
+    assertEquals(20_000, part.reserved());
+    memory.require(30_000);
+    assertEquals(30_000, part.reserved());
+    var taken = memory.take(5_000);
+    memory.release();
+    assertEquals(5_000, part.reserved());
+    taken.absorb(part.reserveAnyway(1_000));
+    assertEquals(6_000, taken.bytes());
+    assertEquals(6_000, part.reserved());
+    assertTrue(taken.withSendBytes(4_000).ensureSendBytes(7_000));
+    assertEquals(9_000, part.reserved());
+    assertFalse(taken.ensureSendBytes(BYTES));
+  }
+
+  @Test
+  void aRepeatedAttemptGivesItsFirstMemoryBack() {
+    ReadMemory.Attempt<String> stale =
+        memory -> {
+          memory.require(BYTES);
+          throw memory.stale();
+        };
+    assertEquals("read", read(() -> false, stale).join());
     assertEquals(0, part.reserved());
   }
 
