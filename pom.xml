@@ -47,7 +47,8 @@
     <netty.version>4.2.22.Final</netty.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <aws.sdk.version>2.61.4</aws.sdk.version>
-    <jackson.version>2.23.0</jackson.version>
+    <jackson.version>2.23.1</jackson.version>
+    <config.version>1.4.10</config.version>
     <junit.version>5.14.4</junit.version>
     <slf4j.version>2.0.20</slf4j.version>
     <logback.version>1.6.8</logback.version>
@@ -144,6 +145,11 @@
         <groupId>org.apache.pekko</groupId>
         <artifactId>pekko-testkit_${scala.binary}</artifactId>
         <version>${pekko.testkit.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.typesafe</groupId>
+        <artifactId>config</artifactId>
+        <version>${config.version}</version>
       </dependency>
       <dependency>
         <groupId>org.bouncycastle</groupId>
