@@ -308,10 +308,27 @@ final class Clients implements AutoCloseable {
 
   private void monitor(int round) throws IOException {
     try (var connection = WireConnection.open(member(round), TIMEOUT)) {
-      for (String path : List.of("/metrics", "/health", "/readyz", "/v2/stats/cluster")) {
+      checkHealth(connection);
+      for (String path : List.of("/metrics", "/readyz", "/v2/stats/cluster")) {
         exchange(connection, WireRequest.get(path));
       }
     }
+  }
+
+  /**
+   * With etcd 2's conventions, {@code /health} gives no reason. Its duration shows a timeout, and
+   * {@code /readyz} names a reason that lasts.
+   */
+  private static void checkHealth(WireConnection connection) throws IOException {
+    long begunNanos = System.nanoTime();
+    WireResponse health = connection.exchange(asRoot(WireRequest.get("/health")));
+    String why = "";
+    if (health.status() != 200) {
+      long millis = Duration.ofNanos(System.nanoTime() - begunNanos).toMillis();
+      String checks = connection.exchange(asRoot(WireRequest.get("/readyz?verbose"))).text();
+      why = " after %d ms, and then /readyz said: %s".formatted(millis, checks.replace('\n', ' '));
+    }
+    requireSuccess("/health", health.status(), health.text().strip() + why);
   }
 
   private URI member(int round) {
