@@ -106,10 +106,8 @@ final class RollingRestart {
           Servers.discard(cluster);
           System.err.println(turn.side.label + ": " + result);
           turn.cost(Pages.FAILED_CALLS, result.failedCalls());
-          turn.cost("calls over 100 ms, %", 100.0 * result.slowCalls() / result.calls());
-          turn.cost(
-              "until a restarted member is healthy, s",
-              Comparison.median(result.secondsUntilHealthy()));
+          turn.cost(Pages.SLOW_CALLS, 100.0 * result.slowCalls() / result.calls());
+          turn.cost(Pages.UNTIL_HEALTHY, Comparison.median(result.secondsUntilHealthy()));
         });
     return new Table(
         origin,

@@ -11,7 +11,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The file of benchmark results below {@code root}, and the files that are rendered from it. */
 public record Pages(Path root) {
@@ -24,6 +26,9 @@ public record Pages(Path root) {
 
   /** The figure of the rolling restart that the README shows. */
   public static final String FAILED_CALLS = "failed calls";
+
+  public static final String SLOW_CALLS = "calls over 100 ms, %";
+  public static final String UNTIL_HEALTHY = "until a restarted member is healthy, s";
 
   private static final String ALL_FAULTS = "slow-member";
 
@@ -76,13 +81,7 @@ public record Pages(Path root) {
       row.filter(found -> !headline.inReadme().isEmpty())
           .ifPresent(found -> figures.add(cells(headline.inReadme(), found)));
     }
-    Headline.find(tables, "rolling-restart", FAILED_CALLS)
-        .ifPresent(
-            found ->
-                figures.add(
-                    cells(
-                        "Failed calls of 3 members: rolling restart at 300 calls a second",
-                        found)));
+    rollingRestart(tables).ifPresent(figures::add);
     Optional.ofNullable(tables.get(ClientFaultFigures.SECTION))
         .ifPresent(table -> figures.add(ClientFaultFigures.inReadme(table)));
     FaultHeadline fault = FaultHeadline.IN_README;
@@ -96,6 +95,27 @@ public record Pages(Path root) {
                         found)));
     write(CHART, Chart.svg(bars));
     replace(README, "headlines", Table.markdown(figures, column -> column == 0));
+  }
+
+  /** The README has room for one row, which shows the losses beside the win. */
+  private static Optional<List<String>> rollingRestart(Map<String, Table> tables) {
+    List<Comparison> rows =
+        Stream.of(FAILED_CALLS, SLOW_CALLS, UNTIL_HEALTHY)
+            .flatMap(figure -> Headline.find(tables, "rolling-restart", figure).stream())
+            .toList();
+    if (rows.isEmpty()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        List.of(
+            "Rolling restart of 3 members at 300 calls a second: "
+                + joined(rows, Comparison::figure),
+            joined(rows, row -> Comparison.text(row.conclave())),
+            joined(rows, row -> Comparison.text(row.etcd()))));
+  }
+
+  private static String joined(List<Comparison> rows, Function<Comparison, String> cell) {
+    return rows.stream().map(cell).collect(Collectors.joining("; "));
   }
 
   private static List<String> cells(String label, Comparison row) {

@@ -103,7 +103,7 @@ final class PagesTest {
     String page = Files.readString(copy.resolve(Pages.PAGE));
     assertTrue(page.contains("| failed calls | 0 | 2 | 0 |"), page);
     String readme = Files.readString(copy.resolve(Pages.README));
-    assertTrue(readme.contains("rolling restart at 300 calls a second | 0 | 2 |"), readme);
+    assertTrue(readme.contains("at 300 calls a second: failed calls | 0 | 2 |"), readme);
   }
 
   @Test
