@@ -1,5 +1,7 @@
 package io.conclave.api.v3;
 
+import static java.util.Objects.requireNonNull;
+
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.key.KeyRanges;
@@ -61,7 +63,7 @@ public final class LoggedCalls implements Calls {
     var unused =
         reply.whenComplete(
             (given, failure) -> {
-              line.limitTo(readable.get());
+              line.limitTo(requireNonNull(readable.get()));
               switch (given) {
                 case null ->
                     end(line, from, failure instanceof CancellationException ? CANCELED : CRASHED);

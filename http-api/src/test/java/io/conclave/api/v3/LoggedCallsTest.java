@@ -256,7 +256,8 @@ final class LoggedCallsTest implements Calls {
                   .forEach(id -> stream.receive(new LeaseKeepAliveRequest().id(id)));
               assertTrue(stream.next().isPresent());
               stream.takeBack();
-              assertTrue(stream.next().isPresent() && stream.next().isPresent());
+              assertTrue(stream.next().isPresent(), "the repeated response");
+              assertTrue(stream.next().isPresent(), "the second response");
               stream.close();
             });
     assertEquals(

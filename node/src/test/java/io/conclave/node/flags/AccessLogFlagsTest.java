@@ -1,6 +1,7 @@
 package io.conclave.node.flags;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.node.log.CapturedLog;
 import java.io.IOException;
@@ -18,7 +19,7 @@ final class AccessLogFlagsTest {
 
   private long warnings(String part, String... flags) throws StartRefused {
     var start = (CommandLine.Request.Start) CommandLine.read(List.of(flags), Map.of(), log.log());
-    AccessLogFlags.of(start.values(), log.log()).orElseThrow();
+    assertTrue(AccessLogFlags.of(start.values(), log.log()).isPresent());
     return log.lines().stream()
         .filter(line -> line.startsWith("W | ") && line.contains(part))
         .count();
