@@ -62,8 +62,12 @@ final class UpgradeCheck {
             member -> true,
             "to upgrade to "
                 + target
-                + ", restart %s with that version and ETCD_HOLD_VERSION=true, one member at a time"
-                + " (docs/upgrade.md)."),
+                + ", restart %s with that version, one member at a time (docs/upgrade.md)."),
+        new Step(
+            "1.5.0",
+            member -> isOlder(member.version(), target),
+            "to keep the way back, restart %s with ETCD_HOLD_VERSION=true as well"
+                + " (docs/reference/older-upgrades.md)."),
         new Step(
             "1.2.0",
             member -> true,

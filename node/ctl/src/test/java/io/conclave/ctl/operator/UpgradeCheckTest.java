@@ -32,6 +32,7 @@ final class UpgradeCheckTest {
       """;
 
   private Contact contactOfC = RESPONDED;
+  private String target = "1.2.0";
   private String etcdVersion = "3.5.33";
 
   private List<String> notes(String text) throws IOException {
@@ -41,7 +42,7 @@ final class UpgradeCheckTest {
             new Reports.Reply("a", "a", RESPONDED, cluster),
             new Reports.Reply("b", "b", RESPONDED, cluster),
             new Reports.Reply("c", "c", contactOfC, cluster));
-    return UpgradeCheck.notes(Reports.merge(replies), "1.2.0", member -> etcdVersion);
+    return UpgradeCheck.notes(Reports.merge(replies), target, member -> etcdVersion);
   }
 
   private boolean says(String cluster, String part) throws IOException {
@@ -51,8 +52,17 @@ final class UpgradeCheckTest {
   @Test
   void aMixedClusterLearnsWhichMembersRemain() throws IOException {
     assertTrue(says(CLUSTER, "to upgrade to 1.2.0, restart a, b with"));
+    assertTrue(says(CLUSTER, "restart a, b with ETCD_HOLD_VERSION=true"));
     assertFalse(says(CLUSTER, "From 1.0.0"));
     assertEquals(SAFE, notes(CLUSTER).getLast());
+  }
+
+  @Test
+  void aReleaseWithTodaysFormatsNeedsNoHold() throws IOException {
+    target = "1.7.0";
+    String recent = CLUSTER.replace("1.1.0", "1.5.0").replace("1.2.0", "1.6.0");
+    assertTrue(says(recent, "to upgrade to 1.7.0, restart a, b, c with"));
+    assertFalse(says(recent, "ETCD_HOLD_VERSION"));
   }
 
   @Test
