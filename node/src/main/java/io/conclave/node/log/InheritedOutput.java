@@ -97,9 +97,6 @@ public final class InheritedOutput implements AccessLog.Output {
     private final boolean isFile = Files.isRegularFile(device);
     private FileChannel channel = newChannel();
 
-    /** Whether a failed write has left a part of a line. */
-    private boolean isInLine;
-
     /** An interrupt closes the channel, which must leave the descriptor open. */
     private FileChannel newChannel() {
       return new FileOutputStream(descriptor) {
@@ -110,9 +107,9 @@ public final class InheritedOutput implements AccessLog.Output {
 
     void append(Bytes lines) throws IOException {
       boolean wasInterrupted = false;
+      ByteBuffer rest = lines.asBuffer();
       lock.lock();
       try {
-        ByteBuffer rest = (isInLine ? Bytes.utf8("\n").concat(lines) : lines).asBuffer();
         while (rest.hasRemaining()) {
           try {
             writeSome(rest);
@@ -121,6 +118,9 @@ public final class InheritedOutput implements AccessLog.Output {
             channel = newChannel();
           }
         }
+      } catch (IOException failed) {
+        removePart(rest.position());
+        throw failed;
       } finally {
         lock.unlock();
         if (wasInterrupted) {
@@ -130,13 +130,22 @@ public final class InheritedOutput implements AccessLog.Output {
     }
 
     private void writeSome(ByteBuffer rest) throws IOException {
-      if (isFile) {
-        channel.position(channel.size()); // The other log may have an offset of its own.
+      // Another descriptor may have appended. The size is read first, so that the offset stays as
+      // it
+      // is while other processes write through this descriptor.
+      long size = isFile ? channel.size() : 0;
+      if (size > 0 && channel.position() < size) {
+        channel.position(size);
       }
       if (channel.write(rest) == 0) { // The parent has made the pipe non-blocking.
         LockSupport.parkNanos(FULL_PIPE_PAUSE_NANOS);
-      } else {
-        isInLine = rest.get(rest.position() - 1) != '\n';
+      }
+    }
+
+    /** A full disk may have taken only a part of the lines. */
+    private void removePart(int bytes) throws IOException {
+      if (isFile && bytes > 0 && channel.size() >= bytes) {
+        channel.truncate(channel.size() - bytes);
       }
     }
   }

@@ -5,12 +5,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.io.RandomAccessFile;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.PosixFileAttributes;
+import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
@@ -25,6 +26,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.locks.Lock;
 import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
@@ -45,6 +47,7 @@ public final class LogFile implements LogOutputs.Output {
   private final InstantSource clock;
   private final boolean isPrivate;
   private final Runner cleanups;
+  private final boolean isRegular;
   private final Lock lock;
   private final String stem;
   private final String extension;
@@ -54,6 +57,9 @@ public final class LogFile implements LogOutputs.Output {
 
   /** The identity of the open file, or null if the file system has none. */
   private Object openKey;
+
+  /** The mode of new files. A file that logrotate has renamed passes its mode on. */
+  private Optional<Set<PosixFilePermission>> mode;
 
   /** Work on files. */
   interface Step {
@@ -112,7 +118,10 @@ public final class LogFile implements LogOutputs.Output {
     if (this.rotation.isPresent() && directory != null && !Files.isDirectory(directory)) {
       Files.createDirectories(directory);
     }
-    open(isPrivate);
+    this.mode =
+        isPrivate ? Optional.of(PosixFilePermissions.fromString("rw-r-----")) : Optional.empty();
+    open();
+    this.isRegular = Files.isRegularFile(this.file);
     this.lock = OutputLocks.of(this.file);
   }
 
@@ -123,7 +132,18 @@ public final class LogFile implements LogOutputs.Output {
 
   @Override
   public void write(char level, String text) throws IOException {
-    append(text.getBytes(UTF_8), Step::run);
+    append(text.getBytes(UTF_8), rotation.isPresent() ? Step::run : this::followIfPossible);
+  }
+
+  /** Opening a pipe again could wait for a reader. */
+  private void followIfPossible(Step preparation) {
+    try {
+      if (isRegular) {
+        preparation.run();
+      }
+    } catch (IOException uncreatable) {
+      // The lines stay in the renamed file until another program creates the new one.
+    }
   }
 
   /**
@@ -149,12 +169,15 @@ public final class LogFile implements LogOutputs.Output {
    * another program may truncate, rename or delete the file.
    */
   private void prepareFor(int bytes) throws IOException {
-    BasicFileAttributes now;
+    PosixFileAttributes now;
     try {
-      now = Files.readAttributes(file, BasicFileAttributes.class);
+      now = Files.readAttributes(file, PosixFileAttributes.class);
     } catch (NoSuchFileException gone) {
       reopen();
       return;
+    }
+    if (!isPrivate && rotation.isEmpty()) {
+      mode = Optional.of(now.permissions());
     }
     if (!Objects.equals(now.fileKey(), openKey)) {
       reopen();
@@ -172,9 +195,7 @@ public final class LogFile implements LogOutputs.Output {
     } catch (IOException failed) {
       if (file.toFile().length() > size
           && OutputLocks.identity(file).orElse(file).equals(openKey)) {
-        try (var open = new RandomAccessFile(file.toFile(), "rw")) {
-          open.setLength(size);
-        }
+        out.getChannel().truncate(size);
       }
       throw failed;
     }
@@ -184,17 +205,15 @@ public final class LogFile implements LogOutputs.Output {
     out.close();
   }
 
-  private void open(boolean hides) throws IOException {
-    out = create(file, true, hides);
+  private void open() throws IOException {
+    out = create(file, true);
     openKey = Files.readAttributes(file, BasicFileAttributes.class).fileKey();
   }
 
-  private FileOutputStream create(Path path, boolean appends, boolean hides) throws IOException {
-    if (hides && path.getFileSystem().supportedFileAttributeViews().contains("posix")) {
+  private FileOutputStream create(Path path, boolean appends) throws IOException {
+    if (mode.isPresent()) {
       try {
-        Files.createFile(
-            path,
-            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-r-----")));
+        Files.createFile(path, PosixFilePermissions.asFileAttribute(mode.orElseThrow()));
       } catch (FileAlreadyExistsException keepsItsMode) {
         // An operator or logrotate has chosen who may read it.
       }
@@ -204,8 +223,7 @@ public final class LogFile implements LogOutputs.Output {
 
   private void reopen() throws IOException {
     FileOutputStream before = out;
-    open(
-        isPrivate || rotation.isEmpty()); // The access log may share a file that logrotate renames.
+    open();
     before.close();
   }
 
@@ -256,7 +274,7 @@ public final class LogFile implements LogOutputs.Output {
   }
 
   private void compress(Path plain) throws IOException {
-    try (OutputStream to = create(Path.of(plain + GZIP), false, isPrivate);
+    try (OutputStream to = create(Path.of(plain + GZIP), false);
         OutputStream zipped = new GZIPOutputStream(to)) {
       Files.copy(plain, zipped);
     }

@@ -12,6 +12,7 @@ import java.nio.channels.Channels;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -82,11 +83,14 @@ final class LogOutputsTest {
   void aFileWithoutRotationFollowsLogrotate() throws IOException {
     Path path = directory.resolve("etcd.log");
     var file = new LogFile(path, Optional.empty(), () -> now);
+    var mode = PosixFilePermissions.fromString("rw-------");
+    Files.setPosixFilePermissions(path, mode);
     file.write('I', "before\n");
     Path rotated = Files.move(path, directory.resolve("etcd.log.1"));
     file.write('I', "after\n");
     assertEquals("before\n", Files.readString(rotated));
     assertEquals("after\n", Files.readString(path));
+    assertEquals(mode, Files.getPosixFilePermissions(path));
   }
 
   @Test
