@@ -11,9 +11,9 @@ import java.util.OptionalLong;
  * <ul>
  *   <li>After a few heartbeat intervals without progress, new writes are held. That costs nothing,
  *       because they could not succeed now, and their outcome stays certain.
- *   <li>After an election timeout or more, the member has an {@link Obstacle}, and sends its
- *       clients to the others. A hand-over or a busy moment ends before that, but the election
- *       after a leader has fallen silent does not.
+ *   <li>After an election timeout, a leader has an {@link Obstacle}, and sends its clients to the
+ *       others. Any other member waits twice as long, for the election that follows a silent
+ *       leader. Its clients would otherwise move to that leader.
  * </ul>
  *
  * <p>Time is counted in ticks, so a pause of this process is no obstacle.
@@ -29,6 +29,10 @@ final class ObstacleRule {
   private final int holdTicks;
   private final int electionTicks;
   private long silentTicks;
+
+  /** It follows the role that the member had at its last contact. */
+  private long silentTicksMax;
+
   private long stillTicks;
   private long lastIndex;
 
@@ -56,6 +60,7 @@ final class ObstacleRule {
    */
   record Facts(
       boolean hasOthers,
+      boolean leads,
       OptionalInt ticksWithoutContact,
       OptionalLong leaderCommit,
       long lastIndex,
@@ -68,6 +73,7 @@ final class ObstacleRule {
   ObstacleRule(RaftOptions.Timing timing) {
     this.electionTicks = timing.electionTicks();
     this.holdTicks = Math.min(HOLD_HEARTBEATS * timing.heartbeatTicks(), electionTicks);
+    this.silentTicksMax = electionTicks;
     this.silentTicks = electionTicks;
   }
 
@@ -76,10 +82,13 @@ final class ObstacleRule {
         now.ticksWithoutContact().isPresent()
             ? now.ticksWithoutContact().getAsInt()
             : silentTicks + 1;
+    if (now.ticksWithoutContact().isPresent()) {
+      silentTicksMax = now.leads() ? electionTicks : 2L * electionTicks;
+    }
     long leaderCommit = now.leaderCommit().orElse(0);
     stillTicks = now.lastIndex() == lastIndex && lastIndex < leaderCommit ? stillTicks + 1 : 0;
     lastIndex = now.lastIndex();
-    if (silentTicks >= electionTicks
+    if (silentTicks >= silentTicksMax
         || stillTicks >= STILL_ELECTION_TIMEOUTS * (long) electionTicks) {
       isCatchingUp = true;
     } else if (now.leaderCommit().isPresent() && now.appliedIndex() >= leaderCommit) {
@@ -90,7 +99,7 @@ final class ObstacleRule {
   }
 
   private Optional<Obstacle> judge(Facts now, boolean isBehind) {
-    if (silentTicks >= electionTicks) {
+    if (silentTicks >= silentTicksMax) {
       return Optional.of(Obstacle.NO_LEADER);
     }
     if (now.disk() == Disk.FULL) {

@@ -57,6 +57,7 @@ final class ObstacleWatch {
     rule.tick(
         new ObstacleRule.Facts(
             hasOthers,
+            core.role() == Role.LEADER,
             core.ticksWithoutContact(),
             leaderCommit(fitness),
             core.lastPosition().index(),

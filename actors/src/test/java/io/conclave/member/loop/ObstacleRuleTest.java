@@ -21,6 +21,7 @@ final class ObstacleRuleTest {
   private OptionalLong leaderCommit = OptionalLong.of(10);
   private long last = 10;
   private long applied = 10;
+  private boolean leads;
   private boolean isLagging;
   private boolean lacksQuorum;
   private Disk disk = Disk.SOUND;
@@ -31,6 +32,7 @@ final class ObstacleRuleTest {
       rule.tick(
           new ObstacleRule.Facts(
               hasOthers,
+              leads,
               contact,
               leaderCommit,
               last,
@@ -47,17 +49,22 @@ final class ObstacleRuleTest {
   void writesAreHeldLongBeforeClientsAreSentAway() {
     assertFalse(rule.isSilent(OptionalInt.of(3 * HEARTBEAT - 1)));
     assertTrue(rule.isSilent(OptionalInt.of(3 * HEARTBEAT)));
+    leads = true;
     contact = OptionalInt.of(ELECTION - 1);
     assertEquals(Optional.empty(), after(1));
     contact = OptionalInt.of(ELECTION);
     assertEquals(Optional.of(Obstacle.NO_LEADER), after(1));
+    leads = false;
+    contact = OptionalInt.empty();
+    assertEquals(Optional.of(Obstacle.NO_LEADER), after(1), "after stepping down");
     contact = OptionalInt.of(0);
     assertEquals(Optional.empty(), after(1));
   }
 
   @Test
-  void anOrdinaryElectionIsNoObstacle() {
-    after(1);
+  void theElectionAfterASilentLeaderIsNoObstacle() {
+    contact = OptionalInt.of(ELECTION);
+    assertEquals(Optional.empty(), after(1));
     contact = OptionalInt.empty();
     assertEquals(Optional.empty(), after(ELECTION - 1));
     assertEquals(Optional.of(Obstacle.NO_LEADER), after(1));
