@@ -292,6 +292,26 @@ public final class KeyGateway {
 
   private CompletionStage<MemberReply<Outcome>> propose(
       ClientId client, Command command, Requester from) {
+    return lacksOwnRoom(command)
+        ? awaitRoom(client, command, gateways.deadlineNanos(), from)
+        : proposeInTurn(client, command, from);
+  }
+
+  /** Whether this member's disk is full, while a quorum has room. */
+  public boolean isOwnDiskFull() {
+    return gateways.published().obstacle().get().equals(Optional.of(Obstacle.DISK_FULL));
+  }
+
+  /** Whether this member's disk has no room for a write, which another member would take. */
+  public boolean lacksOwnRoom(Command command) {
+    long pendingBytes = gateways.member().proposalBytes();
+    return gateways.disk().refuses(command, pendingBytes)
+        && gateways.published().quorumHasRoom().get()
+        && gateways.space().prefixRefusal(newest(), command, pendingBytes).isEmpty();
+  }
+
+  private CompletionStage<MemberReply<Outcome>> proposeInTurn(
+      ClientId client, Command command, Requester from) {
     Bytes first = CommandCodec.encode(command);
     var encoded = new AtomicReference<>(Optional.of(first));
     CompletionStage<MemberReply<Outcome>> reply =
@@ -322,7 +342,7 @@ public final class KeyGateway {
     }
     boolean lacksRoom = gateways.disk().refuses(command, pendingBytes);
     if (lacksRoom && gateways.published().quorumHasRoom().get()) {
-      return awaitRoom(command, encoded, deadlineNanos, from);
+      return refusedForOwnDisk(from);
     }
     Optional<Failure> refusal =
         lacksRoom
@@ -361,23 +381,31 @@ public final class KeyGateway {
 
   /**
    * Treats a write for which only this member's disk has no room as if the member were cut off.
-   * Clients move to another member after a timeout, but not after the error of a full store.
+   * Most clients move to another member after a timeout, but not after the error of a full store.
+   * The write waits before its turn, so that the deletes which free space can pass it.
    */
   private CompletionStage<MemberReply<Outcome>> awaitRoom(
-      Command command, Bytes encoded, long deadlineNanos, Requester from) {
-    boolean isRepeated = from.repeatsElsewhere().getAsBoolean();
-    if (isRepeated || System.nanoTime() - deadlineNanos >= 0) {
-      metrics.proposalsFailed.inc();
-      return CompletableFuture.completedFuture(
-          new MemberReply.Failed<>(isRepeated ? new Failure.HandedBack() : new Failure.DiskFull()));
+      ClientId client, Command command, long deadlineNanos, Requester from) {
+    if (from.repeatsElsewhere().getAsBoolean() || System.nanoTime() - deadlineNanos >= 0) {
+      return refusedForOwnDisk(from);
     }
     return CompletableFuture.supplyAsync(from.hasGone()::getAsBoolean, AFTER_PAUSE)
         .thenCompose(
             hasGone ->
                 hasGone
-                    ? CompletableFuture.completedFuture(
-                        new MemberReply.Failed<>(new Failure.DiskFull()))
-                    : propose(command, encoded, deadlineNanos, from));
+                    ? refusedForOwnDisk(Requester.PATIENT)
+                    : lacksOwnRoom(command)
+                        ? awaitRoom(client, command, deadlineNanos, from)
+                        : proposeInTurn(client, command, from));
+  }
+
+  private CompletionStage<MemberReply<Outcome>> refusedForOwnDisk(Requester from) {
+    metrics.proposalsFailed.inc();
+    return CompletableFuture.completedFuture(
+        new MemberReply.Failed<>(
+            from.repeatsElsewhere().getAsBoolean()
+                ? new Failure.HandedBack()
+                : new Failure.DiskFull()));
   }
 
   /** Completes a write, once the values of its v1 or v2 outcome are in the heap. */

@@ -36,6 +36,7 @@ import io.conclave.net.http.RequestHandler;
 import io.conclave.net.http.RequestTarget;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.http.Responses;
+import io.conclave.net.wire.Header;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.ProposalTracker.Failure;
 import java.util.Optional;
@@ -153,6 +154,9 @@ public final class KeysRoute implements RequestHandler {
 
   private CompletionStage<HttpResponse> respond(
       Method method, HttpRequest httpRequest, KeyRequest request, Access allowed) {
+    if (wouldWaitForDisk(request) && movesAfterAnError(httpRequest)) {
+      return Responses.now(KeyAccess.refused(httpRequest, failed(new Failure.DiskFull().cause())));
+    }
     return switch (request) {
       case KeyRequest.Invalid(V2Error error) -> Responses.now(responses.error(error));
       case KeyRequest.Watch(var requested) -> {
@@ -192,6 +196,19 @@ public final class KeysRoute implements RequestHandler {
                                   Requester.of(ClientGone.of(httpRequest))))
                       .thenApply(reply -> written(httpRequest, reply)));
     };
+  }
+
+  private boolean wouldWaitForDisk(KeyRequest request) {
+    return request instanceof KeyRequest.Write write
+        ? keys.isOwnDiskFull() || keys.lacksOwnRoom(write.command())
+        : request instanceof KeyRequest.Get get && get.quorum() && keys.isOwnDiskFull();
+  }
+
+  /**
+   * etcd's Go client of v2 tries its next endpoint after a 500, but may have no timeout for one.
+   */
+  private static boolean movesAfterAnError(HttpRequest request) {
+    return request.getHeader(Header.GO_USER_AGENT.title()).isPresent();
   }
 
   private HttpResponse opened(Opened watch) {

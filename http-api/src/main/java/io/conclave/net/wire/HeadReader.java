@@ -9,6 +9,7 @@ import java.util.EnumMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * An incremental parser for the request line and headers of HTTP/1.1. It works line by line and
@@ -21,6 +22,8 @@ import java.util.Optional;
 final class HeadReader {
   /** Estimated number of copies of a long target during a request: as text, as bytes, decoded. */
   private static final int COPIES = 4;
+
+  private static final Set<String> GO_AGENTS = Set.of("Go-http-client/1.1", "Go-http-client/2.0");
 
   private static final int LENGTH_DIGITS_MAX = 18;
 
@@ -281,7 +284,10 @@ final class HeadReader {
         return;
       }
       valueStart = colon + 1;
-      Optional<Header> known = Header.named(line, from, colon).filter(this::isNeeded);
+      Optional<Header> known = Header.named(line, from, colon);
+      if (known.isPresent() && !isNeeded(known.get(), line, valueStart, end)) {
+        known = Optional.empty();
+      }
       inKnownLine = known.isPresent();
       if (inKnownLine) {
         readKnownHeader(known.get(), line, valueStart, end);
@@ -312,8 +318,13 @@ final class HeadReader {
     return true;
   }
 
-  private boolean isNeeded(Header header) {
-    return header != Header.ACCEPT || target.equals("/");
+  private boolean isNeeded(Header header, byte[] line, int from, int end) {
+    return switch (header) {
+      case ACCEPT -> target.equals("/");
+      case GO_USER_AGENT ->
+          target.startsWith("/v2/keys") && GO_AGENTS.contains(value(line, from, end));
+      default -> true;
+    };
   }
 
   private void readKnownHeader(Header header, byte[] line, int from, int end) {
@@ -356,7 +367,7 @@ final class HeadReader {
           refuse(HeadRefusal.EXPECTATION);
         }
       }
-      case CONTENT_TYPE, ORIGIN, FORWARDED_FOR, AUTHORIZATION, ACCEPT ->
+      case CONTENT_TYPE, ORIGIN, FORWARDED_FOR, AUTHORIZATION, ACCEPT, GO_USER_AGENT ->
           keep(header, line, from, end);
     }
   }

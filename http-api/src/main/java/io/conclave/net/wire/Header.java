@@ -21,6 +21,9 @@ public enum Header {
   /** Routes see this header only for the target {@code /}, so other requests don't pay for it. */
   ACCEPT("Accept"),
 
+  /** Routes see this header only for v2's keys, and only if it is the default one of Go. */
+  GO_USER_AGENT("User-Agent"),
+
   /** Routes see this header only in the handshake of a WebSocket. */
   UPGRADE("Upgrade"),
   WEBSOCKET_KEY("Sec-WebSocket-Key"),

@@ -7,10 +7,14 @@ import io.conclave.testkit.process.LaunchCommand;
 import io.conclave.testkit.process.MemberProcess;
 import io.conclave.testkit.process.ProcessCluster;
 import io.conclave.testkit.wire.WireConnection;
+import io.conclave.testkit.wire.WireHeader;
 import io.conclave.testkit.wire.WireRequest;
 import io.conclave.testkit.wire.WireResponse;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -79,6 +83,11 @@ class FullDiskClusterTest {
         });
     put(leader(), "elsewhere");
     assertTrue(namesTheDisk(get(full, "elsewhere?quorum=true")));
+    List<WireHeader> ofGo = List.of(new WireHeader("User-Agent", "Go-http-client/1.1"));
+    var put = new WireRequest("PUT", "/v2/keys/refused?value=1", ofGo, Optional.empty());
+    // With this election timeout, a request that waited would end after 15 seconds.
+    assertTrue(
+        namesTheDisk(WireConnection.exchange(full.clientUrl(), put, Duration.ofSeconds(10))));
     assertEquals(404, get(full, "elsewhere").head().status());
     assertEquals(404, get(leader(), "refused").head().status());
     disk.free();
