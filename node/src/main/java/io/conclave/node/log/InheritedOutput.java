@@ -130,15 +130,24 @@ public final class InheritedOutput implements AccessLog.Output {
     }
 
     private void writeSome(ByteBuffer rest) throws IOException {
-      // Another descriptor may have appended. The size is read first, so that the offset stays as
-      // it
-      // is while other processes write through this descriptor.
-      long size = isFile ? channel.size() : 0;
-      if (size > 0 && channel.position() < size) {
-        channel.position(size);
+      if (isFile) {
+        moveToEnd();
       }
       if (channel.write(rest) == 0) { // The parent has made the pipe non-blocking.
         LockSupport.parkNanos(FULL_PIPE_PAUSE_NANOS);
+      }
+    }
+
+    /**
+     * Another descriptor may have appended, and logrotate may have truncated. The size is read
+     * before and after the offset, so that the offset stays while other processes write through it.
+     */
+    private void moveToEnd() throws IOException {
+      long sizeBefore = channel.size();
+      long offset = channel.position();
+      long size = channel.size();
+      if (offset < sizeBefore || offset > size) {
+        channel.position(size);
       }
     }
 

@@ -186,6 +186,22 @@ final class AccessLogFileTest {
   }
 
   @Test
+  void aRedirectedOutputStartsAnewWhenItIsTruncated() throws Exception {
+    Path file = home.resolve("output");
+    member.close();
+    List<String> redirect = List.of("sh", "-c", "exec \"$@\" >\"$0\"", file.toString());
+    member = MemberProcess.prepare(LaunchCommand.member().under(redirect), "two", home);
+    try (var client = start("--access-log=stdout", "--access-log-level=writes")) {
+      put(client, "/first");
+      new AccessLines(file).skipThrough(KvService.PUT.path());
+      Files.write(file, new byte[0]);
+      put(client, "/second");
+    }
+    member.terminate();
+    assertTrue(Files.readString(file).matches("\\{\"time.*/second.*\n"));
+  }
+
+  @Test
   void aFileThatCannotBeOpenedRefusesTheStart() throws Exception {
     member.start(List.of("--access-log=" + home.resolve("missing/access")));
     assertEquals(1, member.awaitExit(ProcessCluster.PATIENCE).orElseThrow());
