@@ -41,6 +41,7 @@ import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.ProposalTracker.Failure;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Scheduler;
@@ -54,6 +55,7 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
  */
 public final class KeysRoute implements RequestHandler {
   private static final String ALLOWED = "HEAD,GET,PUT,POST,DELETE";
+  private static final long FULL_DISK_READ_MILLIS = 500;
   private static final String QUORUM_GET = "QGET";
   private static final Bytes PREFIX = Bytes.utf8("/v2/keys");
 
@@ -154,7 +156,9 @@ public final class KeysRoute implements RequestHandler {
 
   private CompletionStage<HttpResponse> respond(
       Method method, HttpRequest httpRequest, KeyRequest request, Access allowed) {
-    if (wouldWaitForDisk(request) && movesAfterAnError(httpRequest)) {
+    if (request instanceof KeyRequest.Write write
+        && movesAfterAnError(httpRequest)
+        && (keys.isOwnDiskFull() || keys.lacksOwnRoom(write.command()))) {
       return Responses.now(KeyAccess.refused(httpRequest, failed(new Failure.DiskFull().cause())));
     }
     return switch (request) {
@@ -174,7 +178,7 @@ public final class KeysRoute implements RequestHandler {
           metrics.metered(
               QUORUM_GET,
               () ->
-                  keys.linearizable()
+                  linearizable(httpRequest)
                       .thenCompose(reply -> confirmed(httpRequest, reply, get, allowed)));
       case KeyRequest.Get get ->
           metrics.metered(
@@ -198,10 +202,17 @@ public final class KeysRoute implements RequestHandler {
     };
   }
 
-  private boolean wouldWaitForDisk(KeyRequest request) {
-    return request instanceof KeyRequest.Write write
-        ? keys.isOwnDiskFull() || keys.lacksOwnRoom(write.command())
-        : request instanceof KeyRequest.Get get && get.quorum() && keys.isOwnDiskFull();
+  /** A member with a full disk can confirm a read only until the others store further entries. */
+  private CompletionStage<MemberReply<KeySpace>> linearizable(HttpRequest request) {
+    CompletionStage<MemberReply<KeySpace>> read = keys.linearizable();
+    return keys.isOwnDiskFull() && movesAfterAnError(request)
+        ? read.toCompletableFuture()
+            .copy()
+            .completeOnTimeout(
+                new MemberReply.Failed<>(new Failure.DiskFull()),
+                FULL_DISK_READ_MILLIS,
+                TimeUnit.MILLISECONDS)
+        : read;
   }
 
   /**
