@@ -92,8 +92,17 @@ final class WatchStreamTest {
           small.await("both are counted", () -> small.watchers() == 2);
         }
         small.await("one is left", () -> small.watchers() == 1);
-        assertEquals(200, three.request("GET", key).readHead().status());
+        // The watcher goes when its reader has gone, but the room only when the connection closes.
+        small.await("the room is free", () -> admits(small, key));
       }
+    }
+  }
+
+  private static boolean admits(TestServer member, String watch) {
+    try (WireConnection connection = WireConnection.to(member.clientPort())) {
+      return connection.request("GET", watch).readHead().status() == 200;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
