@@ -159,9 +159,11 @@ final class Browser implements AutoCloseable {
 
   /**
    * Presses and releases in the middle of what the selector finds. The pointer goes there first, as
-   * people's does: what is below it stays where it is.
+   * people's does: what is below it stays where it is. A dialog's buttons move when the member's
+   * comparison arrives, so the click waits for that.
    */
   void click(String selector) throws Exception {
+    await("!document.querySelector('dialog[open] [aria-busy=true]')");
     mouse("mouseMoved", middle(selector));
     String middle = middle(selector);
     for (String type : List.of("mouseMoved", "mousePressed", "mouseReleased")) {
