@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.conclave</groupId>
     <artifactId>conclave</artifactId>
-    <version>1.6.0</version>
+    <version>1.7.0</version>
   </parent>
   <artifactId>node</artifactId>
   <name>Conclave :: node</name>

@@ -16,7 +16,7 @@
 
   <properties>
     <java.version>21</java.version>
-    <conclave.version>1.6.0</conclave.version>
+    <conclave.version>1.7.0</conclave.version>
   </properties>
 
   <dependencies>
