@@ -264,7 +264,9 @@ class ArchiveRestoreTest {
     "1.5.0,archive",
     "1.5.0,copy",
     "1.6.0,archive",
-    "1.6.0,copy"
+    "1.6.0,copy",
+    "1.7.0,archive",
+    "1.7.0,copy"
   })
   @Tag("gate")
   void aReleasedArchiveAndItsEncryptedCopyStayUsable(String version, String part)
@@ -296,7 +298,9 @@ class ArchiveRestoreTest {
     "1.5.0,archive",
     "1.5.0,copy",
     "1.6.0,archive",
-    "1.6.0,copy"
+    "1.6.0,copy",
+    "1.7.0,archive",
+    "1.7.0,copy"
   })
   @Tag("gate")
   void aReleasedArchiveKeepsItsQuotas(String version, String part) throws IOException {
