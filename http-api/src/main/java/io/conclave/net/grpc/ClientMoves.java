@@ -114,10 +114,12 @@ public final class ClientMoves {
     return delay.completeOnTimeout(null, CONNECTION_DELAY.toNanos(), TimeUnit.NANOSECONDS);
   }
 
+  /** A hand-back is delayed, so its obstacle may have ended. */
   private void logBegin() {
-    if (!hasLoggedBegin.getAndSet(true)) {
+    Optional<Obstacle> cause = obstacle();
+    if (cause.isPresent() && !hasLoggedBegin.getAndSet(true)) {
       LOG.atWarn()
-          .addKeyValue("cause", obstacle().orElse(Obstacle.DISK_NEARLY_FULL).text())
+          .addKeyValue("cause", cause.get().text())
           .log("this member cannot serve, and sends its clients to the others");
     }
   }

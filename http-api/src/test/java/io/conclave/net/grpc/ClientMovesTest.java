@@ -1,18 +1,24 @@
 package io.conclave.net.grpc;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.conclave.member.loop.Obstacle;
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.net.InetAddress;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
 
-/** Tests the delay of a client's next connection after a GOAWAY. */
+/** Tests the delay of a client's next connection after a GOAWAY, and the log. */
 final class ClientMovesTest {
   private Optional<Obstacle> obstacle = Optional.of(Obstacle.NO_LEADER);
   private final ClientMoves moves = new ClientMoves(() -> obstacle);
@@ -37,5 +43,24 @@ final class ClientMovesTest {
     CompletableFuture<Void> delay = connectAfterGoAway();
     assertTrue(moves.takeDelay(new EmbeddedChannel()).isDone());
     assertNull(delay.get(30, TimeUnit.SECONDS));
+  }
+
+  @Test
+  void aHandBackAfterTheObstacleLogsNoCause() {
+    var log = (Logger) LoggerFactory.getLogger(ClientMoves.class);
+    var lines = new ListAppender<ILoggingEvent>();
+    lines.start();
+    log.addAppender(lines);
+    try {
+      obstacle = Optional.empty();
+      moves.countHandBack();
+      obstacle = Optional.of(Obstacle.BEHIND);
+      moves.countHandBack();
+    } finally {
+      log.detachAppender(lines);
+    }
+    assertEquals(
+        List.of(Obstacle.BEHIND.text()),
+        lines.list.stream().map(line -> line.getKeyValuePairs().getFirst().value).toList());
   }
 }
