@@ -281,8 +281,16 @@ public final class MemberAccess {
   }
 
   private final class ReadReply extends PendingReply<KeySpace> implements Request.Reader {
+    private final boolean movesAfterError;
+
     private ReadReply(Runnable release, Requester from) {
       super(release, from);
+      this.movesAfterError = from.movesAfterError();
+    }
+
+    @Override
+    public boolean movesAfterError() {
+      return movesAfterError;
     }
 
     @Override

@@ -72,8 +72,8 @@ final class ObstacleWatch {
     if (rule.handsBack()) {
       requests.handBack();
     }
-    if (disk == Disk.FULL && !quorumHasRoom) {
-      requests.failReadsForLackOfSpace(core.lastPosition().index());
+    if (disk == Disk.FULL) {
+      requests.failReadsForLackOfSpace(core.lastPosition().index(), quorumHasRoom);
     }
     requests.expire(nowNanos, rule.current().equals(Optional.of(Obstacle.DISK_FULL)));
   }

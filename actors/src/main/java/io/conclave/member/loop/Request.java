@@ -64,6 +64,11 @@ public sealed interface Request {
     default boolean repeatsElsewhere() {
       return false;
     }
+
+    /** Whether only an error, and not its own timeout, makes the client try another member. */
+    default boolean movesAfterError() {
+      return false;
+    }
   }
 
   /**

@@ -233,11 +233,15 @@ final class Requests {
   /**
    * Fails the reads that need entries after {@code lastIndex}. The disk is nearly full, so this
    * member accepts no more entries.
+   *
+   * @param quorumHasRoom whether the others can serve them. Most clients move there after a
+   *     timeout, so their reads wait
    */
-  void failReadsForLackOfSpace(long lastIndex) {
+  void failReadsForLackOfSpace(long lastIndex, boolean quorumHasRoom) {
+    Failure why = quorumHasRoom ? new Failure.DiskFull() : new Failure.Refused(Refusal.NO_SPACE);
     reads
-        .abandonAfter(lastIndex)
-        .forEach(reader -> reader.failed(new Failure.Refused(Refusal.NO_SPACE)));
+        .abandonAfter(lastIndex, reader -> !quorumHasRoom || reader.movesAfterError())
+        .forEach(reader -> reader.failed(why));
   }
 
   /** Fails all requests, because the member is stopping. */

@@ -95,11 +95,11 @@ public final class ReadBarrier<R> {
   }
 
   /**
-   * Removes and returns the reads that wait for entries after {@code index}. Used when this member
-   * accepts no more entries.
+   * Removes and returns the chosen reads that wait for entries after {@code index}. Used when this
+   * member accepts no more entries.
    */
-  public List<R> abandonAfter(long index) {
-    return takeConfirmed(read -> read.index() > index);
+  public List<R> abandonAfter(long index, Predicate<R> chosen) {
+    return takeConfirmed(read -> read.index() > index && chosen.test(read.read().reply()));
   }
 
   /** Removes and returns the reads whose deadline has passed. */

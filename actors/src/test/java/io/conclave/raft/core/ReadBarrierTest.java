@@ -78,7 +78,8 @@ final class ReadBarrierTest {
     reads.confirmed(new Effect.ReadConfirmed(ask("on its way"), 7));
     reads.confirmed(new Effect.ReadConfirmed(ask("missing"), 8));
     ask("not answered");
-    assertEquals(List.of("missing"), reads.abandonAfter(7));
+    assertEquals(List.of(), reads.abandonAfter(7, read -> !read.equals("missing")));
+    assertEquals(List.of("missing"), reads.abandonAfter(7, any -> true));
     assertEquals(List.of("applied"), reads.ready());
     reads.applied(7);
     assertEquals(List.of("on its way"), reads.ready());

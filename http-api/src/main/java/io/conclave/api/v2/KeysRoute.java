@@ -41,7 +41,6 @@ import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.ProposalTracker.Failure;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Scheduler;
@@ -55,7 +54,6 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
  */
 public final class KeysRoute implements RequestHandler {
   private static final String ALLOWED = "HEAD,GET,PUT,POST,DELETE";
-  private static final long FULL_DISK_READ_MILLIS = 500;
   private static final String QUORUM_GET = "QGET";
   private static final Bytes PREFIX = Bytes.utf8("/v2/keys");
 
@@ -178,7 +176,10 @@ public final class KeysRoute implements RequestHandler {
           metrics.metered(
               QUORUM_GET,
               () ->
-                  linearizable(httpRequest)
+                  keys.linearizable(
+                          movesAfterAnError(httpRequest)
+                              ? Requester.MOVING_READER
+                              : Requester.PATIENT)
                       .thenCompose(reply -> confirmed(httpRequest, reply, get, allowed)));
       case KeyRequest.Get get ->
           metrics.metered(
@@ -200,19 +201,6 @@ public final class KeysRoute implements RequestHandler {
                                   Requester.of(ClientGone.of(httpRequest))))
                       .thenApply(reply -> written(httpRequest, reply)));
     };
-  }
-
-  /** A member with a full disk can confirm a read only until the others store further entries. */
-  private CompletionStage<MemberReply<KeySpace>> linearizable(HttpRequest request) {
-    CompletionStage<MemberReply<KeySpace>> read = keys.linearizable();
-    return keys.isOwnDiskFull() && movesAfterAnError(request)
-        ? read.toCompletableFuture()
-            .copy()
-            .completeOnTimeout(
-                new MemberReply.Failed<>(new Failure.DiskFull()),
-                FULL_DISK_READ_MILLIS,
-                TimeUnit.MILLISECONDS)
-        : read;
   }
 
   /**

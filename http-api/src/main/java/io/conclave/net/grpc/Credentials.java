@@ -42,7 +42,7 @@ public record Credentials(
   /** Returns the credentials for a call that is carried out even if its client has gone. */
   public Credentials evenIfGone() {
     return new Credentials(
-        token, client, sender, new Requester(() -> false, requester.repeatsElsewhere()));
+        token, client, sender, new Requester(() -> false, requester.repeatsElsewhere(), false));
   }
 
   /** Returns the credentials for a write that this member must make, whatever its client does. */

@@ -238,7 +238,7 @@ final class GrpcCall implements StreamHandler, IncomingMessages.Receiver {
         token,
         address,
         connection.senders().ofToken(token),
-        new Requester(() -> phase == Phase.ENDED, move::repeatsElsewhere));
+        new Requester(() -> phase == Phase.ENDED, move::repeatsElsewhere, false));
   }
 
   /** Has the call checked for being stuck, if it waits and the member has an obstacle. */

@@ -1,6 +1,7 @@
 package io.conclave.testkit.storage;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.testkit.process.LaunchCommand;
@@ -15,7 +16,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -83,11 +86,8 @@ class FullDiskClusterTest {
         });
     put(leader(), "elsewhere");
     assertTrue(namesTheDisk(get(full, "elsewhere?quorum=true")));
-    List<WireHeader> ofGo = List.of(new WireHeader("User-Agent", "Go-http-client/1.1"));
-    var put = new WireRequest("PUT", "/v2/keys/refused?value=1", ofGo, Optional.empty());
-    // With this election timeout, a request that waited would end after 15 seconds.
-    assertTrue(
-        namesTheDisk(WireConnection.exchange(full.clientUrl(), put, Duration.ofSeconds(10))));
+    assertTrue(namesTheDisk(sendAsGo("PUT", "refused?value=1")));
+    assertTrue(namesTheDisk(sendAsGo("GET", "elsewhere?quorum=true")));
     assertEquals(404, get(full, "elsewhere").head().status());
     assertEquals(404, get(leader(), "refused").head().status());
     disk.free();
@@ -122,6 +122,28 @@ class FullDiskClusterTest {
     leader().kill();
     cluster.awaitFact("a second wait", () -> count(full.log(), WAITS) > 1);
     assertEquals(STOPPED, full.terminate(), full::logTail);
+  }
+
+  @Test
+  void aReadOfGoThatNeedsNoNewEntryOutlastsAPauseOfTheLeader() throws Exception {
+    cluster.awaitFact("its refusal", () -> full.log().contains(NEARLY_FULL));
+    MemberProcess leader = leader();
+    var read = new FutureTask<>(() -> sendAsGo("GET", "before?quorum=true"));
+    leader.pause();
+    try {
+      Thread.startVirtualThread(read);
+      assertThrows(TimeoutException.class, () -> read.get(1, TimeUnit.SECONDS));
+    } finally {
+      leader.resume();
+    }
+    assertEquals(200, read.get().head().status());
+  }
+
+  /** With this election timeout, a request that waited would end after 15 seconds. */
+  private WireResponse sendAsGo(String method, String target) throws IOException {
+    List<WireHeader> ofGo = List.of(new WireHeader("User-Agent", "Go-http-client/1.1"));
+    var request = new WireRequest(method, "/v2/keys/" + target, ofGo, Optional.empty());
+    return WireConnection.exchange(full.clientUrl(), request, Duration.ofSeconds(10));
   }
 
   private static boolean hasMetSecondBoot(String log) {
