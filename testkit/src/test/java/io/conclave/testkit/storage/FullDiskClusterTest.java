@@ -74,7 +74,14 @@ class FullDiskClusterTest {
   @Test
   void aFollowerOnANearlyFullDiskSaysSoAndKeepsReading() throws Exception {
     cluster.awaitFact("its refusal", () -> full.log().contains(NEARLY_FULL));
-    assertTrue(namesTheDisk(tryPut(full, "refused")));
+    // Until its peers' first reports of room, it responds as if all disks were full.
+    cluster.awaitFact(
+        "a refusal that names its disk",
+        () -> {
+          WireResponse response = tryPut(full, "refused");
+          assertEquals(500, response.head().status(), response.body()::utf8);
+          return namesTheDisk(response);
+        });
     assertEquals(200, get(full, "before?quorum=true").head().status());
     MemberProcess leader = leader();
     // Raft learns of the measurement at its next tick, and stores entries until then.
