@@ -7,6 +7,7 @@ import io.conclave.member.recovery.JoinReport.Running;
 import io.conclave.member.recovery.JoinRules;
 import io.conclave.member.recovery.JoinRules.Step;
 import io.conclave.member.recovery.Wait;
+import io.conclave.net.http.Responses;
 import io.conclave.node.bootstrap.Bootstrap;
 import io.conclave.node.bootstrap.Joining;
 import io.conclave.node.directory.PeerUrls;
@@ -43,6 +44,9 @@ public final class EmptyStart implements AutoCloseable {
 
   /** Guarded by {@code this}, so that a process that may be replaced does not also found. */
   private long challengedNanos = System.nanoTime() - CHALLENGE_WITHIN.toNanos();
+
+  /** Guarded by {@code this}. The other side of a forced start must not admit the same ticket. */
+  private boolean hasChosenCluster;
 
   /**
    * Checks the flags and the directory, so that no entry is replaced for a start that must fail.
@@ -112,6 +116,9 @@ public final class EmptyStart implements AutoCloseable {
   }
 
   private synchronized HttpResponse report(String query) {
+    if (hasChosenCluster) {
+      return Responses.plainError(503, "it is joining a cluster\n");
+    }
     if (query.startsWith(JoinProtocol.CHALLENGE)) {
       challengedNanos = System.nanoTime();
     }
@@ -122,6 +129,7 @@ public final class EmptyStart implements AutoCloseable {
       Map<String, JoinReport> peers, long surveyNanos, long listeningNanos) {
     boolean wasChallenged = surveyNanos - challengedNanos < CHALLENGE_WITHIN.toNanos();
     Step step = JoinRules.next(self, !settings.joinsCluster(), wasChallenged, peers);
+    hasChosenCluster = step instanceof Step.Join;
     if (step instanceof Step.Found) {
       if (surveyNanos - listeningNanos < CHALLENGE_WITHIN.toNanos()) {
         return new Step.Hold(

@@ -183,7 +183,10 @@ final class JoiningMachines {
       return new JoinReport.Unknown("it is cut off");
     }
     if (waiting.containsKey(to)) {
-      return waiting.get(to).self;
+      Newcomer process = waiting.get(to);
+      return process.decided.isPresent() && !process.self.founds()
+          ? new JoinReport.Unknown("it is joining a cluster")
+          : process.self;
     }
     if (refused.contains(to) && writes(to).isPresent()) {
       return new JoinReport.Refused(urls(to), writes(to).orElseThrow());

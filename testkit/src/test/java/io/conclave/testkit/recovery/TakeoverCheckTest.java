@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongFunction;
@@ -59,7 +60,7 @@ public final class TakeoverCheckTest {
   void aLearnerJoinsOnlyTheSideThatContinues() {
     check(
         TakeoverPlan.all(3, 2).stream()
-            .filter(plan -> plan.forced().equals(List.of(0, 3)))
+            .filter(plan -> Set.of(List.of(0, 3), List.of(0, 4)).contains(plan.forced()))
             .filter(plan -> plan.firstSite() == TakeoverPlan.FirstSite.REMOVES_FORCED)
             .toList());
   }
