@@ -23,8 +23,10 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.slf4j.LoggerFactory;
 
+@Isolated("the members of other tests write to the logger that it reads")
 final class AuthLogTest {
   private static final Bytes ANN = Bytes.utf8("ann");
   private static final Bytes HASH = Bytes.utf8("secret");

@@ -18,8 +18,10 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.slf4j.LoggerFactory;
 
+@Isolated("the members of other tests write to the logger that it reads")
 final class PasswordsTest {
   private static final Bytes NAME = Bytes.utf8("fleet");
 

@@ -16,9 +16,11 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.slf4j.LoggerFactory;
 
 /** Tests the delay of a client's next connection after a GOAWAY, and the log. */
+@Isolated("the members of other tests write to the logger that it reads")
 final class ClientMovesTest {
   private Optional<Obstacle> obstacle = Optional.of(Obstacle.NO_LEADER);
   private final ClientMoves moves = new ClientMoves(() -> obstacle);
