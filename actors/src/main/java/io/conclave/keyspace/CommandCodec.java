@@ -42,7 +42,7 @@ public final class CommandCodec {
    */
   public static final int VERSION = 14;
 
-  /** The {@link #VERSION} of the previous release, 1.6.0; see {@link VersionPolicy}. */
+  /** The {@link #VERSION} of the previous release, 1.7.0; see {@link VersionPolicy}. */
   public static final int PREVIOUS_RELEASE_VERSION = 14;
 
   /** The {@link #VERSION} of 1.1.0 and 1.2.0, the oldest releases to which a cluster can return. */

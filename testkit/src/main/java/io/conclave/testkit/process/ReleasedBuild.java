@@ -12,15 +12,16 @@ import java.util.concurrent.TimeUnit;
 
 /** Builds the programs of the previous release from this repository's history. */
 public final class ReleasedBuild {
-  public static final String VERSION = "1.6.0";
+  public static final String VERSION = "1.7.0";
 
   // Some tests need the faults or the formats of a certain release.
   public static final String COMMIT_1_3_0 = "0f6bf0831912f1e1b4658e904604382588e2b8c2";
   public static final String COMMIT_1_4_0 = "a0642cc43757ffd666eb5864d76fe379790e69a6";
   public static final String COMMIT_1_5_0 = "9f250962b5eddad4e6daaf8e92a297fe1b7764fb";
+  public static final String COMMIT_1_6_0 = "5e55c72ad31f4045bbb672ee54b520c210f8e39c";
 
   /** The commit of the previous release. A clone need not have tags. */
-  private static final String COMMIT = "5e55c72ad31f4045bbb672ee54b520c210f8e39c";
+  private static final String COMMIT = "ac2f0fd7c2c57aeb98fed3202046e6dc5bf1cd4f";
 
   private static final String JDK = System.getProperty("java.home");
 

@@ -105,6 +105,12 @@ final class UpgradeFromReleaseTest {
     upgradeAndGoBack(ReleasedBuild.launcherOf(ReleasedBuild.COMMIT_1_5_0), false);
   }
 
+  @Test
+  @Tag("nightly")
+  void bothWaysBackAlsoLeadToRelease160() throws Exception {
+    upgradeAndGoBack(ReleasedBuild.launcherOf(ReleasedBuild.COMMIT_1_6_0), false);
+  }
+
   /**
    * @param hasOlderFormats whether the release cannot read the formats of this build
    */
