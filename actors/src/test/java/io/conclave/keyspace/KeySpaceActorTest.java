@@ -33,6 +33,7 @@ import io.conclave.watch.WatchFeed;
 import io.conclave.watch.WatchQuery;
 import io.conclave.watch.WatchRequest;
 import io.conclave.watch.WatcherHub;
+import io.conclave.watch.range.HandedBackWatches;
 import io.conclave.watch.range.RangeWatches;
 import io.conclave.watch.range.WatchResponse;
 import io.conclave.watch.range.WatchSpec;
@@ -119,7 +120,7 @@ final class KeySpaceActorTest {
     apply(
         new Payload.Bootstrap(Membership.of(List.of(one))),
         encoded(new Command.Publish(one.id(), "one", List.of(), version.number)));
-    var watches = new RangeWatches(new ChangeIndex(1 << 20));
+    var watches = new RangeWatches(new ChangeIndex(1 << 20), new HandedBackWatches(0));
     var stream = new WatchStream(watches, () -> {});
     watches.advance(published.get());
     var idle = new KeyRange(Bytes.utf8("/idle"), Bytes.EMPTY);

@@ -24,15 +24,13 @@ final class RangeWatch {
 
   private final WatchSpec spec;
   private final WatchStream stream;
+  private final ResumePoint resumePoint;
 
   /**
    * The first revision that has not been sent to the client. It is not advanced while no change
    * matches the watch.
    */
   private long next;
-
-  /** A revision that the client has been sent lately. It would resume there or later. */
-  private long reported;
 
   private boolean behind;
 
@@ -42,11 +40,11 @@ final class RangeWatch {
   /**
    * @param next the first revision that the client wants to receive
    */
-  RangeWatch(WatchSpec spec, WatchStream stream, long next) {
+  RangeWatch(WatchSpec spec, WatchStream stream, long next, ResumePoint resumePoint) {
     this.spec = spec;
     this.stream = stream;
     this.next = next;
-    this.reported = next - 1;
+    this.resumePoint = resumePoint;
   }
 
   WatchSpec spec() {
@@ -55,6 +53,10 @@ final class RangeWatch {
 
   WatchStream stream() {
     return stream;
+  }
+
+  ResumePoint resumePoint() {
+    return resumePoint;
   }
 
   boolean isBehind() {
@@ -87,12 +89,13 @@ final class RangeWatch {
    *
    * @return the changes that match the watch; may be empty, or a {@link LazyList}
    */
-  List<KeyChange> read(Selection selection) {
+  List<KeyChange> read(Selection selection, long clusterTime) {
     List<KeyChange> found = readWhileRoom(selection);
     quiet &= found.isEmpty();
     if (!found.isEmpty()) {
       // A lazy list holds one revision, and its end is costly to find.
-      reported = (found instanceof LazyList ? found.getFirst() : found.getLast()).revision();
+      KeyChange last = found instanceof LazyList ? found.getFirst() : found.getLast();
+      resumePoint.sentEvents(last.revision(), clusterTime);
     }
     return found;
   }
@@ -174,10 +177,5 @@ final class RangeWatch {
     boolean due = spec.progressNotify() && quiet && !behind && isAtMost(newest);
     quiet = true;
     return due;
-  }
-
-  /** Whether this watch is up to date, but its client would resume before {@code first}. */
-  boolean needsProgressToResume(long first, long newest) {
-    return !behind && isAtMost(newest) && reported < first && reported < newest;
   }
 }

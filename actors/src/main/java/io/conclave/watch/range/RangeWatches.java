@@ -32,6 +32,7 @@ public final class RangeWatches {
   private static final int KEYS_MAX = 1_000;
 
   private final ChangeIndex index;
+  private final HandedBackWatches handedBack;
   private final Map<Bytes, Set<RangeWatch>> byKey = new HashMap<>();
 
   /** Range watches, by the prefix that all keys of their range share. */
@@ -54,9 +55,10 @@ public final class RangeWatches {
 
   private long clusterTime;
 
-  /** Creates the watches of a thread. All threads of a member should share the index. */
-  public RangeWatches(ChangeIndex index) {
+  /** Creates the watches of a thread. All threads of a member should share both arguments. */
+  public RangeWatches(ChangeIndex index, HandedBackWatches handedBack) {
     this.index = index;
+    this.handedBack = handedBack;
   }
 
   public boolean isEmpty() {
@@ -73,6 +75,10 @@ public final class RangeWatches {
 
   ChangeIndex index() {
     return index;
+  }
+
+  HandedBackWatches handedBack() {
+    return handedBack;
   }
 
   /** Returns the newest known revision. Watches that are not behind are up to date with it. */

@@ -14,6 +14,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Function;
 
 /**
@@ -95,17 +96,20 @@ public final class WatchStream {
       return;
     }
     WatchSpec known = spec.id() != 0 ? spec : spec.withId(freeId());
-    RangeWatch watch = new RangeWatch(known, this, from > 0 ? from : newest + 1);
+    boolean isCompacted = from > 0 && from < all.changes().first();
+    OptionalLong returned = isCompacted ? all.handedBack().next(spec, from) : OptionalLong.empty();
+    long next = returned.orElse(from > 0 ? from : newest + 1);
+    RangeWatch watch = new RangeWatch(known, this, next, new ResumePoint(from, newest));
     watches.put(known.id(), watch);
     all.add(watch);
     bytes += known.bytes();
     responses.add(new WatchResponse.Created(known.id(), newest));
     Optional<RevisionGap> gap = all.gapAt(from);
-    if (from > 0 && from < all.changes().first()) {
+    if (isCompacted && returned.isEmpty()) {
       endAsCompacted(known.id());
     } else if (gap.isPresent()) {
       endAsSkipped(known.id(), gap.get());
-    } else if (from > 0 && from <= newest && watch.fallBehind(from, newest)) {
+    } else if (next <= newest && watch.fallBehind(next, newest)) {
       behind.add(watch);
     }
   }
@@ -183,7 +187,7 @@ public final class WatchStream {
     }
     for (RangeWatch watch : watches.values()) {
       if (watch.pollProgressDue(all.newest())) {
-        responses.add(new WatchResponse.Progress(watch.spec().id(), all.newest()));
+        notifyOfProgress(watch);
       }
     }
     if (!responses.isEmpty()) {
@@ -191,16 +195,34 @@ public final class WatchStream {
     }
   }
 
+  private void notifyOfProgress(RangeWatch watch) {
+    watch.resumePoint().sentNotification(all.newest());
+    responses.add(new WatchResponse.Progress(watch.spec().id(), all.newest()));
+  }
+
   /**
-   * Queues progress notifications for the idle watches that could not resume otherwise, because the
-   * revision of their last response is compacted.
+   * Ends all watches, if the client would resume each of them {@linkplain ResumePoint exactly}. The
+   * stream may then end, once the responses that {@link #next} still returns have been sent.
+   *
+   * @return false if nothing has changed, and the stream must stay open
    */
-  public void prepareResumption() {
-    for (RangeWatch watch : watches.values()) {
-      if (watch.needsProgressToResume(all.changes().first(), all.newest())) {
-        responses.add(new WatchResponse.Progress(watch.spec().id(), all.newest()));
+  public boolean handBack(ResumePoint.Client client) {
+    boolean isExact =
+        behind.isEmpty()
+            && fragmentsOrNull == null
+            && unsent.isEmpty()
+            && watches.values().stream()
+                .allMatch(watch -> watch.resumePoint().isExact(watch.spec(), client, all));
+    if (isExact) {
+      for (RangeWatch watch : watches.values()) {
+        if (watch.resumePoint().needsNotification(watch.spec(), all.newest())) {
+          notifyOfProgress(watch);
+        }
+        all.handedBack().add(watch.spec(), watch.resumePoint().revision(), all.newest() + 1);
       }
+      removeWatches();
     }
+    return isExact;
   }
 
   /** Records that {@code watch} has changes to send. */
@@ -309,6 +331,7 @@ public final class WatchStream {
     if (progressRequested && behind.isEmpty()) {
       if (watches.values().stream().allMatch(watch -> watch.isAtMost(all.newest()))) {
         progressRequested = false;
+        watches.values().forEach(watch -> watch.resumePoint().sentNotification(all.newest()));
         responses.add(new WatchResponse.Progress(WatchResponse.ALL, all.newest()));
         return first(responses);
       }
@@ -338,7 +361,7 @@ public final class WatchStream {
             ? loaded.selection()
             : changes.select(watch.next(), spec.keys(), all.index(), false);
     steps += selection.steps();
-    List<KeyChange> found = watch.read(selection);
+    List<KeyChange> found = watch.read(selection, all.clusterTime());
     // A loaded selection may stem from an older tree, so its end says nothing.
     Selection.End end =
         isLoaded || watch.next() < selection.next() ? Selection.End.LIMIT : selection.end();
@@ -445,16 +468,20 @@ public final class WatchStream {
 
   /** Removes all watches and pending responses, after the client has disconnected. */
   public void close() {
-    progressRequested = false;
-    watches.values().forEach(all::remove);
-    all.forget(this);
-    watches.clear();
-    behind.clear();
+    removeWatches();
     responses.clear();
     unsent.clear();
     loadedOrNull = null;
     setFragments(null);
     undoNext = () -> {};
+  }
+
+  private void removeWatches() {
+    progressRequested = false;
+    watches.values().forEach(all::remove);
+    all.forget(this);
+    watches.clear();
+    behind.clear();
     bytes = 0;
   }
 }

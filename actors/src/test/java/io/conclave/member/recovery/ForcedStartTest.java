@@ -27,6 +27,7 @@ import io.conclave.raft.core.Membership;
 import io.conclave.raft.core.RecoveredState;
 import io.conclave.raft.core.RequestId;
 import io.conclave.raft.core.Stamp;
+import io.conclave.watch.range.HandedBackWatches;
 import io.conclave.watch.range.RangeWatches;
 import io.conclave.watch.range.WatchResponse;
 import io.conclave.watch.range.WatchSpec;
@@ -118,7 +119,7 @@ final class ForcedStartTest {
   }
 
   private static WatchResponse watchFrom(long revision, KeySpace tree) {
-    var watches = new RangeWatches(new ChangeIndex(0));
+    var watches = new RangeWatches(new ChangeIndex(0), new HandedBackWatches(0));
     watches.advance(tree);
     var stream = new WatchStream(watches, () -> {});
     stream.create(new WatchSpec(1, KeyRange.ALL, true, true, false, false, false), revision);
@@ -155,7 +156,7 @@ final class ForcedStartTest {
   void aJumpEndsOnlyTheOpenWatchesThatWaitForASkippedRevision() {
     found(3, 0, CommandCodec.VERSION);
     long last = tree().revision();
-    var watches = new RangeWatches(new ChangeIndex(0));
+    var watches = new RangeWatches(new ChangeIndex(0), new HandedBackWatches(0));
     watches.advance(tree());
     var stream = new WatchStream(watches, () -> {});
     stream.create(new WatchSpec(1, KeyRange.ALL, true, true, false, false, false), last + 1);

@@ -73,7 +73,7 @@ final class ResumingTest {
 
   /** Returns the changes that each watch receives. The watches are spread over the streams. */
   private Map<Resumed, List<String>> resume(List<Resumed> all, int streamCount, ChangeIndex index) {
-    var watches = new RangeWatches(index);
+    var watches = new RangeWatches(index, new HandedBackWatches(0));
     watches.advance(tree);
     List<WatchStream> streams = new ArrayList<>();
     while (streams.size() < streamCount) {

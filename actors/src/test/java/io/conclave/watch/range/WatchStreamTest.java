@@ -38,7 +38,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class WatchStreamTest {
   private static final KeyRange DIRECTORY = new KeyRange(Bytes.utf8("/d/"), Bytes.utf8("/d0"));
 
-  private final RangeWatches watches = new RangeWatches(new ChangeIndex(1 << 20));
+  private final RangeWatches watches =
+      new RangeWatches(new ChangeIndex(1 << 20), new HandedBackWatches(0));
   private KeySpace tree = tree();
   private int wakes;
   private final WatchStream stream = new WatchStream(watches, () -> wakes++);
@@ -322,21 +323,6 @@ final class WatchStreamTest {
     assertEquals(
         new WatchResponse.Canceled(2, tree.revision(), tree.revision(), ""),
         stream.next().orElseThrow());
-  }
-
-  /** Go's client resumes at the revision of a notification, and would get that event again. */
-  @Test
-  void aWatchWhoseLastEventIsTheNewestNeedsNoProgressToResume() {
-    watch(wish(0, DIRECTORY), 0);
-    puts("/d/1", "/d/2", "/d/3");
-    assertEquals(List.of("/d/1", "/d/2", "/d/3"), told());
-    apply(new Command.Compact(tree.revision()));
-    stream.prepareResumption();
-    assertEquals(Optional.empty(), stream.next());
-    puts("other", "other");
-    apply(new Command.Compact(tree.revision()));
-    stream.prepareResumption();
-    assertEquals(Optional.of(new WatchResponse.Progress(0, tree.revision())), stream.next());
   }
 
   @Test

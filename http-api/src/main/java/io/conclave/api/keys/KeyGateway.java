@@ -129,8 +129,12 @@ public final class KeyGateway {
 
   /** Whether a write of this client is to be handed back before anything else is checked. */
   public boolean handsBack(Requester from) {
-    return gateways.published().obstacle().get().filter(Obstacle::stopsLog).isPresent()
-        && from.repeatsElsewhere().getAsBoolean();
+    return isLogStopped() && from.repeatsElsewhere().getAsBoolean();
+  }
+
+  /** Whether this member has an obstacle that {@linkplain Obstacle#stopsLog stops its log}. */
+  public boolean isLogStopped() {
+    return gateways.published().obstacle().get().filter(Obstacle::stopsLog).isPresent();
   }
 
   /**

@@ -20,6 +20,7 @@ import io.conclave.reading.ReadThreads;
 import io.conclave.reading.ReadThreads.Pool;
 import io.conclave.reading.ValueReads;
 import io.conclave.watch.range.HistoryPage;
+import io.conclave.watch.range.ResumePoint;
 import io.conclave.watch.range.WatchResponse;
 import io.conclave.watch.range.WatchSpec;
 import io.conclave.watch.range.WatchStream;
@@ -325,11 +326,13 @@ final class WatchCall implements StreamedCall {
   }
 
   @Override
-  public void prepareResumption() {
-    if (!closed) {
-      loop.advance();
-      watches.prepareResumption();
+  public boolean handBack(ResumePoint.Client client) {
+    if (closed || !watches.handBack(client)) {
+      return false;
     }
+    settle();
+    end = Optional.of(EtcdError.HANDED_BACK.status());
+    return true;
   }
 
   @Override

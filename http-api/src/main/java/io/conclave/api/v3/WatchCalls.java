@@ -14,6 +14,7 @@ import io.conclave.net.clients.SharedLimit;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.StreamedCall;
 import io.conclave.settings.PlannedHeap;
+import io.conclave.watch.range.HandedBackWatches;
 import io.conclave.watch.range.RangeWatches;
 import io.netty.channel.EventLoop;
 import java.time.Duration;
@@ -37,7 +38,13 @@ public final class WatchCalls {
   /** The share of the heap for the index of the history, while watches resume. */
   private static final int INDEX_DIVISOR = 16;
 
+  /** The share of the heap for the watches that were handed back. */
+  private static final int HANDED_BACK_DIVISOR = 32;
+
   private final ChangeIndex index = new ChangeIndex(PlannedHeap.maximum() / INDEX_DIVISOR);
+  private final HandedBackWatches handedBack =
+      new HandedBackWatches(PlannedHeap.maximum() / HANDED_BACK_DIVISOR);
+  private final KeyGateway keys;
   private final Published<KeySpace> tree;
   private final WatchCall.Shared shared;
   private final List<Loop> loops;
@@ -57,6 +64,7 @@ public final class WatchCalls {
       Duration progressInterval,
       EtcdVersion version) {
     this.tree = tree;
+    this.keys = keys;
     this.shared =
         new WatchCall.Shared(
             access, new Reads(keys, access), keys.threads(), version, budget, new LongAdder());
@@ -78,6 +86,7 @@ public final class WatchCalls {
    */
   public void sweep() {
     index.sweep();
+    handedBack.sweep(keys.isLogStopped());
     for (Loop loop : loops) {
       if (!loop.streams.isEmpty() || loop.watchCount > 0) {
         loop.thread.execute(loop::cancelForbidden);
@@ -89,7 +98,7 @@ public final class WatchCalls {
   /** The watches and streams of one event loop. */
   final class Loop {
     final EventLoop thread;
-    final RangeWatches watches = new RangeWatches(index);
+    final RangeWatches watches = new RangeWatches(index, handedBack);
     final WatchMessages messages;
     private final Set<WatchCall> streams = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean woken = new AtomicBoolean();

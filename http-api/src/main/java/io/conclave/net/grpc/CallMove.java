@@ -1,12 +1,15 @@
 package io.conclave.net.grpc;
 
 import io.conclave.member.loop.Obstacle;
+import io.conclave.watch.range.ResumePoint;
+import io.netty.util.AsciiString;
 import io.netty.util.concurrent.EventExecutor;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides for one call when it is stuck at a member that has an {@link Obstacle}, and how its
@@ -36,6 +39,9 @@ final class CallMove {
   private boolean isOfEtcdClient;
   private boolean needsLeader;
 
+  /** The header has no patch version, so it does not show which 3.4 or 3.5 is corrected. */
+  private boolean mayResumeAtNotification;
+
   /** Whether a stream has sent nothing since its last request. */
   private boolean awaitsResponse;
 
@@ -48,9 +54,16 @@ final class CallMove {
     this.call = call;
   }
 
-  /** Takes the facts from the call's headers. */
-  void begin(boolean isOfEtcdClient, boolean needsLeader) {
-    this.isOfEtcdClient = isOfEtcdClient;
+  /**
+   * Takes the facts from the call's headers.
+   *
+   * @param apiVersion the minor version of etcd's client, such as 3.5, or null for other clients
+   */
+  void begin(@Nullable CharSequence apiVersion, boolean needsLeader) {
+    this.isOfEtcdClient = apiVersion != null;
+    this.mayResumeAtNotification =
+        AsciiString.contentEquals(apiVersion, "3.4")
+            || AsciiString.contentEquals(apiVersion, "3.5");
     this.needsLeader = needsLeader;
   }
 
@@ -95,10 +108,11 @@ final class CallMove {
     }
   }
 
+  /** A stream that must stay is checked again, because its watches and their responses change. */
   private void checkWatch() {
-    if (isSilentWatch(WatchService.WATCH)) {
-      call.prepareResumption();
-      call.endNow(HANDED_BACK);
+    if (isSilentWatch(WatchService.WATCH)
+        && !call.handBackStream(new ResumePoint.Client(needsLeader, !mayResumeAtNotification))) {
+      after(STREAM_PATIENCE, this::checkWatch);
     }
   }
 

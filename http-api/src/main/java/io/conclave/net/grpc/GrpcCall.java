@@ -7,6 +7,7 @@ import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.transport.EventLoops;
 import io.conclave.net.wire.StreamHandler;
 import io.conclave.net.wire.TransferBudget.Reservation;
+import io.conclave.watch.range.ResumePoint;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2Headers;
@@ -148,7 +149,7 @@ final class GrpcCall implements StreamHandler, IncomingMessages.Receiver {
     }
     usesGzip = "gzip".contentEquals(headers.get(ENCODING, ""));
     boolean needsLeader = "true".contentEquals(headers.get(HAS_LEADER, ""));
-    move.begin(headers.contains(API_VERSION), needsLeader);
+    move.begin(headers.get(API_VERSION), needsLeader);
     if (needsLeader && !server.hasLeader()) {
       end(EtcdError.NO_LEADER.status());
       return;
@@ -248,10 +249,17 @@ final class GrpcCall implements StreamHandler, IncomingMessages.Receiver {
     }
   }
 
-  /** Sends what the client of a stream needs in order to resume it at another member. */
-  void prepareResumption() {
-    streamed.prepareResumption();
-    runSendTask();
+  /**
+   * Hands a stream back after its remaining responses, and returns true, if its client reads them
+   * and then resumes exactly.
+   */
+  boolean handBackStream(ResumePoint.Client client) {
+    if (!response.isWritable() || streamed.isLoading() || !streamed.handBack(client)) {
+      return false;
+    }
+    requests.close();
+    wakeUp();
+    return true;
   }
 
   /** Ignores further requests, and soon tells the client to repeat the call elsewhere. */

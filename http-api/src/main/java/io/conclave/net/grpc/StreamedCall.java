@@ -1,6 +1,7 @@
 package io.conclave.net.grpc;
 
 import io.conclave.net.wire.TransferBudget.Reservation;
+import io.conclave.watch.range.ResumePoint;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -72,8 +73,15 @@ public interface StreamedCall {
    */
   Optional<Status> end();
 
-  /** Queues the responses that the client needs in order to resume the call at another member. */
-  default void prepareResumption() {}
+  /**
+   * Makes the call end after its remaining responses, if its client would resume it exactly at
+   * another member. The call then gets no further request.
+   *
+   * @return whether the call will end
+   */
+  default boolean handBack(ResumePoint.Client client) {
+    return false;
+  }
 
   /** Releases the call's resources. No further messages are requested. */
   void close();
@@ -127,8 +135,8 @@ public interface StreamedCall {
     }
 
     @Override
-    public void prepareResumption() {
-      call.prepareResumption();
+    public boolean handBack(ResumePoint.Client client) {
+      return call.handBack(client);
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.conclave.testkit.sim;
 
 import io.conclave.keyspace.history.ChangeIndex;
 import io.conclave.keyspace.state.KeySpace;
+import io.conclave.watch.range.HandedBackWatches;
 import io.conclave.watch.range.RangeWatches;
 import io.conclave.watch.range.WatchStream;
 import java.util.random.RandomGenerator;
@@ -10,7 +11,8 @@ import java.util.random.RandomGenerator;
 final class SimWatches {
   private static final int WAKE_MICROS_MAX = 2_000;
 
-  private final RangeWatches watches = new RangeWatches(new ChangeIndex(16 << 10));
+  private final RangeWatches watches =
+      new RangeWatches(new ChangeIndex(16 << 10), new HandedBackWatches(0));
   private final ProcessScheduler life;
   private final RandomGenerator random;
   private KeySpace published;

@@ -50,6 +50,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 final class MovingClientsTest {
   private static final String HANDED_BACK = "14 there is no connection available";
   private static final int UNAVAILABLE = 14;
+
+  /** Their notifications exceed what a stream may have unsent. */
+  private static final int MANY_WATCHES = 3_000;
+
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   @RegisterExtension
@@ -71,6 +75,8 @@ final class MovingClientsTest {
     strict.setHeader("hasleader", "true");
     GrpcStream<WatchResponse> watch = watch(go);
     GrpcStream<WatchResponse> strictWatch = watch(strict);
+    write(go, "/watched");
+    assertFalse(watch.next().events().isEmpty());
     double before = handedBack(member);
     try (var unused = etcd.isolate(member)) {
       assertEquals(HANDED_BACK, watch.status());
@@ -99,21 +105,30 @@ final class MovingClientsTest {
   }
 
   @Test
-  void anIdleWatchLearnsARevisionAtWhichItCanResume() throws Exception {
+  void aStreamEndsOnlyIfItResumesExactlyAndAfterAllItsResponses() throws Exception {
     Member member = etcd.followers().getFirst();
     GrpcClient go = goClient(member);
     GrpcStream<WatchResponse> idle = watch(go);
+    GrpcStream<WatchResponse> notified = go.open(WatchService.WATCH);
+    var create = new WatchCreateRequest().key(Bytes.utf8("/watched")).progressNotify(true);
+    for (int i = 0; i < MANY_WATCHES; i++) {
+      notified.send(new WatchRequest().createRequest(create));
+    }
+    for (int i = 0; i < MANY_WATCHES; i++) {
+      assertTrue(notified.next().created());
+    }
     for (int i = 0; i < 3; i++) {
       write(go, "/other");
     }
     long compacted = etcd.compact();
-    GrpcStream<WatchResponse> recent = watch(go);
     try (var unused = etcd.isolate(member)) {
-      assertTrue(idle.next().headerOrEmpty().revision() >= compacted);
-      assertEquals(HANDED_BACK, idle.status());
-      assertEquals(HANDED_BACK, recent.status());
-      assertFalse(recent.hasNext());
+      for (int i = 0; i < MANY_WATCHES; i++) {
+        assertTrue(notified.next().headerOrEmpty().revision() >= compacted);
+      }
+      assertEquals(HANDED_BACK, notified.status());
     }
+    write(go, "/watched");
+    assertEquals(1, idle.next().events().size());
   }
 
   @Test

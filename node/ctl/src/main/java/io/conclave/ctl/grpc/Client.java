@@ -49,8 +49,11 @@ public final class Client implements AutoCloseable {
   private static final Set<Rpc<?, ?>> REPEATABLE =
       Set.of(AuthService.AUTHENTICATE, MaintenanceService.HASH_KV);
 
-  /** With this header, a member that cannot serve hands a call back instead of holding it. */
-  private static final List<String> TAKES_CALLS_BACK = List.of("client-api-version", "3.5");
+  /**
+   * With this header, a member that cannot serve hands a call back instead of holding it. The
+   * version says that a watch resumes after the revision of a progress notification.
+   */
+  private static final List<String> TAKES_CALLS_BACK = List.of("client-api-version", "3.6");
 
   private enum Protocol {
     GRPC,

@@ -18,6 +18,7 @@ public final class ResumingWatch implements AutoCloseable {
   private final Client client;
   private final WatchCreateRequest create;
   private final PrintStream warnings;
+  private final boolean wantsProgress;
   private volatile CallStream<WatchRequest, WatchResponse> streamOrNull;
   private boolean hasConnected;
   private boolean hasWarned;
@@ -28,7 +29,9 @@ public final class ResumingWatch implements AutoCloseable {
    */
   public ResumingWatch(Client client, WatchCreateRequest create, PrintStream warnings) {
     this.client = client;
-    this.create = create;
+    this.wantsProgress = create.progressNotify();
+    // A member that cannot serve hands an idle watch back only after a notification.
+    this.create = create.progressNotify(true);
     this.warnings = warnings;
   }
 
@@ -50,7 +53,9 @@ public final class ResumingWatch implements AutoCloseable {
         }
         advance(response);
         hasWarned = false;
-        return response;
+        if (wantsProgress || !isUnrequestedProgress(response)) {
+          return response;
+        }
       } catch (CallFailure failure) {
         close();
         if (!hasConnected && failure.status() == Failure.NO_CONNECTION) {
@@ -64,6 +69,14 @@ public final class ResumingWatch implements AutoCloseable {
         }
       }
     }
+  }
+
+  /** The response to {@link #requestProgress} has a negative id. */
+  private static boolean isUnrequestedProgress(WatchResponse response) {
+    return response.events().isEmpty()
+        && !response.created()
+        && !response.canceled()
+        && response.watchId() >= 0;
   }
 
   private void advance(WatchResponse response) {

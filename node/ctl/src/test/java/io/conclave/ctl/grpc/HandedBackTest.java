@@ -14,7 +14,9 @@ import io.conclave.net.grpc.KvService;
 import io.conclave.net.grpc.LeaseKeepAliveRequest;
 import io.conclave.net.grpc.LeaseService;
 import io.conclave.net.grpc.PutRequest;
+import io.conclave.net.grpc.ResponseHeader;
 import io.conclave.net.grpc.WatchCreateRequest;
+import io.conclave.net.grpc.WatchResponse;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -126,6 +128,7 @@ final class HandedBackTest {
   void aWatchWarnsOnceAndContinues() throws Failure {
     first.cutOff();
     second.thenFail(EtcdError.HANDED_BACK.status());
+    second.thenRespond(new WatchResponse().created(true));
     var warnings = new ByteArrayOutputStream();
     var printer = new PrintStream(warnings, true, StandardCharsets.UTF_8);
     try (Client client = client(first, second);
@@ -134,6 +137,20 @@ final class HandedBackTest {
     }
     assertEquals(2, second.callCount());
     assertEquals(1, warnings.toString(StandardCharsets.UTF_8).lines().count());
+  }
+
+  /** The scripted member ends the stream after each response, and the watch then resumes. */
+  @Test
+  void aWatchHidesTheNotificationsThatLetItMove() throws Failure {
+    first.thenRespond(new WatchResponse().header(new ResponseHeader().revision(7)));
+    first.thenRespond(new WatchResponse().created(true));
+    var create = new WatchCreateRequest().key("a");
+    try (Client client = client(first);
+        var watch = new ResumingWatch(client, create, System.err)) {
+      assertTrue(watch.next().created());
+    }
+    assertTrue(create.progressNotify());
+    assertEquals(8, create.startRevision());
   }
 
   private Client client(ScriptedMember... members) throws Failure {
