@@ -29,7 +29,7 @@ class Http1ProxyTest {
   private final CountDownLatch watched = new CountDownLatch(1);
 
   @Test
-  void authEnableCompareAndLockUseTheJsonGateway() throws Exception {
+  void authEnableCompareUndoAndLockUseTheJsonGateway() throws Exception {
     var proxy = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     try (var cluster = ConclaveCluster.start(1)) {
       URI member = cluster.member(0).clientEndpoint();
@@ -45,6 +45,10 @@ class Http1ProxyTest {
       Outcome anonymous = start("3", direct.replace("--user root:pw ", "") + "get key").awaitEnd();
       assertTrue(anonymous.err().contains("user name is empty"), anonymous::toString);
       succeeds(start("2", proxied + "compare " + url + " " + member));
+      succeeds(start("3", direct + "del key"));
+      String undo = "undo key --since 1h --action delete --yes";
+      succeeds(start("3", direct.replace(member.toString(), url) + undo));
+      assertEquals("key\nvalue\n", start("3", direct + "get key").awaitEnd().out());
       try (Running holder = start("3", direct + "lock mutex --ttl 600")) {
         holder.awaitOutput("mutex/");
         try (Running waiter = start("2", proxied + "lock --ttl 86400 mutex true")) {

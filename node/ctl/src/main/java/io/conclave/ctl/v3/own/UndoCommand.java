@@ -80,6 +80,9 @@ public final class UndoCommand extends PastCommand {
     }
     Expiring lifetime = expiring();
     try (Store store = store(console().out()::println)) {
+      // The web page names its own address, which may be a proxy that passes on only the JSON
+      // gateway. If the probe fails, the first call reports the cause.
+      store.client().reachesMember();
       var request =
           new Undo.Request(
               scope,
