@@ -141,6 +141,26 @@ final class Browser implements AutoCloseable {
     }
   }
 
+  /** Presses Enter, which activates the focused control, and holds it for some repetitions. */
+  void holdEnter(int repetitions) throws Exception {
+    for (int i = 0; i <= repetitions; i++) {
+      command(
+          "Input.dispatchKeyEvent",
+          Map.of(
+              "type",
+              "keyDown",
+              "key",
+              "Enter",
+              "text",
+              "\r",
+              "windowsVirtualKeyCode",
+              13,
+              "autoRepeat",
+              i > 0));
+    }
+    command("Input.dispatchKeyEvent", Map.of("type", "keyUp", "key", "Enter"));
+  }
+
   void pressWithControl(String key) throws Exception {
     for (String type : List.of("rawKeyDown", "keyUp")) {
       command("Input.dispatchKeyEvent", Map.of("type", type, "key", key, "modifiers", 2));
@@ -164,11 +184,16 @@ final class Browser implements AutoCloseable {
    */
   void click(String selector) throws Exception {
     await("!document.querySelector('dialog[open] [aria-busy=true]')");
-    mouse("mouseMoved", middle(selector));
+    pointAt(selector);
     String middle = middle(selector);
     for (String type : List.of("mouseMoved", "mousePressed", "mouseReleased")) {
       mouse(type, middle);
     }
+  }
+
+  /** Moves the pointer to the middle of what the selector finds. */
+  void pointAt(String selector) throws Exception {
+    mouse("mouseMoved", middle(selector));
   }
 
   /** Returns the centre of the selected element, after scrolling it into view if necessary. */

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.conclave.junit.ConclaveCluster;
 import io.conclave.programs.Needs;
@@ -26,6 +27,7 @@ import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -104,6 +106,17 @@ final class BrowserTest {
     browser.ask("document.getElementById('prefix').value = '/list/many/11'");
     browser.ask("document.getElementById('search').requestSubmit()");
     browser.await("document.querySelectorAll('.entry').length === 10");
+    for (String name : List.of("199", "203")) {
+      open("/list/many/" + name);
+      awaitText("key", name);
+      assertEquals(
+          name,
+          browser.ask(
+              """
+              (box => document.elementFromPoint(box.x + 20, box.y + box.height / 2).textContent)(
+                document.querySelector('.entry[aria-current=true]').getBoundingClientRect())\
+              """));
+    }
     open("keys?prefix=MANY/20");
     awaitText("matches", "/list/many/200", "/list/many/204");
 
@@ -136,6 +149,7 @@ final class BrowserTest {
     browser.setDark(true);
     browser.setWidth(390);
     assertEquals("true", browser.ask("document.documentElement.scrollWidth <= innerWidth"));
+    assertEquals("true", browser.ask("tabs.scrollWidth <= tabs.clientWidth"));
     browser.photograph(PICTURES.resolve("ui-dark.png"));
     browser.setWidth(1280);
     browser.setDark(false);
@@ -235,7 +249,10 @@ final class BrowserTest {
     send("POST", "/v2/keys/_locks/nightly", "value=backup-2&ttl=600");
     open("locks");
     awaitText("locks", "v2 lock", "v3 lock", "v3 election");
-    assertEquals("backup-1 node-7 7fffffffffffffff node-3", texts(".holder"));
+    assertEquals("backup-1 node-7 unnamed node-3", texts(".holder"));
+    browser.await(
+        "[...locks.querySelectorAll('[data-name=Since]')].filter(td =>"
+            + " /GMT/.test(td.innerText)).length === 4");
     assertEquals("backup-2 7ffffffffffffffe", texts(".waiter"));
     browser.click("#locks a[href^='#leases']");
     awaitText("lease", "9223372036854775807", "mutex/7fffffffffffffff", "2 keys");
@@ -260,6 +277,123 @@ final class BrowserTest {
     browser.click("h1");
     browser.await("!document.querySelector('.gone')");
     assertEquals("a c", texts(".entry > .mono"));
+  }
+
+  @Test
+  void theSearchFindsEveryKeyThatContainsTheText() throws Exception {
+    try (var rooted = ConclaveCluster.start(1)) {
+      for (String key : List.of("app/config/a", "config/x", "db/url", "payments-db/password")) {
+        put(rooted, key, "1");
+      }
+      browser.open(rooted.member(0).clientEndpoint().resolve("/ui"));
+      awaitText("keys", "config/");
+      browser.click("#prefix");
+      browser.type("db");
+      awaitText("matches", "/db/url", "/payments-db/password");
+      for (String text : List.of("/config", "/config/")) {
+        search(text);
+        browser.await(
+            "document.querySelector('#directory h2').innerText.endsWith('%s')"
+                .formatted(text.substring(1)));
+        assertEquals("/app/config/a /config/x", texts("#matches td a"));
+      }
+    }
+  }
+
+  @Test
+  void backReturnsFromASearchAndOtherViewsNameTheirPrefix() throws Exception {
+    put("back/needle", "1");
+    open("/back/needle");
+    awaitText("key", "/back/needle");
+    search("nee");
+    search("needle");
+    awaitText("matches", "/back/needle");
+    browser.ask("history.back()");
+    awaitText("key", "/back/needle");
+    for (String view : List.of("changes", "sizes")) {
+      open(view + "?prefix=needle");
+      awaitText(view, "only the keys that begin with the prefix needle");
+    }
+  }
+
+  private static void search(String text) throws Exception {
+    browser.ask("prefix.value = '%s'; search.requestSubmit()".formatted(text));
+  }
+
+  @Test
+  void aRefreshLeavesTheFocusAndTheMouseOnTheirRows() throws Exception {
+    put("focus/b", "1");
+    open("changes?prefix=/focus/");
+    awaitText("revisions", "/focus/b");
+    browser.pointAt("h1");
+    String revision = texts(".revision > a").replace("Revision ", "");
+    browser.ask("document.querySelector('.undo').focus()");
+    put("focus/c", "1");
+    awaitText("revisions", "/focus/c");
+    browser.holdEnter(0);
+    awaitText("undo", "Undo these changes of revision " + revision + ":");
+
+    open("/focus/c");
+    awaitText("history", "+ 1");
+    browser.ask("document.querySelector('.entry').focus()");
+    put("focus/a", "1");
+    awaitText("directory", "3 keys");
+    assertEquals("b", browser.ask("document.activeElement.firstChild.textContent"));
+    send("DELETE", "/v2/keys/focus/b", "");
+    awaitText("directory", "2 keys");
+    assertEquals("directory", browser.ask("document.activeElement.id"));
+
+    browser.pointAt("#history .undo");
+    put("focus/c", "2");
+    browser.await("document.querySelector('#history [data-paused]')");
+    assertEquals("+ 1", texts("#history ins"));
+    browser.pointAt("h1");
+    awaitText("history", "+ 2");
+  }
+
+  @Test
+  void belowAProxyTheCommandHasThePathAndAReplacedStoreIsShown() throws Exception {
+    var proxy = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    var behind = new AtomicReference<ConclaveCluster>();
+    proxy.createContext("/prod", exchange -> forward(exchange, behind.get()));
+    proxy.start();
+    try (var first = ConclaveCluster.start(1);
+        var second = ConclaveCluster.start(1)) {
+      put(first, "same", "old");
+      put(second, "same", "new");
+      behind.set(first);
+      String root = "http://127.0.0.1:" + proxy.getAddress().getPort() + "/prod";
+      browser.open(URI.create(root + "/ui#/same"));
+      awaitText("history", "+ old");
+      browser.click(".undo");
+      awaitText("undo", "--endpoints=" + root);
+      behind.set(second);
+      awaitText("value", "new");
+      awaitText("history", "+ new");
+      behind.set(null);
+      awaitText("problem", "A proxy has responded instead of the member, with the status 502");
+    } finally {
+      proxy.stop(0);
+    }
+  }
+
+  /** Passes on a GET below {@code /prod}. Without a cluster, it sends a proxy's error page. */
+  private static void forward(HttpExchange exchange, ConclaveCluster to) throws IOException {
+    try (exchange) {
+      if (to == null) {
+        exchange.getResponseHeaders().add("Content-Type", "text/html");
+        exchange.sendResponseHeaders(502, 0);
+        exchange.getResponseBody().write("<h1>Bad Gateway</h1>".getBytes(UTF_8));
+        return;
+      }
+      String target = exchange.getRequestURI().toString().substring("/prod".length());
+      var response =
+          WireConnection.exchange(
+              to.member(0).clientEndpoint(), WireRequest.form("GET", target, ""), PATIENCE);
+      exchange.getResponseHeaders().add("Content-Type", response.header("Content-Type"));
+      exchange.sendResponseHeaders(response.status(), 0);
+      exchange.getResponseBody().write(response.text().getBytes(UTF_8));
+    }
   }
 
   @Test
@@ -434,6 +568,12 @@ final class BrowserTest {
 
   private static void put(String key, String value) throws IOException {
     send("PUT", "/v2/keys/" + key, "value=" + URLEncoder.encode(value, UTF_8));
+  }
+
+  private static void put(ConclaveCluster other, String key, String value) throws IOException {
+    WireRequest request = WireRequest.form("PUT", "/v2/keys/" + key, "value=" + value);
+    assertEquals(
+        201, WireConnection.exchange(other.member(0).clientEndpoint(), request, PATIENCE).status());
   }
 
   private static String send(String method, String path, String body, WireHeader... more)

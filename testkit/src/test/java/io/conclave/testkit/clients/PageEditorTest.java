@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.sun.net.httpserver.HttpServer;
 import io.conclave.junit.ConclaveCluster;
+import io.conclave.junit.Fault;
 import io.conclave.programs.Needs;
 import io.conclave.programs.Program;
 import io.conclave.testkit.wire.WireConnection;
@@ -118,7 +119,7 @@ final class PageEditorTest {
       replace("last", "late");
       awaitText("difference", "first", "early", "last", "late");
       assertTrue(browser.ask("difference.innerText").length() < 500);
-      browser.click("#cancel");
+      discard();
     }
 
     put("/many", "[" + "1,".repeat(600) + "1]", "");
@@ -126,7 +127,7 @@ final class PageEditorTest {
     awaitText("difference", "more lines of the difference");
     browser.click(".rest");
     awaitText("difference", "\"end\"");
-    browser.click("#cancel");
+    discard();
   }
 
   @Test
@@ -142,8 +143,7 @@ final class PageEditorTest {
       awaitText("difference", "+ mine: 2", "- theirs: 3");
       browser.photograph(PICTURES.resolve("edit-narrow.png"));
       assertTrue(Integer.parseInt(browser.ask("text.clientHeight")) > 150);
-      browser.click("#cancel");
-      browser.await("!editor.open");
+      discard();
     } finally {
       browser.setWidth(1300);
     }
@@ -173,7 +173,7 @@ final class PageEditorTest {
     browser.click("#save");
     awaitText("conflict", "the TTL of this key has expired");
     awaitText("warnings", "will now be permanent");
-    browser.click("#cancel");
+    discard();
   }
 
   @Test
@@ -209,7 +209,7 @@ final class PageEditorTest {
     click("#change");
     awaitText("warnings", "--host-whitelist");
     assertEquals("true", browser.ask("text.readOnly"));
-    browser.click("#cancel");
+    discard();
   }
 
   @Test
@@ -232,6 +232,7 @@ final class PageEditorTest {
     browser.photograph(PICTURES.resolve("edit-delete.png"));
     confirm();
     assertTrue(get("/new/grüße").isMissingNode());
+    browser.await("document.activeElement.id === 'value-card'");
 
     click("[id$=-removed]");
     confirm();
@@ -252,8 +253,113 @@ final class PageEditorTest {
     browser.press("Escape");
     awaitText("warnings", "Press Esc again");
     assertEquals("{\n  \"port\": 3\n}", valueOf("/json"));
-    confirm();
+    browser.click("#overwrite");
+    browser.await("!editor.open");
     assertEquals("{\n  \"port\": 2,\n}", valueOf("/json"));
+  }
+
+  @Test
+  @Tag("gate")
+  void noRepeatedConfirmationOverwritesAChangeOfAnotherClient() throws Exception {
+    put("/repeat", "first", "");
+    edit("/repeat", "mine");
+    put("/repeat", "second", "");
+    browser.pressWithControl("Enter");
+    awaitConflict("+ second");
+    browser.pressWithControl("Enter");
+    assertNothingIsSent();
+    browser.ask("save.focus()");
+    browser.holdEnter(3);
+    assertNothingIsSent();
+    browser.click("#save");
+    assertNothingIsSent();
+
+    put("/repeat", "third", "");
+    browser.ask("overwrite.focus()");
+    browser.holdEnter(0);
+    awaitConflict("+ third");
+    assertEquals("conflict", browser.ask("document.activeElement.id"));
+    browser.holdEnter(3);
+    assertNothingIsSent();
+    assertEquals("third", valueOf("/repeat"));
+    browser.click("#overwrite");
+    browser.await("!editor.open");
+    assertEquals("mine", valueOf("/repeat"));
+  }
+
+  @Test
+  void aSecondClickDoesNotConfirmASecondConflict() throws Exception {
+    put("/twice", "first", "");
+    edit("/twice", "mine");
+    put("/twice", "second", "");
+    browser.click("#save");
+    awaitConflict("+ second");
+    put("/twice", "third", "");
+    // The page's clock stands still, so both clicks are a double click on a slow machine too.
+    browser.ask("performance.now = () => 1");
+    try {
+      browser.click("#overwrite");
+      awaitConflict("+ third");
+      browser.click("#overwrite");
+      assertNothingIsSent();
+    } finally {
+      browser.ask("delete performance.now");
+    }
+    assertEquals("third", valueOf("/twice"));
+  }
+
+  @Test
+  void aNewKeyWarnsOfAnExistingNameAndOfBrokenJsonAndKeepsItsDraft() throws Exception {
+    put("/taken/name", "theirs", "");
+    open("/taken/");
+    awaitText("keys", "theirs");
+    click("#create");
+    browser.type("name");
+    browser.press("Enter");
+    browser.type("{\"port\": 1");
+    awaitText("warnings", "looks like JSON");
+    awaitConflict("This key already exists");
+    browser.pressWithControl("Enter");
+    assertNothingIsSent();
+    browser.click("#cancel");
+    browser.click("#cancel");
+    awaitText("warnings", "Your text is not saved.");
+    browser.click("#discard");
+    browser.await("!editor.open");
+    assertEquals("theirs", valueOf("/taken/name"));
+  }
+
+  @Test
+  void aHungMemberIsReportedWithinSecondsAndThePageRecoversAtOnce() throws Exception {
+    put("/hung", "before", "");
+    open("/hung");
+    awaitText("value", "before");
+    awaitText("headline", "a single member");
+    long begun = System.nanoTime();
+    Fault hang = cluster.member(0).cutClients();
+    try (hang) {
+      browser.click("#change");
+      awaitText("notice", "Waiting for the member");
+      awaitText("headline", "has not reported its state");
+    }
+    browser.await("editor.open && !notice.innerText");
+    awaitText("headline", "a single member");
+    put("/hung", "during", "");
+    awaitText("value", "during");
+    put("/hung", "after", "");
+    awaitText("value", "after");
+    Duration taken = Duration.ofNanos(System.nanoTime() - begun);
+    assertTrue(taken.toSeconds() < 28, () -> "the page waited for a timeout or a pause: " + taken);
+  }
+
+  private static void awaitConflict(String text) throws Exception {
+    awaitText("conflict", text);
+    browser.await("overwrite.ariaDisabled === 'false'");
+  }
+
+  /** A confirmation locks the text at once, and closes the dialog when it has succeeded. */
+  private static void assertNothingIsSent() throws Exception {
+    assertEquals("true", browser.ask("editor.open && !text.readOnly"));
   }
 
   @Test
@@ -309,15 +415,19 @@ final class PageEditorTest {
       openEditor("/shared");
       awaitText("warnings", "This user may not write this.");
       assertEquals("true", browser.ask("text.readOnly"));
-      browser.click("#cancel");
+      discard();
       click("#create");
       awaitText("warnings", "This user may not write this.");
       browser.type("team/b");
       browser.await("!text.readOnly && !warnings.innerText");
       replace("new-key", "team", "other");
       awaitText("warnings", "This user may not write this.");
-      browser.click("#cancel");
+      discard();
       edit("/team/a", "2");
+      send("PUT", "/v2/auth/users/app", "{\"user\":\"app\",\"password\":\"q\"}", ROOT);
+      browser.await("editor.contains(login) && !login.hidden");
+      browser.ask("password.value = 'q'; login.requestSubmit()");
+      browser.await("login.hidden");
       confirm();
       awaitText("history", "by app");
     } finally {
@@ -416,6 +526,12 @@ final class PageEditorTest {
         """
             .formatted(id, old));
     browser.type(typed);
+  }
+
+  private static void discard() throws Exception {
+    browser.click("#cancel");
+    browser.ask("document.querySelector('#editor[open] #discard')?.click()");
+    browser.await("!editor.open");
   }
 
   private static void confirm() throws Exception {

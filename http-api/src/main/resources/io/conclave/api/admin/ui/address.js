@@ -21,6 +21,6 @@ export function currentPlace() {
     return key.endsWith('/') ? {view: 'keys', prefix: key} : {view: 'keys', prefix: directoryOf(key), key};
   }
   const [view, query = ''] = fragment.split('?');
-  const parameters = query.split('&').filter(Boolean).map(pair => pair.split('=').map(decode));
-  return {prefix: '', ...Object.fromEntries(parameters), view: view || 'keys'};
+  const parameters = Object.fromEntries(query.split('&').filter(Boolean).map(pair => pair.split('=').map(decode)));
+  return {prefix: directoryOf(parameters.key ?? ''), ...parameters, view: view || 'keys'};
 }

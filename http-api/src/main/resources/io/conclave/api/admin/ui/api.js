@@ -1,26 +1,18 @@
 // Sends the page's requests, and holds its login. The password and the token stay in memory.
 
 import {fromText} from './bytes.js';
+import {Failure, Outage, PERMISSION_DENIED, UNAUTHENTICATED} from './failure.js';
+import {jsonOf} from './json.js';
 
 const TIMEOUT_MS = 30_000;
-const PERMISSION_DENIED = 7;
-const UNAUTHENTICATED = 16;
 
 /** The member's URL, which has a path if a proxy serves the member below one. */
-const ROOT = location.origin + location.pathname.replace(/\/ui$/, '');
+export const ROOT = location.origin + location.pathname.replace(/\/ui$/, '');
 
 let password = '';
 
 /** The response of /ui/user: the user, its token, and the APIs that are on. */
 export let session = null;
-
-export class Failure extends Error {
-  constructor(message, code, status) {
-    super(message[0].toUpperCase() + message.slice(1).replace(/\.?$/, '.'));
-    this.code = code;
-    this.status = status;
-  }
-}
 
 export const get = (path, authorization) => send(path, authorization, {});
 
@@ -31,28 +23,37 @@ async function send(path, authorization, {method, type, body}) {
     response = await fetch(ROOT + path, {method, headers, body, cache: 'no-store', signal: AbortSignal.timeout(TIMEOUT_MS)});
     text = await response.text();
   } catch {
-    throw new Failure('the member does not respond');
+    throw new Outage('the member does not respond');
   }
-  if (response.ok) return JSON.parse(text);
-  const {message, code} = text.startsWith('{') ? JSON.parse(text) : {message: text.trim()};
-  throw new Failure((message || `status ${response.status}`).replace(/^etcdserver: /, ''), code, response.status);
+  const {value} = jsonOf(text);
+  if (response.ok && value) return value;
+  const isPlain = !response.ok && /^text\/plain/.test(response.headers.get('Content-Type')) && !text.includes('</');
+  const message = value?.message ?? (isPlain && text.trim());
+  if (message) throw new Failure(String(message).replace(/^etcdserver: /, ''), value?.code, response.status);
+  throw new Outage(`a proxy has responded instead of the member, with the status ${`${response.status} ${response.statusText}`.trim()}`);
+}
+
+function setSession(fresh) {
+  session = fresh;
+  dispatchEvent(new Event('sessionchange'));
 }
 
 export async function refreshSession() {
   const used = password;
   const fresh = await get('/ui/user', used);
-  if (used === password) session = fresh;
+  if (used === password) setSession(fresh);
 }
 
 export async function logIn(user, secret) {
   const basic = 'Basic ' + btoa(fromText(`${user}:${secret}`));
-  session = await get('/ui/user', basic);
+  const fresh = await get('/ui/user', basic);
   password = basic;
+  setSession(fresh);
 }
 
 export function logOut() {
   password = '';
-  session = {...session, user: '', token: ''};
+  setSession({...session, user: '', token: ''});
 }
 
 /** Makes a v3 call that reads. */
@@ -77,8 +78,9 @@ async function withToken(verb, call, mayRetry = true) {
   } catch (failure) {
     if (failure.code === UNAUTHENTICATED && mayRetry) {
       await refreshSession().catch(refused => {
-        if (/^Wrong user/.test(refused.message)) logOut();
-        throw refused;
+        if (!/^Wrong user/.test(refused.message)) throw refused;
+        logOut();
+        throw new Failure('your password has changed, or your user was removed. Log in again', PERMISSION_DENIED);
       });
       return withToken(verb, call, false);
     }
@@ -108,9 +110,7 @@ export async function readAsRoot() {
   return cluster;
 }
 
-export const isRefusal = failure => failure.code === PERMISSION_DENIED;
-
-/** Wraps a function so that it is called again only for another id or another login. */
+/** Wraps a function so that it is called again only for another id or another session. */
 export function remembering(load, entriesMax) {
   let results = new Map();
   let owner;

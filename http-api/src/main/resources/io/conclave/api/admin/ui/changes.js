@@ -3,7 +3,7 @@
 import {address} from './address.js';
 import {read, session} from './api.js';
 import {fromBase64, fromText, rangeOf, toText, visible} from './bytes.js';
-import {$, button, card, crumbs, dim, h, isPointedAt, keyLink, pager, table} from './dom.js';
+import {$, button, card, crumbs, dim, h, isPointedAt, keyLink, pager, prefixNote, table} from './dom.js';
 import {count, counted, size} from './format.js';
 import {REQUESTS_MAX, action, endOfHistory, listChanges, none, when} from './history.js';
 import {namespaceCommands, undoCommand, undoLink, undoPanel, withoutUndo} from './undo.js';
@@ -56,6 +56,7 @@ export async function changesView(place) {
   const {revisions, next, last, end} = shown;
   const state = place.last ? h('a', {href: address(withoutUndo(place))}, 'Paused: resume') : dim(isHeld ? 'Paused below the mouse' : 'Newest first');
   return card('changes', crumbs('changes', place.prefix), state,
+    prefixNote(place.prefix, !revisions.length),
     revisions.length ? h('div', {id: 'revisions'}, revisions.map(revision => revisionRow(place, revision, last))) : none(next),
     pager(withoutUndo(place), 'before', next, end));
 }
@@ -64,8 +65,9 @@ export async function latestChanges({prefix}) {
   const place = {view: 'changes', prefix};
   const {revisions, next} = await listRevisions(place, 12);
   const rows = revisions.map(each => [changedKeys(place, each), visible(each.user ?? ''), when(each)]);
-  return card('changes', 'Latest changes', h('a', {href: address(place)}, 'All changes, and undo'),
-    rows.length ? table([['Change'], [revisions.some(each => each.user) ? 'User' : ''], ['Time', 'number']], rows) : none(next));
+  return card('changes', ['Latest changes', prefix && dim(' with this prefix')], h('a', {href: address(place)}, 'All changes, and undo'),
+    rows.length ? table([['Change'], [revisions.some(each => each.user) ? 'User' : ''], ['Time', 'number']], rows, revisions.map(each => each.revision))
+      : none(next));
 }
 
 const changedKeys = ({prefix}, {revision, actions}) => actions.map(group => h('div', {class: 'group'}, action(group),
@@ -76,7 +78,7 @@ const changedKeys = ({prefix}, {revision, actions}) => actions.map(group => h('d
 
 function revisionRow(place, summary, last) {
   const {revision, user, api} = summary;
-  return h('div', {class: 'change'},
+  return h('div', {class: 'change', 'data-key': revision},
     h('div', {class: 'revision'},
       h('a', {href: address({view: 'changes', prefix: place.prefix, revision})}, h('b', {}, `Revision ${revision}`)),
       h('div', {}, changedKeys(place, summary)),
@@ -100,6 +102,7 @@ async function revisionView(place) {
   const [first] = changes;
   return card('changes', [`Revision ${revision} `, first && dim([first.user && `by ${visible(first.user)}`, when(first)].filter(Boolean).join(' · '))],
     button('All revisions', {view: 'changes', prefix}),
+    prefixNote(prefix, !first),
     first ? [undoPanel(namespaceCommands(changes), command({prefix}, 'Undo these changes:', first.revision)),
       table([['Key'], ['Action'], ['Size before', 'number'], ['Size after', 'number']], rows)] : none(next),
     pager(place, 'before', next));

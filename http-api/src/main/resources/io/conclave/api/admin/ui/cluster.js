@@ -9,7 +9,11 @@ import {count, size, time} from './format.js';
 
 const STATUS = '/v2/stats/cluster';
 
+/** The verdict is withdrawn if its request takes longer. The request goes on, and so notices the recovery at once. */
+const OVERDUE_MS = 3000;
+
 let respondedAt = Date.now();
+let isSilent = false;
 
 const isMissing = member => ['silent', 'never started'].includes(member.role);
 const tone = member => isMissing(member) ? 'down' : member.diskFault ? 'risk' : 'healthy';
@@ -22,22 +26,29 @@ async function diagnosis() {
   return session?.user && open.findings.length ? readAsRoot().catch(() => open) : open;
 }
 
+/** Returns 'recovered' for the first verdict after a silence. */
 export async function showVerdict() {
+  const overdue = setTimeout(showSilence, OVERDUE_MS, 'The member does not respond.');
   const cluster = await diagnosis().catch(failure => failure);
-  if (cluster instanceof Error) {
-    $('health').className = 'down';
-    update($('health'), h('h2', {id: 'headline'}, `This member has not reported its state since ${time(respondedAt)}.`),
-      h('ul', {id: 'findings'}, h('li', {}, cluster.message)));
-    return;
-  }
-  respondedAt = Date.now();
+  clearTimeout(overdue);
+  if (cluster instanceof Error) return showSilence(cluster.message);
+  const wasSilent = isSilent;
+  [respondedAt, isSilent] = [Date.now(), false];
   const findings = [...cluster.findings, ...cluster.notes.map(text => 'Note: ' + text)];
-  const chips = byName(cluster).map(member => h('a', {class: `chip dim ${tone(member)}`, href: address({view: 'cluster'})},
+  const chips = byName(cluster).map(member => h('a', {class: `chip dim ${tone(member)}`, href: address({view: 'cluster'}), 'data-key': member.id},
     member.name || member.id, member.role !== 'follower' && ` (${member.role})`, diskFault(member)));
   $('health').className = cluster.state === 'down' ? 'down' : cluster.state === 'healthy' && !cluster.anonymousAccess ? 'healthy' : 'risk';
   update($('health'), h('h2', {id: 'headline'}, cluster.headline), h('div', {class: 'chips'}, chips), usage(cluster),
     findings.length > 0 && h('ul', {id: 'findings'}, findings.map(text => h('li', {}, visible(text)))));
   update($('self'), `${cluster.members.find(member => member.id === cluster.self)?.name ?? ''} · term ${cluster.term}`);
+  return wasSilent && 'recovered';
+}
+
+function showSilence(cause) {
+  isSilent = true;
+  $('health').className = 'down';
+  update($('health'), h('h2', {id: 'headline'}, `This member has not reported its state since ${time(respondedAt)}.`),
+    h('ul', {id: 'findings'}, h('li', {}, cause, ' What the page shows may be out of date.')));
 }
 
 /** Shows the store against its quota, and against the memory for keys if that limit is the nearer one. */
@@ -59,7 +70,8 @@ export async function clusterView() {
   const columns = [['Name'], ['Role'], ['Behind', 'number'], ['Version'], ['Disk free', 'number'], ['Memory', 'number'],
     ['Status age', 'number'], ['Client URLs', 'mono'], ['Id', 'mono dim']];
   return [
-    card('members', 'Members', null, table(columns, byName(cluster).map(member => row(member, member.id === cluster.self)))),
+    card('members', 'Members', null, table(columns, byName(cluster).map(member => row(member, member.id === cluster.self)),
+      byName(cluster).map(member => member.id))),
     h('h2', {}, 'Rates and latencies ', dim('of this member')),
     charts(rates),
     h('p', {class: 'dim'}, `Waiting writes: ${count(rates.waitingWrites)}. Open watches: ${count(rates.watches)}.`,

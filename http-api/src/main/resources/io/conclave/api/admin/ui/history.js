@@ -38,7 +38,8 @@ export const none = next => note(next ? 'No changes were found in this part of t
 export async function keyHistory(place) {
   const {changes, next, end} = await listChanges({key: btoa(place.key)}, place.before || place.last, PAGE_CHANGES);
   const items = await Promise.all(changes.map(change => changeItem(place, change, changes)));
-  return card('history', 'History', items.length > 0 && revealButton(place.key), items.length ? items : none(next), pager(withoutUndo(place), 'before', next, end));
+  return card('history', 'History', items.length > 0 && revealButton(place.key), items.length ? h('div', {}, items) : none(next),
+    pager(withoutUndo(place), 'before', next, end));
 }
 
 async function changeItem(place, change, listed) {
@@ -46,9 +47,9 @@ async function changeItem(place, change, listed) {
   const sizes = [change.prev_kv && size(change.prev_value_size), change.kv && size(change.value_size)].filter(Boolean);
   const isSmall = Number(change.value_size ?? 0) + Number(change.prev_value_size ?? 0) <= AUTOMATIC_DIFF_BYTES_MAX;
   const body = !isHidden(place.key) && (isSmall || place.diff === revision
-    ? await difference(`${revision} ${key}`, {key, revision}).then(({lines = []}) => differenceBlock(lines), failure => note(failure.message))
+    ? await difference(change).then(({lines = []}) => differenceBlock(lines), failure => note(failure.message))
     : h('p', {}, dim('The values are large.'), button('Show the difference', {...place, diff: revision})));
-  return h('div', {class: 'change'},
+  return h('div', {class: 'change', 'data-key': `${revision} ${key}`},
     h('p', {}, action(change), h('b', {}, `Revision ${revision}`), change.user && h('span', {}, `by ${visible(change.user)}`),
       dim([change.api, sizes.join(' → ')].filter(Boolean).join(' · ')), h('span', {}, dim(when(change)), restoreButtons(place, change, listed), undoLink(place, revision, listed[0].revision))),
     place.undo === revision
@@ -84,4 +85,8 @@ async function valueOf(change, side) {
   return fromBase64(found[side].value);
 }
 
-const difference = remembering(request => read('browse/diff', request), 100);
+const loadDifference = ({key, revision}) => read('browse/diff', {key, revision});
+const rememberedDifference = remembering(loadDifference, 100);
+
+/** A store that replaces this one may have the same revision, so only its time identifies a change. */
+const difference = change => change.time ? rememberedDifference(JSON.stringify(change), change) : loadDifference(change);

@@ -1,9 +1,10 @@
 // The view "Leases": all leases in pages, or one lease with its keys.
 
 import {address} from './address.js';
-import {Failure, read} from './api.js';
+import {read} from './api.js';
 import {fromBase64} from './bytes.js';
 import {card, dim, facts, h, keyLink, note, pager, table} from './dom.js';
+import {Failure} from './failure.js';
 import {count, counted, duration, leaseId} from './format.js';
 
 export const leaseLink = id => h('a', {class: 'mono short', href: address({view: 'leases', id: leaseId(id)})}, leaseId(id));
@@ -16,7 +17,7 @@ async function allLeases(place) {
     const keys = lease.keys ?? [];
     const others = Number(lease.key_count ?? 0) - keys.length;
     return [leaseLink(lease.ID), duration(lease.TTL), h('meter', {value: lease.TTL ?? 0, max: lease.grantedTTL}), duration(lease.grantedTTL),
-      [keys.map(key => h('div', {}, keyLink(fromBase64(key)))), others > 0 && dim(`and ${count(others)} more`), !keys.length && dim('none')]];
+      [keys.map(key => h('div', {'data-key': key}, keyLink(fromBase64(key)))), others > 0 && dim(`and ${count(others)} more`), !keys.length && dim('none')]];
   });
   return card('leases', 'Leases', null,
     rows.length ? table([['Lease'], ['Remaining', 'number'], [''], ['Granted', 'short'], ['Keys']], rows) : note('No leases.'),

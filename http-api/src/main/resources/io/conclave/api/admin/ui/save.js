@@ -1,10 +1,12 @@
 // Reads and writes one key for the editor. Every write is guarded by the revision that the editor shows.
 
-import {Failure, isRefusal, putV2, read, session, transact} from './api.js';
+import {putV2, read, session, transact} from './api.js';
 import {fromBase64, hexByte} from './bytes.js';
+import {Failure, UNAVAILABLE, isRefusal} from './failure.js';
 
 const V2_CONFLICTS = [404, 412];
 const FORBIDDEN = 403;
+const SERVER_ERROR = 500;
 const TTL_NEEDS_V2 = 'this key has a TTL, which only the v2 API can keep, and that is off at this member';
 
 /** Returns the bytes, the revision and the lease of a key, and whether it expires. The bytes of a missing key are null. */
@@ -44,14 +46,21 @@ export async function refusalOf(key, loaded, isDelete) {
 
 /** Stores bytes, or deletes the key for null. Returns false if the key is no longer as it was loaded. */
 export async function save(key, loaded, bytes) {
+  // A store that has replaced the first one may have another value at the same revision.
+  if ((await load(key)).bytes !== loaded.bytes) return false;
   const exists = loaded.bytes !== null;
   if (exists && bytes !== null && !loaded.lease) {
     const entry = await entryOf(key);
     if (entry?.mod_revision !== loaded.revision) return false;
-    if (entry.expires) return saveWithTtl(key, entry, bytes);
+    if (entry.expires) return saveWithTtl(key, entry, bytes).catch(failedWrite);
   }
-  const {succeeded = false} = await transact(guardedWrite(key, loaded.revision, bytes, exists));
+  const {succeeded = false} = await transact(guardedWrite(key, loaded.revision, bytes, exists)).catch(failedWrite);
   return succeeded;
+}
+
+function failedWrite(failure) {
+  if (failure.code === UNAVAILABLE || failure.status >= SERVER_ERROR) failure.message += ' The change may still have been made. It is safe to repeat it.';
+  throw failure;
 }
 
 /** A put of v3 would remove the TTL. */

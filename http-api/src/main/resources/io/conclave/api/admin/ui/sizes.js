@@ -3,7 +3,7 @@
 import {address} from './address.js';
 import {read} from './api.js';
 import {fromBase64} from './bytes.js';
-import {button, card, crumbs, facts, h, keyLink, keyText, note, table} from './dom.js';
+import {button, card, crumbs, facts, h, keyLink, keyText, note, prefixNote, table} from './dom.js';
 import {count, duration, size} from './format.js';
 
 const CHILDREN_MAX = 100;
@@ -21,6 +21,7 @@ export async function sizesView({prefix}) {
   });
   const columns = [['Prefix'], [''], ['Keys', 'number'], ['Live', 'number'], ['History', 'number'], ['Recent writes', 'number']];
   return [card('sizes', crumbs('sizes', prefix), button('Show the keys', {view: 'keys', prefix}),
+    prefixNote(prefix, !rows.length),
     facts([['Keys', count(total.keys)], ['Live', size(total.live_bytes)], ['History', size(total.history_bytes)],
       leases && ['Leases', h('a', {href: address({view: 'leases'})}, `${count(leases)}, which take ${size(lease_bytes)}`)],
       [`Writes in the last ${duration(recent_seconds)}`, count(total.recent_writes)]]),

@@ -1,7 +1,7 @@
 // Offers commands of conclavectl that undo changes.
 
 import {address} from './address.js';
-import {session} from './api.js';
+import {ROOT, session} from './api.js';
 import {fromBase64, fromText, hexByte, printable} from './bytes.js';
 import {dim, h} from './dom.js';
 
@@ -15,12 +15,13 @@ function shellWord(bytes) {
 
 /** Shows one command. The flags and the key are byte strings; empty ones are left out. */
 export function undoCommand(title, flags, key) {
-  const words = ['conclavectl', 'undo', `--endpoints=${location.origin}`, session.token && `--user=${fromText(session.user)}`,
+  const words = ['conclavectl', 'undo', `--endpoints=${fromText(ROOT)}`, session.token && `--user=${fromText(session.user)}`,
     ...flags, key.startsWith('-') && '--', key].filter(Boolean);
   // A shell would end the word at the NUL, and so select other keys.
   if (words.some(word => word.includes('\0'))) return h('p', {}, 'A command line cannot hold the byte \\x00. Choose a shorter prefix in Changes.');
   return [h('p', {}, title),
-    h('div', {class: 'command'}, h('code', {}, words.map((word, at) => [at > 0 && ' ', h('span', {}, shellWord(word))])), h('button', {onclick: copy}, 'Copy'))];
+    h('div', {class: 'command', 'data-key': words.join(' ')},
+      h('code', {}, words.map((word, at) => [at > 0 && ' ', h('span', {}, shellWord(word))])), h('button', {onclick: copy}, 'Copy'))];
 }
 
 const NAMESPACE = /^\/registry\/namespaces\/([a-z0-9][-a-z0-9]*)$/;
@@ -50,5 +51,5 @@ export const withoutUndo = place => ({...place, undo: '', last: ''});
 
 /** Opens or closes the commands for a revision. While they are open, the list ends at the revision `last`. */
 export const undoLink = (place, revision, last) => place.undo === revision
-  ? h('a', {class: 'undo', href: address(withoutUndo(place))}, 'Close')
-  : h('a', {class: 'undo', href: address({...place, undo: revision, last})}, 'Undo…');
+  ? h('a', {class: 'undo', 'data-key': 'undo', href: address(withoutUndo(place))}, 'Close')
+  : h('a', {class: 'undo', 'data-key': 'undo', href: address({...place, undo: revision, last})}, 'Undo…');

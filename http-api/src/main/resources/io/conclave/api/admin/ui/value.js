@@ -1,15 +1,13 @@
 // Shows the value of a key as the member renders it, and saves it as a file.
 
-import {read, remembering} from './api.js';
+import {read} from './api.js';
 import {directoryOf, fromBase64, toArray, visible} from './bytes.js';
-import {$, button, card, facts, h, keyText, note, update} from './dom.js';
+import {button, card, facts, h, keyText, note} from './dom.js';
 import {changeButton, deleteButton} from './editor.js';
 import {duration, size} from './format.js';
 import {leaseLink} from './leases.js';
+import {showNotice} from './notice.js';
 import {isHidden, revealButton} from './secrets.js';
-
-/** A value is loaded once for each revision, not with each refresh of the page. */
-const viewOf = remembering((key, hex) => read('browse/value', {key: btoa(key), hex}), 2);
 
 export async function valueCard(place) {
   const {key} = place;
@@ -25,12 +23,12 @@ export async function valueCard(place) {
   if (isHidden(key)) return card('value-card', title, [revealButton(key), deleteButton(key)], note('The value of this Secret is hidden.'));
   const wantsHex = place.as === 'hex';
   // A value that the member cannot render can still be downloaded.
-  const {format, text, hex = false, incomplete, problem} = await viewOf(`${entry.mod_revision} ${wantsHex} ${key}`, key, wantsHex)
+  const {format, text, hex = false, incomplete, problem} = await read('browse/value', {key: btoa(key), hex: wantsHex})
     .catch(failure => ({problem: failure.message}));
   const tools = [
     revealButton(key),
     hex === wantsHex && [button('Text', {...place, as: ''}, !hex), button('Hex', {...place, as: 'hex'}, hex)],
-    h('button', {id: 'download', onclick: () => download(key).catch(failure => update($('problem'), failure.message))}, 'Download'),
+    h('button', {id: 'download', onclick: () => download(key).catch(showNotice)}, 'Download'),
     /^(text|JSON)$/.test(format) && changeButton(key),
     deleteButton(key)];
   return card('value-card', title, tools,

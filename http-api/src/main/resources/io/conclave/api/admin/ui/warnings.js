@@ -6,6 +6,9 @@ import {hasFields, jsonOf} from './json.js';
 
 export const NOT_EDITABLE = 'The stored value is not text, or is an object of Kubernetes, so it cannot be edited here.';
 
+/** The beginning of a JSON object or array, also without its first brace. A section of an INI file does not match. */
+const LIKE_JSON = /^\s*(\{|\[\s*([[{"\d-]|(true|false|null)\b|$)|"[^"\n]*"\s*:[^]*\}\s*$)/;
+
 /** Returns the reason why nothing can be saved, if there is one. */
 export function obstacleOf({key, prefix, refusal, stored, bytes}, name) {
   if (refusal) return refusal;
@@ -14,11 +17,13 @@ export function obstacleOf({key, prefix, refusal, stored, bytes}, name) {
 }
 
 /** Returns the reasons to think again before the key `name` gets the bytes `wanted`. */
-export function warningsOf({key, stored, wasExpiring}, name, wanted) {
-  const [old, now] = [stored.bytes, wanted].map(textOf);
-  const problem = typeof now === 'string' && hasFields(withoutMark(old ?? '')) && jsonOf(withoutMark(now)).problem;
+export function warningsOf({key, stored, bytes, wasExpiring}, name, wanted) {
+  const [old, now] = [stored.bytes, wanted].map(textOf).map(text => text && withoutMark(text));
+  const wasJson = hasFields(old ?? '');
+  const becomesJson = bytes === undefined && LIKE_JSON.test(now) && !(key && LIKE_JSON.test(old));
+  const problem = typeof now === 'string' && (wasJson || becomesJson) && jsonOf(now).problem;
   return [
-    problem && `The value was JSON, and no longer is: ${problem}`,
+    problem && `${wasJson ? 'The value was JSON, and no longer is' : 'The value looks like JSON, but is not valid'}: ${problem}`,
     keepsIndentation() && 'The text will be saved as you see it, and not on one line.',
     !key && /^[\t-\r ]|[\t-\r ]$/.test(name) && 'The name begins or ends with a space.',
     !key && name.endsWith('/') && 'The name ends with a slash, but this creates a key and not a directory.',
@@ -27,8 +32,8 @@ export function warningsOf({key, stored, wasExpiring}, name, wanted) {
 
 /** Says why a save has found the key in another state. */
 export function conflictOf({key, stored, removal}) {
-  const cause = stored.bytes === null ? causeOfRemoval(removal)
-    : key ? `another client has written this key at revision ${stored.revision}` : `this key exists, at revision ${stored.revision}`;
+  if (!key && stored.bytes !== null) return `This key already exists, at revision ${stored.revision}. Choose another name, or overwrite its value.`;
+  const cause = stored.bytes === null ? causeOfRemoval(removal) : `another client has written this key at revision ${stored.revision}`;
   return `Nothing was saved, because ${cause}.`;
 }
 
