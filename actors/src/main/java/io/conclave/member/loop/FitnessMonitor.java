@@ -124,14 +124,16 @@ final class FitnessMonitor {
   }
 
   /**
-   * A member with a hung disk is stuck, but for a while it still applies what the others commit.
+   * A member with a hung disk is stuck, but for a while it still serves what the others commit. A
+   * stuck member with a sound disk may receive entries too, but nothing from it reaches its leader.
    */
   private void countTicksBehind(Fitness leader) {
     boolean isBehind =
         leader.stuck().contains(core.self())
-            && appliedIndex == core.appliedIndex()
-            && commitIndex == core.commitIndex()
-            && (core.canStore() || appliedIndex < leader.commitIndex());
+            && (core.canStore()
+                || (appliedIndex == core.appliedIndex()
+                    && commitIndex == core.commitIndex()
+                    && appliedIndex < leader.commitIndex()));
     appliedIndex = core.appliedIndex();
     commitIndex = core.commitIndex();
     ticksBehind = isBehind ? ticksBehind + 1 : 0;

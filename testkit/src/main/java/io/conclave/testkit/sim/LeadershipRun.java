@@ -212,6 +212,22 @@ final class LeadershipRun {
         all.stream().allMatch(host -> host.member().fitness().stuck().isEmpty()),
         "%s stays stuck",
         victim);
+    muteFollower();
+  }
+
+  /** A follower that receives entries, but reaches nobody, knows that it cannot serve. */
+  private void muteFollower() {
+    SimHost victim = followers().getFirst();
+    all.forEach(other -> cluster.network.cut(victim.address(), other.address()));
+    writeFor(9);
+    for (int i = 0; i < 20; i++) {
+      write(leader());
+      pass(SECOND / 4);
+      SafetyChecker.check(victim.member().fitness().isLeftBehind(), "%s keeps its clients", victim);
+    }
+    cluster.network.healAll();
+    expectWrites(all);
+    SafetyChecker.check(!victim.member().fitness().isLeftBehind(), "%s stays behind", victim);
   }
 
   private void moveLeaderAway() {
