@@ -77,9 +77,19 @@ public final class ReadThreads {
     return new FairPool(name, count, count == 1 ? 0 : Math.min(count, SPARE_THREADS_MAX));
   }
 
-  @SuppressWarnings("EnumOrdinal") // The list is built from values().
   public Executor pool(Pool kind) {
-    return read -> pools.get(kind.ordinal()).execute(new Turns.Turn(client.tenant(), read));
+    return executor(kind, client.tenant(), false);
+  }
+
+  /** Returns a pool in which the reads of all clients with an equal owner run one at a time. */
+  public Executor serialPool(Pool kind, Object owner) {
+    return executor(kind, owner, true);
+  }
+
+  @SuppressWarnings("EnumOrdinal") // The list is built from values().
+  private Executor executor(Pool kind, Object owner, boolean isSerial) {
+    FairPool pool = pools.get(kind.ordinal());
+    return read -> pool.execute(new Turns.Turn(owner, client.address(), isSerial, read));
   }
 
   /**

@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The client with the fewest running reads goes first, and equal clients take turns. A read
  * cannot be paused, so turns alone would let a small list wait for a whole scan. A client without a
- * running read may therefore use a spare thread.
+ * running read may therefore use a spare thread. The hosts of one client take turns within its
+ * share.
  */
 final class Turns {
   /**
@@ -26,7 +27,7 @@ final class Turns {
   private final int spareThreads;
 
   /** The clients with unfinished reads. The one that has waited longest for a turn comes first. */
-  private final LinkedHashMap<String, Backlog> backlogs = new LinkedHashMap<>();
+  private final LinkedHashMap<Object, Backlog> backlogs = new LinkedHashMap<>();
 
   private int running;
   private long contendedUntil;
@@ -34,13 +35,31 @@ final class Turns {
   /**
    * One read.
    *
-   * @param client see {@link io.conclave.net.clients.ClientId#tenant}
+   * @param client equal for the reads that have one share, such as those of a {@linkplain
+   *     io.conclave.net.clients.ClientId#tenant tenant}
+   * @param isSerial whether the client may run only one read at a time
    */
-  record Turn(String client, Runnable read) {}
+  record Turn(Object client, String host, boolean isSerial, Runnable read) {}
 
   private static final class Backlog {
-    final Queue<Turn> waiting = new ArrayDeque<>();
+    /** The waiting reads of each host, in the order of the hosts' next turns. */
+    final LinkedHashMap<String, Queue<Turn>> waiting = new LinkedHashMap<>(2);
+
+    final boolean isSerial;
     int running;
+
+    Backlog(boolean isSerial) {
+      this.isSerial = isSerial;
+    }
+
+    Turn takeNext() {
+      Queue<Turn> ofHost = waiting.pollFirstEntry().getValue();
+      Turn next = ofHost.remove();
+      if (!ofHost.isEmpty()) {
+        waiting.putLast(next.host(), ofHost);
+      }
+      return next;
+    }
   }
 
   Turns(int threads, int spareThreads, long nanos) {
@@ -51,7 +70,11 @@ final class Turns {
 
   /** Queues a read, and returns the reads that start now. */
   List<Turn> add(Turn turn, long nanos) {
-    backlogs.computeIfAbsent(turn.client(), client -> new Backlog()).waiting.add(turn);
+    backlogs
+        .computeIfAbsent(turn.client(), client -> new Backlog(turn.isSerial()))
+        .waiting
+        .computeIfAbsent(turn.host(), host -> new ArrayDeque<>(2))
+        .add(turn);
     return start(nanos);
   }
 
@@ -75,7 +98,7 @@ final class Turns {
     for (Backlog next = next(); next != null && mayStart(next, share); next = next()) {
       running++;
       next.running++;
-      started.add(next.waiting.remove());
+      started.add(next.takeNext());
     }
     return started;
   }
@@ -93,7 +116,9 @@ final class Turns {
       if (each.running == 0) {
         return each;
       }
-      if (!each.waiting.isEmpty() && (best == null || each.running < best.running)) {
+      if (!each.isSerial
+          && !each.waiting.isEmpty()
+          && (best == null || each.running < best.running)) {
         best = each;
       }
     }

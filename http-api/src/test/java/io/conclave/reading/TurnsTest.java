@@ -13,7 +13,7 @@ final class TurnsTest {
   private static final Turn C = of("c");
 
   private static Turn of(String name) {
-    return new Turn(name, () -> {});
+    return new Turn(name, name, false, () -> {});
   }
 
   private static int addTen(Turns turns, Turn turn) {
@@ -36,6 +36,27 @@ final class TurnsTest {
     assertEquals(List.of(B), turns.finish(A, 0));
     assertEquals(List.of(C), turns.finish(B, 0));
     assertEquals(List.of(A), turns.finish(C, 0));
+  }
+
+  @Test
+  void theHostsOfAClientTakeTurnsWithinItsShare() {
+    var turns = new Turns(2, 2, 0);
+    var ofSecondHost = new Turn("a", "second", false, () -> {});
+    assertEquals(2, addTen(turns, A) + addTen(turns, ofSecondHost));
+    assertEquals(List.of(A), turns.finish(A, 0));
+    assertEquals(List.of(ofSecondHost), turns.finish(A, 0));
+    assertEquals(List.of(A), turns.finish(A, 0));
+  }
+
+  @Test
+  void aSerialClientRunsOneReadAndItsHostsTakeTurns() {
+    var turns = new Turns(4, 0, 0);
+    var first = new Turn("s", "first", true, () -> {});
+    var second = new Turn("s", "second", true, () -> {});
+    assertEquals(1, addTen(turns, first) + addTen(turns, second));
+    assertEquals(3, addTen(turns, A));
+    assertEquals(List.of(first), turns.finish(first, 0));
+    assertEquals(List.of(second), turns.finish(first, 0));
   }
 
   @Test
