@@ -75,9 +75,7 @@ final class CallMove {
 
   /** Whether the call is a watch that gets no events here, and would resume elsewhere. */
   boolean isSilentWatch(Rpc<?, ?> method) {
-    return moves.obstacle().filter(Obstacle::stopsLog).isPresent()
-        && method.equals(WatchService.WATCH)
-        && repeatsElsewhere();
+    return moves.isLogStopped() && method.equals(WatchService.WATCH) && repeatsElsewhere();
   }
 
   void awaitResponse(boolean awaits) {

@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
  *   <li>etcd's Go client gets its calls back, with a status after which it repeats even a write.
  *   <li>A connection with a stuck call gets a graceful GOAWAY, so that a balancer chooses again.
  *   <li>Other clients repeat no write. Their next connection is delayed instead, because their
- *       round robin skips a member while it connects.
+ *       round robin skips a member while it connects. A member that still serves reads delays none.
  * </ul>
  *
  * <p>Thread-safe.
@@ -74,9 +74,14 @@ public final class ClientMoves {
   public void onChange() {
     if (obstacle().isPresent()) {
       connections.forEach(GrpcConnection::checkCallsSoon);
-    } else {
+    }
+    if (!isLogStopped()) {
       runningDelays.forEach(delay -> delay.complete(null));
     }
+  }
+
+  boolean isLogStopped() {
+    return obstacle().filter(Obstacle::stopsLog).isPresent();
   }
 
   static boolean obeysGoAway(String userAgent) {
@@ -102,13 +107,13 @@ public final class ClientMoves {
 
   /** Completes when a new connection is to get the member's first frame. */
   public CompletableFuture<Void> takeDelay(Channel channel) {
-    if (delays.isEmpty() || obstacle().isEmpty()) {
+    if (delays.isEmpty() || !isLogStopped()) {
       return CompletableFuture.completedFuture(null);
     }
     Integer left = delays.computeIfPresent(ClientAddress.addressOf(channel), (from, n) -> n - 1);
     var delay = new CompletableFuture<Void>();
     runningDelays.add(delay); // This comes first, because the obstacle may end at any moment.
-    if (left == null || left < 0 || obstacle().isEmpty()) {
+    if (left == null || left < 0 || !isLogStopped()) {
       delay.complete(null);
     }
     return delay.completeOnTimeout(null, CONNECTION_DELAY.toNanos(), TimeUnit.NANOSECONDS);

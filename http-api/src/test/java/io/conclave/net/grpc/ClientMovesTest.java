@@ -48,6 +48,15 @@ final class ClientMovesTest {
   }
 
   @Test
+  void aMemberThatStillServesReadsDelaysNoConnection() {
+    CompletableFuture<Void> earlier = connectAfterGoAway();
+    obstacle = Optional.of(Obstacle.DISK_NEARLY_FULL);
+    moves.onChange();
+    assertTrue(earlier.isDone());
+    assertTrue(connectAfterGoAway().isDone());
+  }
+
+  @Test
   void aHandBackAfterTheObstacleLogsNoCause() {
     var log = (Logger) LoggerFactory.getLogger(ClientMoves.class);
     var lines = new ListAppender<ILoggingEvent>();
