@@ -146,17 +146,18 @@ public final class KeyGateway {
 
   /**
    * Like {@link #linearizable()}, but a member that has no leader returns its own tree, for a
-   * backup after the quorum is lost. It first waits long enough for an ordinary election.
+   * backup after the quorum is lost. It first waits long enough for an ordinary election. It does
+   * not wait for entries that the member's disk has no room for.
    */
   public CompletionStage<MemberReply<Latest>> latest() {
     long electedNanos = System.nanoTime() + 3 * gateways.electionTimeout().toNanos();
     return gateways
         .member()
-        .read(electedNanos)
+        .read(electedNanos, Requester.MOVING_READER)
         .thenCompose(
             reply ->
                 reply instanceof MemberReply.Failed && gateways.published().view().get().hasLeader()
-                    ? linearizable()
+                    ? linearizable(Requester.MOVING_READER)
                     : CompletableFuture.completedFuture(reply))
         .thenApply(this::confirmedOrLocal);
   }

@@ -127,6 +127,8 @@ final class Reads {
                 switch (reply) {
                   case MemberReply.Done(Latest latest, LogPosition position) ->
                       access.rootRefusal(from, latest.tree()).or(() -> start(read, latest));
+                  case MemberReply.Failed(Failure.DiskFull full) ->
+                      Optional.of(EtcdError.SNAPSHOT_AT_FULL_DISK.status());
                   case MemberReply.Failed(Failure why) -> Optional.of(EtcdError.of(why));
                 });
   }

@@ -138,6 +138,11 @@ public enum EtcdError {
   SNAPSHOT_FAILED(Code.UNAVAILABLE, "etcdserver: the snapshot failed: %s"),
 
   // The transport.
+  /** Go's client would repeat a snapshot after {@code Unavailable}, and never report it. */
+  SNAPSHOT_AT_FULL_DISK(
+      Code.RESOURCE_EXHAUSTED,
+      "etcdserver: the disk of this member is full, so it lacks the newest writes:"
+          + " use another member, or free space"),
   TOO_MANY_REQUESTS(Code.RESOURCE_EXHAUSTED, "etcdserver: too many requests"),
   SLOW_CLIENTS(Code.UNAVAILABLE, "etcdserver: too many responses are waiting for slow clients"),
   READ_TOO_SLOWLY(Code.INTERNAL, "etcdserver: the response was read too slowly"),
@@ -150,6 +155,7 @@ public enum EtcdError {
       "etcdserver: the transaction was carried out, but a value that it read was compacted before"
           + " the response was sent; read the keys again"),
   DEADLINE_EXCEEDED(Code.DEADLINE_EXCEEDED, "context deadline exceeded"),
+  WRITE_TIMED_OUT(Code.UNAVAILABLE, new Failure.Unknown(false, false).cause()),
   CANCELED(Code.CANCELED, "the call was canceled"),
   DISCONNECTED(Code.UNAVAILABLE, "the client has disconnected"),
   UNKNOWN_METHOD(Code.UNIMPLEMENTED, "unknown method %s for service %s"),

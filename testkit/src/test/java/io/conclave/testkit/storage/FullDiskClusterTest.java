@@ -4,9 +4,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.net.grpc.MaintenanceService;
+import io.conclave.net.grpc.SnapshotRequest;
+import io.conclave.net.grpc.SnapshotResponse;
 import io.conclave.testkit.process.LaunchCommand;
 import io.conclave.testkit.process.MemberProcess;
 import io.conclave.testkit.process.ProcessCluster;
+import io.conclave.testkit.wire.GrpcClient;
+import io.conclave.testkit.wire.GrpcStream;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireHeader;
 import io.conclave.testkit.wire.WireRequest;
@@ -95,6 +100,13 @@ class FullDiskClusterTest {
     assertTrue(namesTheDisk(get(full, "elsewhere?quorum=true")));
     assertTrue(namesTheDisk(sendAsGo("PUT", "refused?value=1")));
     assertTrue(namesTheDisk(sendAsGo("GET", "elsewhere?quorum=true")));
+    try (var client = new GrpcClient(full.clientUrl(), Duration.ofSeconds(10), 1 << 20)) {
+      GrpcStream<SnapshotResponse> snapshot = client.open(MaintenanceService.SNAPSHOT);
+      snapshot.send(new SnapshotRequest());
+      snapshot.end();
+      String status = snapshot.status();
+      assertTrue(status.startsWith("8 etcdserver: the disk of this member is full"), status);
+    }
     assertEquals(404, get(full, "elsewhere").head().status());
     assertEquals(404, get(leader(), "refused").head().status());
     disk.free();
