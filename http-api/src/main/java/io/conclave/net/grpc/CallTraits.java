@@ -1,6 +1,7 @@
 package io.conclave.net.grpc;
 
 import io.conclave.base.Bytes;
+import io.conclave.base.ShortLists;
 import io.conclave.keyspace.key.KeyRange;
 import java.util.Optional;
 
@@ -18,6 +19,23 @@ public final class CallTraits {
     return call.streams()
         ? !call.equals(KvService.RANGE_STREAM)
         : call.equals(LockService.LOCK) || call.equals(ElectionService.CAMPAIGN);
+  }
+
+  /** Whether a unary request is a write whose client waits only for Raft. */
+  static boolean proposes(Rpc<?, ?> call, Message request) {
+    return request instanceof TxnRequest txn ? writes(txn) : !call.isRead() && !waits(call);
+  }
+
+  private static boolean writes(TxnRequest txn) {
+    return ShortLists.any(txn.success(), CallTraits::writes)
+        || ShortLists.any(txn.failure(), CallTraits::writes);
+  }
+
+  private static boolean writes(RequestOp operation) {
+    return operation
+        .requestTxn()
+        .map(CallTraits::writes)
+        .orElse(operation.requestRange().isEmpty());
   }
 
   /** Whether a unary request is served even on a connection beyond the limit. */

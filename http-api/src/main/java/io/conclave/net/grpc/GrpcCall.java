@@ -109,6 +109,9 @@ final class GrpcCall implements StreamHandler, IncomingMessages.Receiver {
 
   private Future<?> deadlineTimer = awaited;
 
+  /** The error at the deadline, which depends on whether the call may have had an effect. */
+  private EtcdError lateError = EtcdError.DEADLINE_EXCEEDED;
+
   GrpcCall(
       GrpcServer server,
       GrpcConnection connection,
@@ -137,8 +140,7 @@ final class GrpcCall implements StreamHandler, IncomingMessages.Receiver {
       end(EtcdError.MALFORMED_TIMEOUT.status());
       return;
     }
-    // If this member reports a deadline before the timer of Go's client fires, that client repeats
-    // even a write, with no time left.
+    // The client of a call with no time left has given up, so the call must have no effect.
     if ("0n".contentEquals(headers.get(TIMEOUT, ""))) {
       end(EtcdError.DEADLINE_EXCEEDED.status());
       return;
@@ -222,8 +224,7 @@ final class GrpcCall implements StreamHandler, IncomingMessages.Receiver {
       deadlineTimer =
           context
               .executor()
-              .schedule(
-                  () -> endNow(EtcdError.DEADLINE_EXCEEDED.status()), nanos, TimeUnit.NANOSECONDS);
+              .schedule(() -> endNow(lateError.status()), nanos, TimeUnit.NANOSECONDS);
     }
   }
 
@@ -339,6 +340,10 @@ final class GrpcCall implements StreamHandler, IncomingMessages.Receiver {
       response.describe(method, request, wantedBytes);
       pathUntilDispatch = null;
       if (streamed == null) {
+        if (CallTraits.proposes(method, request)) {
+          // Go's client repeats even a write after DeadlineExceeded, while its own context lives.
+          lateError = EtcdError.WRITE_TIMED_OUT;
+        }
         CompletionStage<Reply> reply = server.calls().handle(method, request, from);
         if (reply instanceof LongReply longReply) {
           awaited = longReply;

@@ -21,8 +21,10 @@ import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Protobuf;
 import io.conclave.net.grpc.PutRequest;
 import io.conclave.net.grpc.RangeRequest;
+import io.conclave.net.grpc.RequestOp;
 import io.conclave.net.grpc.Rpc;
 import io.conclave.net.grpc.StatusRequest;
+import io.conclave.net.grpc.TxnRequest;
 import io.conclave.net.grpc.WatchCreateRequest;
 import io.conclave.net.grpc.WatchRequest;
 import io.conclave.net.grpc.WatchResponse;
@@ -151,6 +153,23 @@ final class MovingClientsTest {
     }
     write(rust, "/watched");
     assertFalse(watch.next().events().isEmpty());
+  }
+
+  @Test
+  void aWriteGetsTheStatusOfEtcdAtItsDeadline() throws Exception {
+    Member member = etcd.followers().getFirst();
+    GrpcClient hasty = client(member, "test");
+    write(hasty, "/first");
+    hasty.setHeader("grpc-timeout", "200m");
+    var reading = new TxnRequest().success(List.of(new RequestOp().requestRange(get("/a"))));
+    var writing = new TxnRequest().failure(List.of(new RequestOp().requestPut(put("/a"))));
+    var nested = new TxnRequest().success(List.of(new RequestOp().requestTxn(writing)));
+    try (var unused = etcd.isolate(member)) {
+      assertEquals("14 etcdserver: request timed out", status(hasty, KvService.PUT, put("/a")));
+      assertEquals("14 etcdserver: request timed out", status(hasty, KvService.TXN, nested));
+      assertEquals("4 context deadline exceeded", status(hasty, KvService.RANGE, get("/a")));
+      assertEquals("4 context deadline exceeded", status(hasty, KvService.TXN, reading));
+    }
   }
 
   private GrpcClient client(Member member, String userAgent) throws IOException {
