@@ -2,6 +2,8 @@ package io.conclave.node.log;
 
 import io.conclave.base.Bytes;
 import io.conclave.net.access.AccessLog;
+import io.conclave.systemd.Priority;
+import io.conclave.systemd.StandardStream;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;
@@ -24,8 +26,10 @@ import java.util.stream.Stream;
  * overwritten, cut or mixed with another. Thread-safe.
  */
 public final class InheritedOutput implements AccessLog.Output {
-  static final InheritedOutput OUT = new InheritedOutput(FileDescriptor.out, "/dev/stdout");
-  static final InheritedOutput ERR = new InheritedOutput(FileDescriptor.err, "/dev/stderr");
+  static final InheritedOutput OUT =
+      new InheritedOutput(FileDescriptor.out, "/dev/stdout", StandardStream.OUT);
+  static final InheritedOutput ERR =
+      new InheritedOutput(FileDescriptor.err, "/dev/stderr", StandardStream.ERR);
 
   private static final long FULL_PIPE_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
@@ -34,12 +38,14 @@ public final class InheritedOutput implements AccessLog.Output {
 
   private final FileDescriptor descriptor;
   private final Path device;
+  private final boolean isJournal;
   private final Lock lock;
   private volatile Optional<Writer> shared = Optional.empty();
 
-  private InheritedOutput(FileDescriptor descriptor, String device) {
+  private InheritedOutput(FileDescriptor descriptor, String device, StandardStream standard) {
     this.descriptor = descriptor;
     this.device = Path.of(device);
+    this.isJournal = standard.isJournal();
     this.lock = OutputLocks.of(this.device);
   }
 
@@ -83,7 +89,8 @@ public final class InheritedOutput implements AccessLog.Output {
     for (int end = 1; end <= lines.length(); end++) {
       if (end == lines.length()
           || (!writer.isFile && end - from >= TURN_BYTES && lines.at(end - 1) == '\n')) {
-        writer.append(lines.view(from, end));
+        Bytes turn = lines.view(from, end);
+        writer.append(isJournal ? Priority.INFO.mark(turn) : turn);
         from = end;
       }
     }

@@ -27,6 +27,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -183,6 +185,25 @@ final class AccessLogFileTest {
         () -> Files.readAllLines(file).stream().filter(whole.asMatchPredicate()).count() == 50);
     List<String> lines = Files.readAllLines(file);
     assertEquals(50, lines.stream().filter(line -> line.matches("[0-9].* auth: .*role.*")).count());
+  }
+
+  /** The variable makes the file stand for the journal's socket. */
+  @Test
+  @EnabledOnOs(OS.LINUX)
+  void eachLineForTheJournalHasAPriorityAndFitsAnEntry() throws Exception {
+    Path file = Files.createFile(home.resolve("journal"));
+    String script = "export JOURNAL_STREAM=$(stat -c %d:%i \"$0\"); exec \"$@\" >\"$0\"";
+    member.close();
+    List<String> redirect = List.of("sh", "-c", script, file.toString());
+    member = MemberProcess.prepare(LaunchCommand.member().under(redirect), "two", home);
+    try (var client = start("--access-log=stdout", "--access-log-level=writes")) {
+      put(client, "/short");
+      put(client, "/" + "\t".repeat(10_000)); // A tab takes six characters.
+    }
+    member.terminate();
+    List<String> lines = Files.readAllLines(file);
+    assertEquals(3, lines.size());
+    assertTrue(lines.stream().allMatch(line -> line.startsWith("<6>") && line.length() < 48 << 10));
   }
 
   @Test

@@ -131,6 +131,27 @@ final class InstalledPackageTest {
     assertContains("logged-key", host.await("grep logged-key /var/log/conclave/access.log"));
   }
 
+  /** The journal's own limit is lowered, so that few requests exceed it. */
+  @Test
+  void theJournalKeepsEveryAccessLineAndTakesNoneForAnError() throws Exception {
+    host.write("/run/systemd/journald.conf.d/limit.conf", "[Journal]\nRateLimitBurst=10\n");
+    try {
+      host.run(
+          """
+          systemctl restart systemd-journald
+          echo ETCD_ACCESS_LOG=stdout >>/etc/default/conclave
+          systemctl start conclave
+          curl -s 'http://127.0.0.1:2379/v2/keys/counted[1-300]' >/dev/null
+          etcdctl get "$(printf '%10000s' | tr ' ' '\\t')last"
+          """);
+      host.await("journalctl -u conclave -o cat | grep -q 'last\"'");
+      assertEquals("300", host.run("journalctl -u conclave -o cat | grep -c /counted"));
+      assertEquals("", host.run("journalctl -q -u conclave -p err"));
+    } finally {
+      host.run("rm -r /run/systemd/journald.conf.d; systemctl restart systemd-journald");
+    }
+  }
+
   @Test
   void anInvalidVariableIsNotRetried() throws Exception {
     host.run("echo ETCD_HEARTBEAT_INTERVAL=often >>/etc/default/conclave");
