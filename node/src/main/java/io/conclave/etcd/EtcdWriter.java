@@ -1,7 +1,5 @@
 package io.conclave.etcd;
 
-import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
-
 import io.conclave.base.BinaryWriter;
 import io.conclave.base.Bytes;
 import io.conclave.base.MalformedData;
@@ -19,6 +17,7 @@ import io.conclave.persistence.backup.ClusterOrigin;
 import io.conclave.persistence.backup.Progress;
 import io.conclave.persistence.disk.DataFile;
 import io.conclave.persistence.disk.DurableFiles;
+import io.conclave.persistence.disk.UnfinishedMark;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberIds;
 import java.io.BufferedOutputStream;
@@ -32,7 +31,6 @@ import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -52,8 +50,8 @@ import java.util.zip.CheckedOutputStream;
  * @see "etcd 2.3.8 store/store.go, snap/snapshotter.go, wal/wal.go; etcd 3.4 etcdserver/backend.go"
  */
 public final class EtcdWriter {
-  /** The directory that a killed writer leaves behind. The next one replaces it. */
-  public static final String UNFINISHED = "member.tmp";
+  /** The name of the only log file. */
+  public static final String LOG = "%016x-%016x.wal".formatted(0, 0);
 
   /** An empty file beside a restored database. Version 1.0.0 did not write it. */
   public static final String RESTORED = "restored";
@@ -164,10 +162,10 @@ public final class EtcdWriter {
    * Writes the data directory of one member of a new cluster, with a copy of a database. The log
    * begins at the database's own index, and elections continue above its term. The {@code member}
    * directory appears only when it is complete. The source is read once, so damage to its pages may
-   * show only during the copy. A failure therefore removes the directories that it has created.
+   * show only during the copy.
    *
    * @param source a file of {@code snapshot save}, or a copy of {@code member/snap/db}
-   * @param logDirectory the member's {@code --wal-dir}, which must be empty or missing
+   * @param logDirectory the member's {@code --wal-dir}, which must hold no other log
    * @param bump see {@link RestoredDatabase#buckets}
    */
   public static void restore(
@@ -179,14 +177,6 @@ public final class EtcdWriter {
       Optional<Path> logDirectory,
       Consumer<String> progress)
       throws IOException {
-    List<Path> missing = new ArrayList<>();
-    for (Path wanted : List.of(directory, logDirectory.orElse(directory))) {
-      for (Path at = wanted;
-          at != null && Files.notExists(at, NOFOLLOW_LINKS);
-          at = at.getParent()) {
-        missing.add(at);
-      }
-    }
     try (BoltFile database = BoltFile.open(source)) {
       var position = new LogPosition(1, Math.max(1, V3Replay.consistentIndex(database)));
       var writer =
@@ -196,15 +186,8 @@ public final class EtcdWriter {
               database, writer.membersBucket(), position.index(), writer.raftState(), bump);
       writer.write(
           directory, logDirectory, file -> writer.copyDatabase(copy, database.sizeBytes(), file));
-      missing.clear();
     } catch (MalformedData malformed) {
       throw new IOException(source + " is damaged: " + malformed.getMessage(), malformed);
-    } finally {
-      for (Path created : missing) {
-        if (Files.isDirectory(created, NOFOLLOW_LINKS)) {
-          created.toFile().delete(); // This deletes only an empty one.
-        }
-      }
     }
   }
 
@@ -230,12 +213,15 @@ public final class EtcdWriter {
   /** Throws unless {@code directory} is without a {@code member} directory. */
   public static void refuseExisting(Path directory) throws IOException {
     Path member = DataFile.MEMBER.in(directory);
-    if (Files.exists(member)) {
+    if (Files.exists(member) && !UnfinishedMark.keepsEtcdOut(directory)) {
       throw new IOException(member + " exists already");
     }
   }
 
-  /** Writes the data directory. Its {@code member} directory appears only when it is complete. */
+  /**
+   * Writes the data directory. Its {@code member} directory appears only when it is complete, and
+   * an {@link UnfinishedMark} is then removed.
+   */
   public Written write(Path directory) throws IOException {
     return write(directory, Optional.empty(), this::writeDatabase);
   }
@@ -243,21 +229,32 @@ public final class EtcdWriter {
   private Written write(Path directory, Optional<Path> logDirectory, DatabaseWriter database)
       throws IOException {
     refuseExisting(directory);
-    Path unfinished = directory.resolve(UNFINISHED);
+    Path member = DataFile.MEMBER.in(directory);
+    Path unfinished = DataFile.NEW_MEMBER.in(directory);
     DurableFiles.deleteTree(unfinished);
     try {
       Path snap = DataFile.SNAP.in(unfinished);
       DurableFiles.createDirectories(snap);
-      Path wal = logDirectory.orElse(DataFile.WAL.in(unfinished));
+      Path wal = logDirectory.orElse(DataFile.WAL.in(member));
+      Path fromMember = member.toAbsolutePath().relativize(wal.toAbsolutePath());
+      boolean isSeparate = fromMember.startsWith("..");
+      wal = isSeparate ? wal : unfinished.resolve(fromMember);
       DurableFiles.createDirectories(wal);
       long databaseBytes = version == Version.TWO ? 0 : database.write(snap.resolve("db"));
       Path snapshot = snap.resolve("%016x-%016x.snap".formatted(position.term(), position.index()));
       long onlyInV3 = writeSnapshot(snapshot);
       long snapshotBytes = Files.size(snapshot);
       DurableFiles.forceDirectory(snap);
-      writeLog(wal.resolve("%016x-%016x.wal".formatted(0, 0)));
+      if (isSeparate) {
+        UnfinishedMark.recordLog(directory, wal);
+      }
+      writeLog(wal.resolve(LOG));
       DurableFiles.forceDirectory(unfinished);
-      DurableFiles.replace(unfinished, DataFile.MEMBER.in(directory));
+      if (UnfinishedMark.keepsEtcdOut(directory)) {
+        Files.delete(member);
+      }
+      DurableFiles.replace(unfinished, member);
+      UnfinishedMark.remove(directory);
       return new Written(self, v2Tree.revision(), databaseBytes, snapshotBytes, onlyInV3);
     } catch (UnreadableValue unreadable) {
       throw new IOException(unreadable.getMessage(), unreadable);

@@ -29,6 +29,7 @@ import io.conclave.node.log.StartupLog;
 import io.conclave.node.peerport.PeerTls;
 import io.conclave.persistence.backup.ClusterOrigin;
 import io.conclave.persistence.disk.DiskReserve;
+import io.conclave.persistence.disk.UnfinishedMark;
 import io.conclave.settings.InvalidSettings;
 import io.conclave.settings.MemoryShortage;
 import java.io.IOException;
@@ -83,14 +84,27 @@ final class MemberStart {
         content == DataDirectory.Content.ETCD
             ? PrivatePort.choose(host.config(), settings).obstacle()
             : Optional.empty();
-    Optional<Restoring> restoring = Restoring.begin(settings, content, loopbackObstacle, log);
-    ListenCheck.check(settings); // an etcd being replaced held the ports until now
-    Optional<Bootstrap> bootstrap =
-        content == DataDirectory.Content.NOTHING && restoring.isEmpty()
-            ? Optional.of(Bootstrap.begin(Founders.find(values, settings, log), values, log))
-            : Optional.empty();
-    return run(
-        values, settings, new Source(restoring, bootstrap, anew), log, clocks, host, () -> {});
+    Optional<UnfinishedMark> mark = markRestore(settings, content == DataDirectory.Content.NOTHING);
+    try {
+      Optional<Restoring> restoring = Restoring.begin(settings, content, loopbackObstacle, log);
+      ListenCheck.check(settings); // an etcd being replaced held the ports until now
+      Optional<Bootstrap> bootstrap =
+          content == DataDirectory.Content.NOTHING && restoring.isEmpty()
+              ? Optional.of(Bootstrap.begin(Founders.find(values, settings, log), values, log))
+              : Optional.empty();
+      return run(
+          values, settings, new Source(restoring, bootstrap, anew), log, clocks, host, () -> {});
+    } finally {
+      mark.ifPresent(UnfinishedMark::close);
+    }
+  }
+
+  /** The mark precedes the reading of the source, which can take minutes. */
+  private static Optional<UnfinishedMark> markRestore(NodeSettings settings, boolean needsData)
+      throws StartRefused {
+    return needsData && settings.restoreFrom().isPresent()
+        ? Optional.of(DataDirectory.markUnfinished(settings))
+        : Optional.empty();
   }
 
   /** The system's error would be "No space left on device", although the disk has free bytes. */
@@ -112,8 +126,10 @@ final class MemberStart {
       throws StartRefused {
     JoinDirectory.refuseForcing(settings);
     ListenCheck.check(settings);
+    Optional<UnfinishedMark> mark = Optional.empty();
     try (var waiting = new EmptyStart(settings, host.config(), log)) {
       Optional<Bootstrap> bootstrap = waiting.await(host::started);
+      mark = markRestore(settings, bootstrap.isEmpty());
       Optional<Restoring> restoring = Optional.empty();
       if (bootstrap.isEmpty()) {
         restoring = Restoring.begin(settings, DataDirectory.Content.NOTHING, log);
@@ -132,6 +148,8 @@ final class MemberStart {
           waiting::close);
     } catch (InvalidSettings invalid) {
       throw StartRefused.invalid(invalid.getMessage());
+    } finally {
+      mark.ifPresent(UnfinishedMark::close);
     }
   }
 
@@ -269,6 +287,7 @@ final class MemberStart {
       if (bootstrap.isPresent()) {
         bootstrap.get().initialize(directory, new SecureRandom());
       }
+      UnfinishedMark.remove(settings.dataDirectory());
     } catch (IOException e) {
       throw StartRefused.because(
           "cannot write the member's identity: %s", StartRefused.problemOf(e));

@@ -54,7 +54,8 @@ final class InPlaceTakeover {
       throw StartRefused.because(
           "%s holds a database of etcd, but there is no log in %s: give etcd's --wal-dir (none if"
               + " the log is in member/wal), or start with another --data-dir and"
-              + " --restore-from=%s",
+              + " --restore-from=%s. If etcd's snapshot restore was interrupted, repeat it with an"
+              + " empty directory",
           layout.root(), layout.etcdLog(), layout.etcdDatabase());
     }
     EtcdDirectory etcd = EtcdDirectory.at(layout.root(), layout.walDirectory()).orElseThrow();

@@ -13,6 +13,7 @@ import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.persistence.disk.DataFile;
 import io.conclave.persistence.disk.DurableFiles;
+import io.conclave.persistence.disk.UnfinishedMark;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -22,6 +23,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 
 /**
  * A member's data directory, locked for this process. Directories have mode 0700, files 0600.
@@ -69,13 +71,16 @@ public final class DataDirectory implements AutoCloseable {
    * Determines what the data directory holds, without changing anything.
    *
    * @throws StartRefused if the path is not a readable directory, it holds data of etcd that cannot
-   *     be taken over in place, or the identity is damaged
+   *     be taken over in place or an unfinished restore, or the identity is damaged
    */
   public static Content contentOf(NodeSettings settings) throws StartRefused {
     Path root = settings.dataDirectory();
     Set<String> names = names(root);
     if (names.contains(DataFile.MEMBER.fileName) && names.contains(DataFile.PROXY.fileName)) {
       throw StartRefused.because("invalid datadir. Both member and proxy directories exist.");
+    }
+    if (UnfinishedMark.keepsEtcdOut(root)) {
+      throw unfinished(root);
     }
     Set<String> memberNames = names(DataFile.MEMBER.in(root));
     DataLayout layout = layoutOf(settings);
@@ -107,6 +112,13 @@ public final class DataDirectory implements AutoCloseable {
     if (names.contains(DataFile.PROXY.fileName)) {
       return Content.PROXY;
     }
+    boolean isBackup = memberNames.contains(DataFile.BACKUP.fileName);
+    if (!hasFormedOrJoined(identity)
+        && !isBackup
+        && settings.restoreFrom().isEmpty()
+        && !UnfinishedMark.find(root).isEmpty()) {
+      throw unfinished(root);
+    }
     Path journal = settings.journalDirectory().orElse(root);
     if (names(journal).stream().anyMatch(name -> name.endsWith(".wal"))) {
       throw StartRefused.because(
@@ -120,7 +132,27 @@ public final class DataDirectory implements AutoCloseable {
       }
       return Content.MEMBER;
     }
-    return memberNames.contains(DataFile.BACKUP.fileName) ? Content.BACKUP : Content.NOTHING;
+    return isBackup ? Content.BACKUP : Content.NOTHING;
+  }
+
+  private static StartRefused unfinished(Path root) {
+    return StartRefused.because(
+        "a restore or backup into %s has not finished: if it was interrupted, repeat it with the"
+            + " same command (snapshot restore, backup, or the start with --restore-from). To start"
+            + " without its data, delete %s",
+        root,
+        UnfinishedMark.find(root).stream()
+            .map(Path::toString)
+            .collect(Collectors.joining(" and ")));
+  }
+
+  /** Marks the directory of a member that is about to read its {@code --restore-from}. */
+  public static UnfinishedMark markUnfinished(NodeSettings settings) throws StartRefused {
+    try {
+      return UnfinishedMark.put(settings.dataDirectory());
+    } catch (IOException e) {
+      throw unwritable(layoutOf(settings), e);
+    }
   }
 
   private static StartRefused lostIdentity(DataLayout layout) {

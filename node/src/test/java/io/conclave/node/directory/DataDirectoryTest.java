@@ -13,6 +13,7 @@ import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.node.log.CapturedLog;
 import io.conclave.node.log.StartupLog;
+import io.conclave.persistence.disk.UnfinishedMark;
 import io.conclave.raft.core.MemberId;
 import io.conclave.repairs.ExpectsRepair;
 import java.io.IOException;
@@ -30,6 +31,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class DataDirectoryTest {
   @TempDir private Path temporary;
@@ -65,6 +68,33 @@ final class DataDirectoryTest {
   void lookingCreatesNothing() throws Exception {
     assertEquals(DataDirectory.Content.NOTHING, DataDirectory.contentOf(settings()));
     assertTrue(Files.notExists(root));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"unfinished", "member.tmp"})
+  void onlyARestoreMayStartBesideAnUnfinishedOne(String name) throws Exception {
+    Path left = Files.createFile(Files.createDirectories(root).resolve(name));
+    for (String flag :
+        List.of("--name=a", "--initial-cluster-state=existing", "--force-new-cluster")) {
+      assertTrue(refused(flag).endsWith("To start without its data, delete " + left), flag);
+    }
+    assertEquals(
+        DataDirectory.Content.NOTHING, DataDirectory.contentOf(settings("--restore-from=a.db")));
+  }
+
+  @Test
+  void anUnfinishedDirectoryForEtcdIsExplained() throws Exception {
+    UnfinishedMark.put(root).keepEtcdOut();
+    assertTrue(refused().endsWith(root.resolve("unfinished") + " and " + root.resolve("member")));
+  }
+
+  @Test
+  void completeDataStartsAlthoughItsMarkWasNotRemoved() throws Exception {
+    try (DataDirectory directory = DataDirectory.open(settings())) {
+      directory.write(identity().asFormed());
+    }
+    UnfinishedMark.put(root);
+    assertEquals(DataDirectory.Content.MEMBER, DataDirectory.contentOf(settings()));
   }
 
   @Test

@@ -250,11 +250,12 @@ public record Backup(
         .writeTo(copy, file -> {});
   }
 
-  private static void refuseExisting(Path copy) throws IOException {
+  /** Throws if {@code copy} has a {@code member} directory with data. */
+  public static void refuseExisting(Path copy) throws IOException {
     Path target = DataFile.MEMBER.in(copy);
     // A killed attempt leaves this file.
     Path unfinished = target.resolve(DataFile.BACKUP.fileName + SnapshotName.TEMPORARY);
-    if (Files.exists(target) && !DurableFiles.list(target).equals(List.of(unfinished))) {
+    if (!DurableFiles.list(target).stream().allMatch(unfinished::equals)) {
       throw new IOException(target + " already exists");
     }
   }
@@ -273,7 +274,7 @@ public record Backup(
     try {
       write(DataFile.BACKUP.in(target), progress);
     } catch (IOException failed) {
-      target.toFile().delete(); // the empty directory would block the next attempt
+      target.toFile().delete(); // This deletes only an empty directory.
       throw failed;
     }
   }

@@ -10,6 +10,8 @@ public enum DataFile {
   FIXTURES("fixtures"), // self-signed certificates, which do not count as content
   DISCOVERY("discovery"), // where this member has registered, until its cluster has formed
   NATIVE("native"), // unpacked libraries, here and in MEMBER
+  UNFINISHED("unfinished"), // while a restore or a backup fills the directory; see UnfinishedMark
+  NEW_MEMBER("member.tmp"), // etcd's files while they are written, before they become MEMBER
 
   // These are in MEMBER, beside a file for each DifferenceRecord.Mark that is set.
   LOCK("lock"), // locked while the process runs; etcd has no such file

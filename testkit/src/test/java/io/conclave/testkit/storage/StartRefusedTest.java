@@ -3,6 +3,8 @@ package io.conclave.testkit.storage;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.programs.Needs;
+import io.conclave.programs.Program;
 import io.conclave.testkit.process.LaunchCommand;
 import io.conclave.testkit.process.MemberProcess;
 import java.io.IOException;
@@ -54,6 +56,24 @@ class StartRefusedTest {
           "open wal error: file already locked");
       first.requireAlive();
     }
+  }
+
+  @Test
+  @Needs(Program.STRACE)
+  void aRestoreThatWasKilledWhenItOpenedItsSource() throws Exception {
+    String source = Files.writeString(otherHome.resolve("source"), "never read").toString();
+    List<String> killer =
+        List.of("strace", "-f", "-P", source, "-e", "trace=openat", "-e", "inject=openat:signal=9");
+    Path data = member.dataDirectory();
+    try (MemberProcess killed =
+        MemberProcess.prepare(LaunchCommand.member().under(killer), "refused", otherHome)) {
+      killed.start(List.of("--data-dir", data.toString(), "--restore-from", source));
+      assertTrue(killed.awaitExit(PATIENCE).isPresent(), killed::logTail);
+    }
+    assertRefused(
+        List.of(),
+        "a restore or backup into %s has not finished: if it was interrupted, repeat it with the same command (snapshot restore, backup, or the start with --restore-from). To start without its data, delete %s"
+            .formatted(data, data.resolve("unfinished")));
   }
 
   @Test

@@ -21,8 +21,8 @@ import io.conclave.node.flags.StartRefused;
 import io.conclave.persistence.backup.Backup;
 import io.conclave.persistence.backup.ClusterOrigin;
 import io.conclave.persistence.backup.Progress;
-import io.conclave.persistence.disk.DataFile;
 import io.conclave.persistence.disk.DurableFiles;
+import io.conclave.persistence.disk.UnfinishedMark;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -146,21 +146,27 @@ public final class Backups {
           "backup needs a FILE for the keys of a running cluster, or --data-dir and --backup-dir");
     }
     try {
-      if (isOfEtcd(path(data))) {
-        ImportOptions options =
-            EtcdImport.options(
-                    arguments.is(Option.DROP_V3_DATA),
-                    arguments.text(Option.ON_CONFLICT),
-                    path(copy),
-                    console.err()::println)
-                .withDropV2Data(arguments.is(Option.DROP_V2_DATA));
-        new EtcdBackups(console)
-            .ofEtcd(path(data), journal(), path(copy), options, arguments.is(Option.BUMP_REVISION));
-      } else {
-        DataLayout layout = layout(data);
-        Backup.ofDirectory(layout.home(), layout.separateJournal(), origin(layout), path(copy));
+      Backup.refuseExisting(path(copy));
+      UnfinishedMark mark = UnfinishedMark.put(path(copy));
+      try (mark) {
+        if (isOfEtcd(path(data))) {
+          ImportOptions options =
+              EtcdImport.options(
+                      arguments.is(Option.DROP_V3_DATA),
+                      arguments.text(Option.ON_CONFLICT),
+                      path(copy),
+                      console.err()::println)
+                  .withDropV2Data(arguments.is(Option.DROP_V2_DATA));
+          new EtcdBackups(console)
+              .ofEtcd(
+                  path(data), journal(), path(copy), options, arguments.is(Option.BUMP_REVISION));
+        } else {
+          DataLayout layout = layout(data);
+          Backup.ofDirectory(layout.home(), layout.separateJournal(), origin(layout), path(copy));
+        }
+        MemberFiles.keepEtcdOut(path(copy));
+        UnfinishedMark.remove(path(copy));
       }
-      MemberFiles.keepEtcdOut(path(copy));
     } catch (IOException failed) {
       throw refused(failed);
     }
@@ -196,31 +202,30 @@ public final class Backups {
     if (copy.isEmpty()) {
       throw Failure.usage("--for-etcd needs --backup-dir, the data directory for that etcd");
     }
-    EtcdBackups backups = new EtcdBackups(console);
-    boolean isNew = Files.notExists(path(copy));
     try {
       EtcdWriter.refuseExisting(path(copy));
-      if (!data.isEmpty()) {
-        DataLayout layout = layout(data);
-        backups.ofMember(layout.member(), layout.journal(), etcd, path(copy));
-        return;
-      }
-      DurableFiles.createDirectories(path(copy));
-      Path temporary = Files.createTempDirectory(path(copy), "keys");
-      Path file = DataFile.BACKUP.in(temporary);
-      try {
-        save(file);
-        backups.write(Backup.read(file, console.err()::println), false, etcd, path(copy));
-      } finally {
-        Files.deleteIfExists(file);
-        Files.delete(temporary);
+      try (UnfinishedMark mark = UnfinishedMark.put(path(copy))) {
+        mark.keepEtcdOut();
+        if (data.isEmpty()) {
+          ofClusterForEtcd(etcd, path(copy));
+        } else {
+          DataLayout layout = layout(data);
+          new EtcdBackups(console).ofMember(layout.member(), layout.journal(), etcd, path(copy));
+        }
       }
     } catch (IOException failed) {
       throw refused(failed);
+    }
+  }
+
+  /** The downloaded file has a fixed name, so that the next attempt replaces what a kill leaves. */
+  private void ofClusterForEtcd(Version etcd, Path copy) throws Failure, IOException {
+    Path file = copy.resolve("download.tmp");
+    try {
+      save(file);
+      new EtcdBackups(console).write(Backup.read(file, console.err()::println), false, etcd, copy);
     } finally {
-      if (isNew) {
-        path(copy).toFile().delete(); // succeeds only if a failure has left it empty
-      }
+      Files.deleteIfExists(file);
     }
   }
 

@@ -13,6 +13,7 @@ import io.conclave.ctl.process.Failure;
 import io.conclave.etcd.EtcdData;
 import io.conclave.etcd.EtcdDirectory;
 import io.conclave.etcd.EtcdImport;
+import io.conclave.etcd.EtcdWriter;
 import io.conclave.etcd.Samples;
 import io.conclave.etcd.format.BoltFile;
 import io.conclave.etcd.format.BoltWriter;
@@ -25,6 +26,7 @@ import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.KeySpaceImport;
 import io.conclave.persistence.backup.ClusterOrigin;
 import io.conclave.persistence.disk.DurableFiles;
+import io.conclave.persistence.disk.UnfinishedMark;
 import io.conclave.raft.core.LogPosition;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -105,6 +107,41 @@ final class EtcdutlTest {
     Files.createDirectories(data.resolve("member.tmp/snap"));
     restore("");
     assertTrue(assertThrows(Failure.class, () -> restore("")).getMessage().contains("not empty"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"log", "restored/log", "restored"})
+  void aRestoreThatWasKilledAfterItsSeparateLogCanBeRepeated(String name) throws Exception {
+    Path log = Files.createDirectories(home.resolve(name));
+    UnfinishedMark.put(data);
+    UnfinishedMark.recordLog(data, log);
+    Files.createFile(log.resolve(EtcdWriter.LOG));
+    restore("--wal-dir " + log);
+    assertEquals(List.of(), UnfinishedMark.find(data));
+    assertTrue(EtcdDirectory.at(data, Optional.of(log)).orElseThrow().read(options()).hasV3Data());
+  }
+
+  @Test
+  void aLogBelowMemberAppearsWithTheOtherFiles() throws Exception {
+    restore("--wal-dir " + data.resolve("member/log"));
+    assertTrue(Files.exists(data.resolve("member/log").resolve(EtcdWriter.LOG)));
+  }
+
+  @Test
+  void aRepeatedRestoreReplacesNoLogThatItHasNotWritten() throws Exception {
+    UnfinishedMark.put(data);
+    UnfinishedMark.recordLog(data, home);
+    Path log = home.resolve("keys/member/wal");
+    String message = assertThrows(Failure.class, () -> restore("--wal-dir " + log)).getMessage();
+    assertTrue(message.contains("wal-dir \"" + log + "\" not empty"), message);
+  }
+
+  @Test
+  void aRepeatedRestoreThatFailsKeepsTheMark() throws Exception {
+    UnfinishedMark.put(data);
+    snapshot = home.resolve("keys/member/snap/db"); // It has no hash.
+    assertThrows(Failure.class, () -> restore(""));
+    assertEquals(List.of(data.resolve("unfinished")), UnfinishedMark.find(data));
   }
 
   @ParameterizedTest

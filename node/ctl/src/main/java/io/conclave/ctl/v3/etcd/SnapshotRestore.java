@@ -10,6 +10,8 @@ import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.node.bootstrap.UrlAddresses;
 import io.conclave.node.flags.InitialCluster;
+import io.conclave.persistence.disk.DataFile;
+import io.conclave.persistence.disk.UnfinishedMark;
 import io.conclave.raft.core.MemberIds;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -17,6 +19,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -91,16 +94,25 @@ public final class SnapshotRestore extends AdminCommand {
         members.stream().filter(member -> member.name().equals(name)).findFirst().orElseThrow();
     Path target = Path.of(directory.isEmpty() ? name + ".etcd" : directory);
     Optional<Path> log = Optional.of(logDirectory).filter(text -> !text.isEmpty()).map(Path::of);
-    requireEmpty("data-dir", target);
-    if (log.isPresent()) {
-      requireEmpty("wal-dir", log.get());
+    // An interrupted attempt may have left anything but the finished data.
+    boolean isRepeated =
+        Files.exists(DataFile.UNFINISHED.in(target))
+            && !Files.isDirectory(DataFile.MEMBER.in(target));
+    requireEmpty(
+        "data-dir", target, entry -> isRepeated || entry.equals(DataFile.NEW_MEMBER.fileName));
+    if (log.isPresent() && !log.get().equals(target)) {
+      boolean hasLog = UnfinishedMark.hasRecordedLog(target, log.get());
+      requireEmpty("wal-dir", log.get(), entry -> hasLog && entry.startsWith(EtcdWriter.LOG));
     }
     SnapshotGroup.requireDatabase(file, console());
-    if (!skipHashCheck && !verifyHash(file)) {
-      throw unlessDamaged(file, "snapshot missing hash but --skip-hash-check=false");
-    }
     try {
-      EtcdWriter.restore(file, bump, self, members, target, log, console().err()::println);
+      UnfinishedMark mark = UnfinishedMark.put(target, log.orElse(target));
+      try (mark) {
+        if (!skipHashCheck && !verifyHash(file)) {
+          throw unlessDamaged(file, "snapshot missing hash but --skip-hash-check=false");
+        }
+        EtcdWriter.restore(file, bump, self, members, target, log, console().err()::println);
+      }
     } catch (IOException failed) {
       throw unlessDamaged(
           file, "could not write " + target + " (" + SnapshotGroup.reason(failed) + ")");
@@ -160,9 +172,9 @@ public final class SnapshotRestore extends AdminCommand {
     return members;
   }
 
-  private static void requireEmpty(String flag, Path directory) throws Failure {
-    String[] entries =
-        directory.toFile().list((parent, entry) -> !entry.equals(EtcdWriter.UNFINISHED));
+  private static void requireEmpty(String flag, Path directory, Predicate<String> isLeftover)
+      throws Failure {
+    String[] entries = directory.toFile().list((parent, entry) -> !isLeftover.test(entry));
     if (!Files.notExists(directory) && (entries == null || entries.length > 0)) {
       throw Exit.ERROR.because(
           "%s \"%s\" not empty or could not be read".formatted(flag, directory));
