@@ -1,6 +1,6 @@
 package io.conclave.client;
 
-import io.conclave.net.http.IpLiteral;
+import io.conclave.net.transport.IpLiteral;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

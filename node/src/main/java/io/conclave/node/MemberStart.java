@@ -239,7 +239,6 @@ final class MemberStart {
       throws StartRefused {
     NodeSettings settings = given.forOrigin(ClusterOrigin.ETCD_3, values);
     settings.peerTls().prepare(settings.listenPeerUrls(), List.of(), log);
-    settings.peerTls().checkNames(settings.advertisePeerUrls());
     settings.clientTls().prepare(settings.allClientUrls(), settings.listenMetricsUrls(), log);
   }
 

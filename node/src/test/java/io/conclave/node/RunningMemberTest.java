@@ -2,7 +2,6 @@ package io.conclave.node;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.node.directory.DataDirectory.Content;
 import io.conclave.node.flags.CommandLine;
@@ -28,7 +27,6 @@ final class RunningMemberTest {
     NodeSettings settings = NodeSettings.from(values, log.log());
     MemberStart.refuse(values, content);
     settings.peerTls().prepare(settings.listenPeerUrls(), log.log());
-    settings.peerTls().checkNames(settings.advertisePeerUrls());
     settings.clientTls().prepare(settings.listenClientUrls(), log.log());
   }
 
@@ -86,13 +84,6 @@ final class RunningMemberTest {
         "W | node: the peer URLs are http, so connections to them are not encrypted and need no"
             + " certificate",
         log.lines().getLast());
-  }
-
-  /** Java would take no certificate for it. */
-  @Test
-  void hostsThatNoCertificateCanNameAreRefusedForHttps() {
-    String problem = refused(Content.NOTHING, "--initial-advertise-peer-urls", "https://etcd_1:1");
-    assertTrue(problem.startsWith("https://etcd_1:1: a certificate cannot be verified"), problem);
   }
 
   private static String[] clientUrls(String... more) {

@@ -2,6 +2,7 @@ package io.conclave.net.http;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.conclave.net.transport.IpLiteral;
 import java.net.InetAddress;
 import java.net.URI;
 import java.net.URLDecoder;

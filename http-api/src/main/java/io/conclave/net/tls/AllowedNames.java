@@ -1,11 +1,12 @@
 package io.conclave.net.tls;
 
-import io.netty.util.NetUtil;
+import io.conclave.net.transport.IpLiteral;
+import java.net.InetAddress;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
-import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
 import javax.naming.NamingException;
 import javax.naming.directory.Attribute;
 import javax.naming.ldap.LdapName;
@@ -23,7 +24,7 @@ public record AllowedNames(List<String> commonNames, List<String> hosts) {
   public static final AllowedNames ANY = new AllowedNames(List.of(), List.of());
 
   /** The types of {@code subjectAltName} entries (RFC 5280, 4.2.1.6). */
-  private static final Integer DNS_NAME = 2;
+  static final Integer DNS_NAME = 2;
 
   private static final Integer IP_ADDRESS = 7;
 
@@ -65,14 +66,13 @@ public record AllowedNames(List<String> commonNames, List<String> hosts) {
    * Matches as Go's {@code VerifyHostname} does: an address only against addresses, and a name
    * without regard to case. A {@code *} in the certificate stands for the whole first label.
    */
-  private static boolean matches(List<?> entry, String host) {
+  static boolean matches(List<?> entry, String host) {
     if (!(entry.get(1) instanceof String value)) {
       return false;
     }
-    byte[] address = NetUtil.createByteArrayFromIpAddressString(host);
-    if (address != null) {
-      return IP_ADDRESS.equals(entry.getFirst())
-          && Arrays.equals(address, NetUtil.createByteArrayFromIpAddressString(value));
+    Optional<InetAddress> address = IpLiteral.parse(host);
+    if (address.isPresent()) {
+      return IP_ADDRESS.equals(entry.getFirst()) && address.equals(IpLiteral.parse(value));
     }
     String name = host.endsWith(".") ? host.substring(0, host.length() - 1) : host;
     int dot = name.indexOf('.');

@@ -20,7 +20,6 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslProvider;
-import io.netty.handler.ssl.util.TrustManagerFactoryWrapper;
 import io.netty.util.AttributeKey;
 import io.netty.util.ReferenceCountUtil;
 import java.net.SocketAddress;
@@ -310,12 +309,9 @@ public final class ServerTls implements AutoCloseable {
 
   /** Netty's context for the JDK would load Bouncy Castle and all CAs of the machine. */
   private Function<ByteBufAllocator, SslHandler> withJdk(TlsMaterial material) {
-    // The wrapper keeps the JDK from adding its own rules for a client's algorithms to ours.
     SSLContext context =
         demandsCertificate
-            ? material.contextWith(
-                new TrustManagerFactoryWrapper(material.trust(policy.allowedNames()))
-                    .getTrustManagers())
+            ? material.contextWith(material.trust(policy.allowedNames()))
             : material.contextWith();
     String[] versions = policy.versions().toArray(String[]::new);
     String[] suites = cipherSuites().toArray(String[]::new);

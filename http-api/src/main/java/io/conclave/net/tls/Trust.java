@@ -1,5 +1,6 @@
 package io.conclave.net.tls;
 
+import java.net.Socket;
 import java.security.GeneralSecurityException;
 import java.security.InvalidAlgorithmParameterException;
 import java.security.cert.CertPathValidator;
@@ -13,10 +14,15 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
-import javax.net.ssl.X509TrustManager;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSession;
+import javax.net.ssl.SSLSocket;
+import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
  * Verifies the other side's certificates by the rules of Go, which etcd 2 uses: a chain must lead
@@ -27,12 +33,11 @@ import javax.net.ssl.X509TrustManager;
  * <p>The JDK's PKIX validator checks each chain. This class finds the chains, and adds the limits
  * of the trusted CA itself, which that validator ignores (ADR 8).
  *
- * <p>The JDK wraps a plain {@link X509TrustManager} to add host name verification, if that is
- * enabled.
+ * <p>{@link ServerNames} verifies the host name, if the connection's parameters ask for that.
  *
  * @see <a href="https://go.dev/src/crypto/x509/verify.go">Go, verify.go</a>
  */
-final class Trust implements X509TrustManager {
+final class Trust extends X509ExtendedTrustManager {
   private static final String ANY_USE = "2.5.29.37.0";
   private static final Set<String> CLIENT = Set.of("1.3.6.1.5.5.7.3.2", ANY_USE);
 
@@ -63,10 +68,44 @@ final class Trust implements X509TrustManager {
   }
 
   @Override
+  public void checkClientTrusted(X509Certificate[] presented, String type, Socket socket)
+      throws CertificateException {
+    checkClientTrusted(presented, type);
+  }
+
+  @Override
+  public void checkClientTrusted(X509Certificate[] presented, String type, SSLEngine engine)
+      throws CertificateException {
+    checkClientTrusted(presented, type);
+  }
+
+  @Override
   public void checkServerTrusted(X509Certificate[] presented, String type)
       throws CertificateException {
     verify(presented, SERVER, "servers");
     allowedNames.check(presented[0]);
+  }
+
+  @Override
+  public void checkServerTrusted(X509Certificate[] presented, String type, Socket socket)
+      throws CertificateException {
+    checkServerTrusted(presented, type);
+    var secured = (SSLSocket) socket;
+    checkHost(presented[0], secured.getSSLParameters(), secured.getHandshakeSession());
+  }
+
+  @Override
+  public void checkServerTrusted(X509Certificate[] presented, String type, SSLEngine engine)
+      throws CertificateException {
+    checkServerTrusted(presented, type);
+    checkHost(presented[0], engine.getSSLParameters(), engine.getHandshakeSession());
+  }
+
+  private static void checkHost(X509Certificate server, SSLParameters wanted, SSLSession session)
+      throws CertificateException {
+    if (wanted.getEndpointIdentificationAlgorithm() != null) {
+      ServerNames.check(server, Objects.requireNonNullElse(session.getPeerHost(), ""));
+    }
   }
 
   @Override

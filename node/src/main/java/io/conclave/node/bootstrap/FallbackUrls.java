@@ -1,7 +1,7 @@
 package io.conclave.node.bootstrap;
 
-import io.conclave.net.http.IpLiteral;
 import io.conclave.net.http.MemberUrl;
+import io.conclave.net.transport.IpLiteral;
 import java.io.IOException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;

@@ -2,8 +2,8 @@ package io.conclave.node.flags;
 
 import io.conclave.go.GoText;
 import io.conclave.net.http.HostPort;
-import io.conclave.net.http.IpLiteral;
 import io.conclave.net.http.MemberUrl;
+import io.conclave.net.transport.IpLiteral;
 import io.conclave.settings.v3.V3Settings;
 import java.util.Optional;
 

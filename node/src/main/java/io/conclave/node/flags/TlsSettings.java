@@ -13,7 +13,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
-import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SSLContext;
 
 /**
@@ -386,26 +385,6 @@ public record TlsSettings(
       log.warn(
           "%s does not protect the %s URLs without TLS"
               .formatted(name(allowedNamesFlag()), side.text()));
-    }
-  }
-
-  /**
-   * Checks that certificates can be verified against the host names of these advertised URLs.
-   *
-   * @throws StartRefused if not, because no connection would ever succeed
-   */
-  public void checkNames(List<MemberUrl> urls) throws StartRefused {
-    for (MemberUrl url : urls) {
-      try {
-        if (policy.verifiesServers() && url.isHttps() && !url.host().contains(":")) {
-          var ignored = new SNIHostName(url.host().replaceFirst("\\.$", ""));
-        }
-      } catch (IllegalArgumentException unusual) {
-        throw StartRefused.invalid(
-            ("%s: a certificate cannot be verified for this host name: use only letters, digits,"
-                    + " hyphens and dots in it")
-                .formatted(url));
-      }
     }
   }
 

@@ -59,7 +59,8 @@ final class PeerTlsTest {
   static void makeCertificates() throws Exception {
     PeerCertificates.make(
         directory, "ours", "--member", "m1=127.0.0.2", "--member", "m2=127.0.0.2");
-    PeerCertificates.make(directory, "ours", "--member", "elsewhere=10.0.0.1", "--client", "alice");
+    PeerCertificates.make(
+        directory, "ours", "--member", "elsewhere=10.0.0.1,shop_etcd", "--client", "alice");
     PeerCertificates.make(directory, "ours", "--member", "gone=127.0.0.2", "--revoke", "gone");
     PeerCertificates.make(directory, "strangers", "--member", "m1=127.0.0.2");
   }
@@ -180,6 +181,12 @@ final class PeerTlsTest {
   private static TlsFiles files(String name) {
     Path ours = directory.resolve("ours");
     return TlsFiles.of(ours + "/" + name + ".crt", ours + "/" + name + ".key", ours + "/ca.crt");
+  }
+
+  @Test
+  void aHostNameWithAnUnderscoreIsVerified() throws Exception {
+    assertEquals(Optional.empty(), tls("ours/elsewhere", true).selfTestFailure("shop_etcd"));
+    assertTrue(tls("ours/m1", true).selfTestFailure("shop_etcd").isPresent());
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.conclave.testkit.clients;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -22,6 +23,7 @@ import java.net.SocketException;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -31,6 +33,11 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import javax.net.ssl.SNIServerName;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSocket;
+import javax.net.ssl.StandardConstants;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -85,6 +92,29 @@ final class TlsProcessTest {
         }
         String members = ProcessCluster.ask(member, "/v2/members");
         assertEquals(3, members.split("\"peerURLs\":\\[\"https://", -1).length - 1, members);
+      }
+    }
+  }
+
+  /** This needs a new JVM, because the JDK chooses the extensions of its servers only once. */
+  @Test
+  void aClientMayIndicateANameWithAnUnderscore() throws Exception {
+    Certificates certificates = Certificates.generate(home.resolve("certificates"));
+    certificates.use();
+    LaunchCommand command = LaunchCommand.member().secured(certificates);
+    byte[] name = "shop_etcd".getBytes(StandardCharsets.US_ASCII);
+    try (MemberProcess member = MemberProcess.prepare(command, "secured", home)) {
+      member.start(List.of());
+      member.awaitReady();
+      URI url = member.clientUrl();
+      certificates.use(); // a resumed session would not indicate the name
+      var sockets = SSLContext.getDefault().getSocketFactory();
+      try (var socket = (SSLSocket) sockets.createSocket(url.getHost(), url.getPort())) {
+        SSLParameters parameters = socket.getSSLParameters();
+        parameters.setServerNames(
+            List.of(new SNIServerName(StandardConstants.SNI_HOST_NAME, name) {}));
+        socket.setSSLParameters(parameters);
+        assertDoesNotThrow(socket::startHandshake);
       }
     }
   }

@@ -20,8 +20,7 @@ final class TlsAdvice {
   private static final String CLIENT_CERTIFICATE =
       "give --cert and --key with a valid certificate from a CA in the member's --trusted-ca-file.";
   private static final String SEE_LOG = " The member's log has the reason.";
-  private static final Pattern OTHER_NAME =
-      Pattern.compile("No (subject alternative|name matching)");
+  private static final String OTHER_NAME = "No subject alternative";
   private static final Pattern CLOSED =
       Pattern.compile(
           "Broken pipe|Connection reset|terminated the handshake|closed the connection");
@@ -63,7 +62,7 @@ final class TlsAdvice {
   }
 
   private static String ofServerCertificate(String reason) {
-    if (OTHER_NAME.matcher(reason).find()) {
+    if (reason.contains(OTHER_NAME)) {
       return "has a certificate for other hosts: use a name or address from its subjectAltName,"
           + " or give the member a certificate that includes this one.";
     }

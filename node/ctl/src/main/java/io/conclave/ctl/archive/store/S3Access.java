@@ -116,7 +116,9 @@ final class S3Access {
       B builder, String endpoint) throws IOException {
     if (!endpoint.isEmpty()) {
       if (!endpoint.matches("https?://[^/@]+(/.*)?") || URI.create(endpoint).getHost() == null) {
-        throw new IOException("the S3 endpoint must be a URL such as https://HOST:PORT");
+        throw new IOException(
+            "the S3 endpoint must be a URL such as https://HOST:PORT, without an underscore in"
+                + " HOST");
       }
       builder.endpointOverride(URI.create(endpoint));
     }

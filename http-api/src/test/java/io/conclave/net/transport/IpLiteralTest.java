@@ -1,4 +1,4 @@
-package io.conclave.net.http;
+package io.conclave.net.transport;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 

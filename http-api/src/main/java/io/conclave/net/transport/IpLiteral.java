@@ -1,4 +1,4 @@
-package io.conclave.net.http;
+package io.conclave.net.transport;
 
 import java.net.InetAddress;
 import java.net.UnknownHostException;
