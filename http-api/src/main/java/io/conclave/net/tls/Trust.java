@@ -273,6 +273,7 @@ final class Trust extends X509ExtendedTrustManager {
     try {
       PKIXParameters rules = new PKIXParameters(Set.of(authority));
       rules.setRevocationEnabled(false);
+      rules.setPolicyQualifiersRejected(false);
       CertPathValidator.getInstance("PKIX")
           .validate(CertificateFactory.getInstance("X.509").generateCertPath(path), rules);
     } catch (CertificateException refused) {
