@@ -131,12 +131,8 @@ public final class MaintenanceCalls implements Calls {
         .thenApply(
             done ->
                 gateways.published().view().get().leader().equals(to)
-                    ? Reply.of(moved())
+                    ? Reply.of(new MoveLeaderResponse()) // etcd sends no header here
                     : EtcdError.TRANSFER_TIMED_OUT.reply());
-  }
-
-  private Message moved() {
-    return new MoveLeaderResponse().header(header.current());
   }
 
   private Message status() {

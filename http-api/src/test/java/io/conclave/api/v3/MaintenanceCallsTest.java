@@ -20,6 +20,7 @@ import io.conclave.net.grpc.HashKVResponse;
 import io.conclave.net.grpc.KvService;
 import io.conclave.net.grpc.MaintenanceService;
 import io.conclave.net.grpc.MoveLeaderRequest;
+import io.conclave.net.grpc.Protobuf;
 import io.conclave.net.grpc.PutRequest;
 import io.conclave.net.grpc.StatusRequest;
 import io.conclave.raft.core.MemberId;
@@ -131,7 +132,7 @@ final class MaintenanceCallsTest {
       var toOther = new MoveLeaderRequest().targetId(2);
       assertEquals("2", client.exchange(MaintenanceService.MOVE_LEADER, toOther).status());
       var toLeader = new MoveLeaderRequest().targetId(ApplyingMember.SELF.value());
-      assertEquals("0", client.exchange(MaintenanceService.MOVE_LEADER, toLeader).status());
+      assertTrue(Protobuf.encode(client.call(MaintenanceService.MOVE_LEADER, toLeader)).isEmpty());
     }
   }
 
