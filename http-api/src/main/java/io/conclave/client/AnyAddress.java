@@ -2,11 +2,13 @@ package io.conclave.client;
 
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Proxy;
 import java.net.Socket;
 import java.net.SocketException;
+import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
@@ -33,7 +35,22 @@ public final class AnyAddress {
    */
   public static Socket connect(Socket unconnected, String host, int port, int timeoutMillis)
       throws IOException {
-    return connect(unconnected, InetAddress.getAllByName(host), port, timeoutMillis);
+    return connect(unconnected, resolve(host), port, timeoutMillis);
+  }
+
+  /**
+   * Returns the addresses to connect to. As in Go, {@code 0.0.0.0} leads to the loopback address,
+   * and {@code ::} to those of both families. Java would substitute the machine's host name.
+   */
+  public static InetAddress[] resolve(String host) throws UnknownHostException {
+    InetAddress[] all = InetAddress.getAllByName(host);
+    if (all.length > 1 || !all[0].isAnyLocalAddress()) {
+      return all;
+    }
+    InetAddress ipv4 = InetAddress.getByName("127.0.0.1");
+    return all[0] instanceof Inet6Address
+        ? new InetAddress[] {InetAddress.getByName("::1"), ipv4}
+        : new InetAddress[] {ipv4};
   }
 
   /** Connects to addresses that the caller has looked up. */

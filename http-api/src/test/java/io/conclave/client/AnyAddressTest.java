@@ -12,6 +12,7 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketException;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -40,6 +41,13 @@ final class AnyAddressTest {
         Socket connected = AnyAddress.connect(new Socket(), all, second.getPort(), 0)) {
       assertEquals(open.getLocalSocketAddress(), connected.getRemoteSocketAddress());
     }
+  }
+
+  @Test
+  void theUnspecifiedAddressMeansLoopback() throws IOException {
+    InetAddress ipv4 = InetAddress.getByName("127.0.0.1");
+    assertEquals(List.of(ipv4), List.of(AnyAddress.resolve("0.0.0.0")));
+    assertEquals(List.of(InetAddress.getByName("::1"), ipv4), List.of(AnyAddress.resolve("::")));
   }
 
   @Test

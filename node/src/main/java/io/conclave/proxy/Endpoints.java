@@ -2,6 +2,7 @@ package io.conclave.proxy;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.conclave.base.Bytes;
+import io.conclave.client.AnyAddress;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.node.bootstrap.RemoteCluster;
 import io.conclave.node.flags.StartRefused;
@@ -241,7 +242,7 @@ final class Endpoints implements AutoCloseable {
     int port = parsed.portNumber().get();
     try {
       List<Endpoint> all = new ArrayList<>();
-      for (InetAddress address : InetAddress.getAllByName(parsed.host())) {
+      for (InetAddress address : AnyAddress.resolve(parsed.host())) {
         all.add(new Endpoint(parsed, new InetSocketAddress(address, port)));
       }
       return all;
