@@ -7,6 +7,7 @@ import io.conclave.base.Bytes;
 import io.conclave.client.ClusterClient.Credentials;
 import io.conclave.client.ClusterClient.Request;
 import io.conclave.net.http.MemberUrl;
+import io.conclave.net.tls.EmptyName;
 import io.conclave.net.tls.SystemAuthorities;
 import io.conclave.net.transport.SocketKeepAlive;
 import java.io.BufferedInputStream;
@@ -258,7 +259,7 @@ public final class Exchange implements AutoCloseable {
     settings.tlsPolicy().configureClient(parameters);
     secured.setSSLParameters(parameters);
     socket = secured;
-    secured.startHandshake();
+    EmptyName.explainInHandshake(secured);
   }
 
   /**

@@ -32,7 +32,7 @@ import java.util.regex.Pattern;
  * certificates, revocation lists and PKCS#8 keys. The older RSA and EC keys that OpenSSL and cfssl
  * write are wrapped as PKCS#8, because loading Bouncy Castle would take half a second (ADR 7).
  */
-record PemFile(String name, String text) {
+public record PemFile(String name, String text) {
   private static final int BYTES_MAX = 4 << 20;
   private static final int DER_SEQUENCE = 0x30;
   private static final int DER_OCTETS = 0x04;
@@ -74,7 +74,7 @@ record PemFile(String name, String text) {
    *
    * @throws UnusableFile with etcd's message if the file cannot be opened
    */
-  static PemFile read(String name) throws UnusableFile {
+  public static PemFile read(String name) throws UnusableFile {
     return read(Path.of(name), name);
   }
 
@@ -105,15 +105,29 @@ record PemFile(String name, String text) {
 
   /** Returns all certificates in the file, and throws if there is none. */
   List<X509Certificate> certificates() throws UnusableFile {
+    return certificates(false);
+  }
+
+  /**
+   * Returns the certificates of a file of CAs. One with an empty name does not spoil the others.
+   */
+  public List<X509Certificate> authorities() throws UnusableFile {
+    List<X509Certificate> named = certificates(true);
+    return named.isEmpty() ? certificates() : named;
+  }
+
+  private List<X509Certificate> certificates(boolean skipsEmptyNames) throws UnusableFile {
     List<X509Certificate> certificates = new ArrayList<>();
     for (Block block : blocks("CERTIFICATE")) {
       try {
         certificates.add(block.certificate());
       } catch (GeneralSecurityException | IllegalArgumentException broken) {
-        throw new UnusableFile(name, "a certificate in it " + problem(broken));
+        if (!skipsEmptyNames || !EmptyName.isCauseOf(broken)) {
+          throw new UnusableFile(name, "a certificate in it " + problem(broken));
+        }
       }
     }
-    if (certificates.isEmpty()) {
+    if (certificates.isEmpty() && !skipsEmptyNames) {
       throw new UnusableFile(name, "there is no certificate in it");
     }
     return certificates;
@@ -124,6 +138,9 @@ record PemFile(String name, String text) {
    * certificates, but rejects them, as Go does.
    */
   private static String problem(Exception broken) {
+    if (EmptyName.isCauseOf(broken)) {
+      return EmptyName.PROBLEM;
+    }
     String reason = String.valueOf(broken.getMessage());
     return reason.contains("Duplicate extensions")
         ? "has a duplicate extension: issue it again with each extension once"
@@ -146,7 +163,8 @@ record PemFile(String name, String text) {
             .forEach(list -> revocations.add((X509CRL) list));
       }
     } catch (GeneralSecurityException | IllegalArgumentException broken) {
-      throw new UnusableFile(name, "a list of revoked certificates in it is damaged");
+      String problem = EmptyName.isCauseOf(broken) ? EmptyName.PROBLEM : "is damaged";
+      throw new UnusableFile(name, "a list of revoked certificates in it " + problem);
     }
     if (revocations.isEmpty()) {
       throw new UnusableFile(name, "there is no list of revoked certificates (X509 CRL) in it");

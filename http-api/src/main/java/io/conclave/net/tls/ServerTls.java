@@ -245,6 +245,8 @@ public final class ServerTls implements AutoCloseable {
     return switch (first) {
       case ClosedChannelException gone -> "the client closed the connection";
       case NotSslRecordException garbage -> "the client does not use TLS";
+      case Throwable empty when EmptyName.isCauseOf(empty) ->
+          "the client's certificate " + EmptyName.PROBLEM;
       default ->
           text.startsWith("error:")
               ? text.substring(text.lastIndexOf(':') + 1).replace('_', ' ').toLowerCase(Locale.ROOT)

@@ -135,7 +135,7 @@ public record TlsFiles(
     List<X509Certificate> all = new ArrayList<>();
     int first = key.isEmpty() ? 0 : 2;
     for (PemFile file : content.subList(first, first + authorities.size())) {
-      all.addAll(file.certificates());
+      all.addAll(file.authorities());
     }
     List<X509Certificate> valid = all.stream().filter(TlsFiles::isValidNow).toList();
     if (valid.isEmpty() && !all.isEmpty()) {

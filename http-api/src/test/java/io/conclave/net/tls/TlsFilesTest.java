@@ -82,6 +82,19 @@ final class TlsFilesTest {
   }
 
   @Test
+  void aCertificateWithoutAnIssuerIsExplainedAndSkippedAmongCas() throws Exception {
+    String key = made.file("m1.key");
+    String empty = made.file("empty.crt");
+    made.openssl("req -x509 -new -key " + key + " -subj / -out " + empty);
+    String explained = empty + ": a certificate in it " + EmptyName.PROBLEM;
+    assertEquals(explained, problem(empty, key));
+    assertEquals(
+        explained, assertThrows(UnusableFile.class, TlsFiles.of("", "", empty)::read).getMessage());
+    String mixed = made.write("mixed.pem", made.text("empty.crt") + made.text("ca.crt"));
+    assertEquals(1, TlsFiles.of("", "", mixed).read().authorities().size());
+  }
+
+  @Test
   void eachWayToBeUnusableHasItsSentence() throws Exception {
     String crt = made.file("m1.crt");
     String key = made.file("m1.key");

@@ -9,6 +9,7 @@ import io.conclave.client.UnixSocket;
 import io.conclave.ctl.connection.ConnectionSettings;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.Rpc;
+import io.conclave.net.tls.EmptyName;
 import io.conclave.net.tls.SystemAuthorities;
 import io.conclave.net.tls.TlsPolicy;
 import io.conclave.net.transport.IpLiteral;
@@ -191,7 +192,7 @@ final class Connection implements Channel {
     parameters.setApplicationProtocols(new String[] {"h2"});
     secured.setSSLParameters(parameters);
     try {
-      secured.startHandshake();
+      EmptyName.explainInHandshake(secured);
     } catch (SocketException closed) {
       throw refusal(closed); // The server may close before the client has read its alert.
     }

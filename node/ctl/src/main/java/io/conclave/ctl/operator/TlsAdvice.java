@@ -77,6 +77,9 @@ final class TlsAdvice {
     if (reason.contains("unrecognized SSL message")) {
       return "does not use TLS: begin the URL with http://.";
     }
+    if (reason.startsWith("the server's certificate")) {
+      return "fails the TLS handshake, because " + reason + ".";
+    }
     int at = reason.indexOf(ALERT);
     String alert = at < 0 ? reason : reason.substring(at + ALERT.length());
     if (alert.startsWith("certificate_required")) {

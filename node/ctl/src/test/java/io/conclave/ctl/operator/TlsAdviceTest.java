@@ -24,6 +24,7 @@ final class TlsAdviceTest {
     "(certificate_required) Received fatal alert: certificate_required, requires a client",
     "Received fatal alert: certificate_unknown, refuses the client certificate",
     "Received fatal alert: protocol_version, TLS versions",
+    "the server's certificate has an empty issuer, because the server's certificate",
     "Unsupported or unrecognized SSL message, does not use TLS",
   })
   void aFailedHandshakeIsExplained(String message, String expected) {

@@ -1,13 +1,12 @@
 package io.conclave.ctl.archive.store;
 
+import io.conclave.net.tls.PemFile;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
-import java.security.cert.CertificateFactory;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
@@ -124,7 +123,7 @@ final class S3Access {
     }
     String caBundle =
         first(flags.caBundle, variable("AWS_CA_BUNDLE"), property(profile, "ca_bundle"));
-    SSLSocketFactory tls = caBundle.isEmpty() ? null : trust(Path.of(caBundle));
+    SSLSocketFactory tls = caBundle.isEmpty() ? null : trust(caBundle);
     String region =
         first(
             flags.region,
@@ -144,11 +143,11 @@ final class S3Access {
                     .retryStrategy(retries -> retries.maxAttempts(ATTEMPTS)));
   }
 
-  private static SSLSocketFactory trust(Path bundle) throws IOException {
-    try (InputStream in = Files.newInputStream(bundle)) {
+  private static SSLSocketFactory trust(String bundle) throws IOException {
+    try {
       KeyStore authorities = KeyStore.getInstance(KeyStore.getDefaultType());
       authorities.load(null, null);
-      for (var certificate : CertificateFactory.getInstance("X.509").generateCertificates(in)) {
+      for (var certificate : PemFile.read(bundle).authorities()) {
         authorities.setCertificateEntry("ca" + authorities.size(), certificate);
       }
       var trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
@@ -160,7 +159,7 @@ final class S3Access {
           null);
       return tls.getSocketFactory();
     } catch (GeneralSecurityException | IOException failure) {
-      throw new IOException("cannot read PEM certificates from the CA bundle " + bundle, failure);
+      throw new IOException("cannot use the CA bundle: " + failure.getMessage(), failure);
     }
   }
 
