@@ -48,9 +48,7 @@ public final class ApiChoice {
    */
   public static Optional<List<String>> insteadOfV2(
       List<String> words, Arguments arguments, Console console) throws Failure {
-    if (!isAutomatic(console)
-        || !isShared(arguments)
-        || !(lacksArgumentsForV2(words, arguments, console) || needsV3(arguments, console))) {
+    if (!isAutomatic(console) || !isShared(arguments)) {
       return Optional.empty();
     }
     List<String> line = new ArrayList<>(words);
@@ -60,7 +58,12 @@ public final class ApiChoice {
         line.add(child, "--"); // v3 would take the child's options for its own
       }
     }
-    return Optional.of(line).filter(Root::accepts);
+    if (namesUnixSocket(arguments, console) && Root.accepts(line)) {
+      return Optional.of(line);
+    }
+    return lacksArgumentsForV2(words, arguments, console) || needsV3(arguments, console)
+        ? Optional.of(Root.withCommandFirst(line)).filter(Root::accepts)
+        : Optional.empty();
   }
 
   private static boolean isShared(Arguments arguments) {
@@ -73,12 +76,13 @@ public final class ApiChoice {
     };
   }
 
-  private static boolean needsV3(Arguments arguments, Console console) throws Failure {
-    if (arguments
+  private static boolean namesUnixSocket(Arguments arguments, Console console) {
+    return arguments
         .text(Option.ENDPOINTS, "ETCDCTL_ENDPOINTS", console)
-        .matches("(.*,)?unixs?:/.*")) {
-      return true;
-    }
+        .matches("(.*,)?unixs?:/.*");
+  }
+
+  private static boolean needsV3(Arguments arguments, Console console) throws Failure {
     boolean isAboutKeys = arguments.command().orElseThrow().group().isEmpty();
     Arguments anonymous = arguments.without(Option.DEBUG);
     anonymous.options().put(Option.USERNAME, List.of("")); // overrides ETCDCTL_USER too
@@ -119,7 +123,23 @@ public final class ApiChoice {
     return console.without(V3_TLS_VARIABLES).without(List.of("ETCDCTL_KEY"));
   }
 
+  /**
+   * Returns whether v3 runs the command line, whatever the server has. A flag before its command
+   * counts for v3 only in a line that v2 refuses, because v2 has always accepted its own there.
+   */
   public static boolean isV3(List<String> words, Console console) throws Failure {
+    if (isV3AsWritten(words, console)) {
+      return true;
+    }
+    try {
+      Arguments.parse(words);
+      return false;
+    } catch (Failure notV2) {
+      return isV3AsWritten(Root.withCommandFirst(words), console);
+    }
+  }
+
+  private static boolean isV3AsWritten(List<String> words, Console console) throws Failure {
     List<String> names = names(words);
     String first = names.isEmpty() ? "" : names.getFirst();
     if (Root.OWN_COMMANDS.contains(first)) {

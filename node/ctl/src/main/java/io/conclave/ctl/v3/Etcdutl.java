@@ -71,10 +71,11 @@ public final class Etcdutl implements Program {
   /** Runs a command line. */
   public static void run(List<String> words, Console console) throws Failure {
     var program = new Etcdutl(console);
+    CommandLine line = program.commandLine();
+    List<String> given = Syntax.withCommandFirst(line, Syntax.withHelpAsFlag(words));
     CommandLine last;
     try {
-      String[] given = Syntax.withHelpAsFlag(words).toArray(String[]::new);
-      last = program.commandLine().parseArgs(given).asCommandLineList().getLast();
+      last = line.parseArgs(given.toArray(String[]::new)).asCommandLineList().getLast();
     } catch (ParameterException invalid) {
       throw Syntax.failure(invalid);
     }

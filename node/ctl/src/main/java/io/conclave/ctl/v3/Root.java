@@ -201,7 +201,12 @@ public final class Root implements Program.Online {
     return ModelTable.of(Root.class, commands);
   }
 
-  /** Returns whether the v3 commands have all the flags of a command line. */
+  /** Returns the words with the name of their v3 command first; see {@link Syntax}. */
+  public static List<String> withCommandFirst(List<String> words) {
+    return Syntax.withCommandFirst(new Root(null, words).commandLine(words), words);
+  }
+
+  /** Returns whether the v3 commands have all the flags of a command line, where they stand. */
   public static boolean accepts(List<String> words) {
     if (parseQuickly(words, words, null).isPresent()) {
       return true;
@@ -249,7 +254,17 @@ public final class Root implements Program.Online {
   private void run(Supplier<Map<String, String>> ofOperators) throws Failure {
     List<String> given = Syntax.withHelpAsFlag(words);
     CommandLine line = commandLine(given);
-    ParseResult parsed = line.parseArgs(given.toArray(String[]::new));
+    ParseResult parsed;
+    try {
+      parsed = line.parseArgs(given.toArray(String[]::new));
+    } catch (ParameterException invalid) {
+      List<String> moved = Syntax.withCommandFirst(line, given);
+      if (moved.equals(given)) {
+        throw invalid;
+      }
+      new Root(console, moved).run(ofOperators); // this one has already received some flags
+      return;
+    }
     CommandLine last = parsed.asCommandLineList().getLast();
     if (flags.help || !(last.getCommand() instanceof V3Command)) {
       console

@@ -217,6 +217,12 @@ final class EtcdutlTest {
   }
 
   @Test
+  void aFlagMayPrecedeItsCommand() throws Exception {
+    run("--data-dir " + data + " snapshot --name default restore " + snapshot);
+    assertTrue(Files.exists(data.resolve("member/snap/db")));
+  }
+
+  @Test
   void defragNeedsADataDirectory() throws Exception {
     assertEquals("", run("defrag --data-dir " + home.resolve("keys")));
     assertThrows(Failure.class, () -> run("defrag --data-dir " + data));

@@ -8,10 +8,13 @@ import io.conclave.go.TypedDuration;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.function.Function;
 import picocli.CommandLine;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.MissingParameterException;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.TypeConversionException;
@@ -63,10 +66,70 @@ public final class Syntax {
     return given;
   }
 
+  /**
+   * Moves the words that name the command to the front, because picocli binds a flag to the command
+   * before it. etcdctl first finds the command, and then gives it all other words (cobra's {@code
+   * Command.Find}). The result differs from the words only if a flag precedes such a name.
+   */
+  public static List<String> withCommandFirst(CommandLine root, List<String> words) {
+    List<String> names = new ArrayList<>();
+    List<String> others = new ArrayList<>(words);
+    for (CommandLine line = root; ; ) {
+      int at = firstArgument(line.getCommandSpec(), others);
+      Optional<CommandLine> next = at < 0 ? Optional.empty() : subcommand(line, others.get(at));
+      if (next.isEmpty()) {
+        names.addAll(others);
+        return names;
+      }
+      names.add(others.remove(at));
+      line = next.get();
+    }
+  }
+
+  /**
+   * Returns the index of the first word that is neither a flag nor its value, or -1. A flag without
+   * {@code =} takes the next word, unless it is a switch of this command.
+   */
+  private static int firstArgument(CommandSpec command, List<String> words) {
+    for (int at = 0; at < words.size() && !words.get(at).equals("--"); at++) {
+      String word = words.get(at);
+      if (!word.isEmpty() && !word.startsWith("-")) {
+        return at;
+      }
+      if (!word.contains("=") && (word.startsWith("--") || word.length() == 2)) {
+        OptionSpec known = command.optionsMap().get(word);
+        at += known != null && known.typeInfo().isBoolean() ? 0 : 1;
+      }
+    }
+    return -1;
+  }
+
+  /** Returns the subcommand with this name, or else the only one that begins with it. */
+  private static Optional<CommandLine> subcommand(CommandLine group, String word) {
+    Map<String, CommandLine> all = group.getSubcommands();
+    List<String> names = all.keySet().stream().filter(name -> name.startsWith(word)).toList();
+    return names.contains(word) || names.size() == 1
+        ? Optional.ofNullable(all.get(names.contains(word) ? word : names.getFirst()))
+        : Optional.empty();
+  }
+
   /** Returns the failure for a command line that cannot be parsed. */
   public static Failure failure(ParameterException invalid) {
-    String command = invalid.getCommandLine().getCommandSpec().qualifiedName();
-    return Exit.ERROR.because(describe(invalid) + "\nRun '" + command + " --help' for usage.");
+    CommandLine line = invalid.getCommandLine();
+    String advice =
+        invalid instanceof UnmatchedArgumentException unmatched
+                && unmatched.getUnmatched().stream().limit(1).anyMatch(word -> isBelow(line, word))
+            ? "\nIt is a flag of a subcommand, so put it after that command's name."
+            : "";
+    return Exit.ERROR.because(
+        "%s%s\nRun '%s --help' for usage."
+            .formatted(describe(invalid), advice, line.getCommandSpec().qualifiedName()));
+  }
+
+  private static boolean isBelow(CommandLine group, String flag) {
+    return group.getSubcommands().values().stream()
+        .anyMatch(
+            line -> line.getCommandSpec().optionsMap().containsKey(flag) || isBelow(line, flag));
   }
 
   public static String describe(ParameterException invalid) {
