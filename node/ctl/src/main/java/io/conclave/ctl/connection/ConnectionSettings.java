@@ -26,6 +26,19 @@ public record ConnectionSettings(
     Duration keepAliveTimeout,
     Optional<PrintStream> debug,
     CallOptions options) {
+  /**
+   * The least time for a client's first request. A new JVM spends much of it on loading its own
+   * code, above all with a limit on the CPU, so a shorter timeout would fail at a healthy member.
+   */
+  private static final Duration FIRST_REQUEST_MIN = Duration.ofSeconds(1);
+
+  /** Returns the timeout of a first request. One that is not positive still fails at once. */
+  public static Duration ofFirstRequest(Duration timeout) {
+    return timeout.isPositive() && timeout.compareTo(FIRST_REQUEST_MIN) < 0
+        ? FIRST_REQUEST_MIN
+        : timeout;
+  }
+
   public ConnectionSettings withOptions(CallOptions other) {
     return new ConnectionSettings(
         tls,

@@ -18,6 +18,8 @@ interface Channel extends AutoCloseable {
   /** The length of the prefix before each message. */
   int PREFIX_BYTES = 5;
 
+  String NO_RESPONSE = "no response in time";
+
   /** A part of a response: headers or data. */
   record Part(Map<String, String> headers, Bytes data, int frameBytes, boolean isLast) {}
 
@@ -56,7 +58,7 @@ interface Channel extends AutoCloseable {
             .thenAccept(
                 expired -> {
                   if (expired) {
-                    fail(new SocketTimeoutException("no response in time"));
+                    fail(new SocketTimeoutException(NO_RESPONSE));
                   }
                 });
     return timer;

@@ -76,6 +76,9 @@ public final class Client implements AutoCloseable {
 
   private volatile int current;
 
+  /** Whether no connection has been opened yet; see {@link ConnectionSettings#ofFirstRequest}. */
+  private volatile boolean isNew = true;
+
   /** Whether the calls are meant for one member, so that they wait there. */
   private boolean isForOneMember;
 
@@ -228,7 +231,7 @@ public final class Client implements AutoCloseable {
   }
 
   private void probe(Channel channel, long deadlineNanos) throws IOException {
-    var timer = channel.failAfter(Duration.ofNanos(deadlineNanos - System.nanoTime()));
+    var timer = channel.failAfter(Duration.ofNanos(extended(deadlineNanos) - System.nanoTime()));
     try (channel) {
       // A member refuses the missing key without a quorum or credentials.
       unary(channel, KvService.RANGE, new RangeRequest(), List.of());
@@ -268,6 +271,7 @@ public final class Client implements AutoCloseable {
     Duration timeout =
         settings.dialTimeout().isPositive() ? settings.dialTimeout() : settings.commandTimeout();
     long deadlineNanos = System.nanoTime() + timeout.toNanos();
+    Duration forResponse = isNew ? ConnectionSettings.ofFirstRequest(timeout) : timeout;
     int first = current;
     for (int tries = 1; ; tries++) {
       try {
@@ -276,7 +280,7 @@ public final class Client implements AutoCloseable {
         }
         try (var stream = open(call, request, timeout)) {
           return stream
-              .next(timeout)
+              .next(forResponse)
               .orElseThrow(() -> new CallFailure(Code.UNAVAILABLE, "the member ended the stream"));
         }
       } catch (CallFailure failure) {
@@ -383,7 +387,14 @@ public final class Client implements AutoCloseable {
       } catch (IOException failed) {
         problems.putIfAbsent(
             addresses.get(index), addresses.get(index).text() + ": " + failed.getMessage());
+        if (isNew && tries == 0 && addresses.size() > 1) {
+          deadlineNanos = extended(deadlineNanos); // the start may have used up the others' time
+        }
         continue;
+      }
+      if (isNew) {
+        isNew = false;
+        deadlineNanos = extended(deadlineNanos);
       }
       current = index;
       settings
@@ -424,6 +435,13 @@ public final class Client implements AutoCloseable {
         timer.complete(false);
       }
     }
+  }
+
+  /** Returns a deadline that leaves a first request its least time. */
+  private static long extended(long deadlineNanos) {
+    long now = System.nanoTime();
+    Duration left = Duration.ofNanos(Math.max(1, deadlineNanos - now));
+    return now + ConnectionSettings.ofFirstRequest(left).toNanos();
   }
 
   /**

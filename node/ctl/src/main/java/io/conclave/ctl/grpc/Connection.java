@@ -73,6 +73,9 @@ final class Connection implements Channel {
   /** Servers close the connections of clients that ping more often. gRPC for Go does the same. */
   private static final Duration PING_INTERVAL_MIN = Duration.ofSeconds(10);
 
+  /** The time that opening may take beyond its timeout, for the work of this process. */
+  private static final Duration OWN_WORK_MAX = Duration.ofSeconds(3);
+
   private static final Part FAILED = new Part(Map.of(), Bytes.EMPTY, 0, true);
 
   private final Address address;
@@ -106,14 +109,24 @@ final class Connection implements Channel {
     this.settings = settings;
   }
 
-  /** Connects, and waits until the server has sent its settings. */
+  /**
+   * Connects, and waits until the server has sent its settings.
+   *
+   * @param timeout the limit of each wait for the server. It does not count this process's part of
+   *     the handshake, which takes hundreds of milliseconds in a new JVM
+   */
   static Connection open(Address address, ConnectionSettings settings, Duration timeout)
       throws IOException {
     var connection = new Connection(address, settings);
-    CompletableFuture<Boolean> timer = connection.failAfter(timeout);
+    CompletableFuture<Boolean> timer = connection.failAfter(timeout.plus(OWN_WORK_MAX));
+    int timeoutMillis = Math.clamp(timeout.toMillis(), 1, Integer.MAX_VALUE);
     try {
-      connection.connect();
+      connection.connect(timeoutMillis);
+      connection.socket.setSoTimeout(timeoutMillis);
       connection.handshake();
+      connection.socket.setSoTimeout(0);
+    } catch (SocketTimeoutException late) {
+      throw connection.fail(new SocketTimeoutException(NO_RESPONSE));
     } catch (IOException failed) {
       // A failed write has recorded its bare cause, which lacks the explanation of the handshake.
       throw connection.fail(failed) instanceof SocketTimeoutException late ? late : failed;
@@ -124,7 +137,7 @@ final class Connection implements Channel {
     return connection;
   }
 
-  private void connect() throws IOException {
+  private void connect(int timeoutMillis) throws IOException {
     if (address.port() == Address.UNIX) {
       var unix = new UnixSocket();
       socket = unix;
@@ -135,7 +148,7 @@ final class Connection implements Channel {
       DnsCache.shorten(); // even a brief command retries a name that does not exist yet
     }
     try {
-      socket = AnyAddress.connect(socket, address.host(), address.port(), 0);
+      socket = AnyAddress.connect(socket, address.host(), address.port(), timeoutMillis);
     } catch (UnknownHostException unknown) {
       throw new IOException("no such host", unknown);
     }
@@ -163,7 +176,7 @@ final class Connection implements Channel {
       in.reset();
       readFrame();
     } catch (IOException failed) {
-      throw refusal(failed);
+      throw failed instanceof SocketTimeoutException ? failed : refusal(failed);
     }
   }
 

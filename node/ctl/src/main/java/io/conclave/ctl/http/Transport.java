@@ -52,7 +52,7 @@ final class Transport {
   }
 
   void expireAfter(Duration total) {
-    deadlineNanos = System.nanoTime() + total.toNanos();
+    deadlineNanos = System.nanoTime() + ConnectionSettings.ofFirstRequest(total).toNanos();
   }
 
   /** Sends a request whose response is streamed; see {@link Cluster#open}. */

@@ -1,5 +1,6 @@
 package io.conclave.ctl.v3.etcd;
 
+import io.conclave.ctl.connection.ConnectionSettings;
 import io.conclave.ctl.grpc.CallFailure;
 import io.conclave.ctl.grpc.Client;
 import io.conclave.ctl.grpc.SnapshotDownload;
@@ -14,6 +15,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -74,14 +76,13 @@ final class SnapshotSave extends AdminCommand {
         spec.root().commandLine().getParseResult().asCommandLineList().stream()
             .anyMatch(level -> level.getParseResult().hasMatchedOption("--command-timeout"));
     Duration timeout = isLimited ? client().settings().commandTimeout() : Client.NO_TIMEOUT;
-    long deadlineNanos = System.nanoTime() + timeout.toNanos();
     boolean isIntact;
     try {
       isIntact =
           SnapshotDownload.to(
               channel,
               client(),
-              () -> Duration.ofNanos(deadlineNanos - System.nanoTime()),
+              new Countdown(ConnectionSettings.ofFirstRequest(timeout)),
               size -> new Progress("saving the snapshot", size, console().err()::println));
     } catch (CallFailure failure) {
       if (failure.status() == Failure.NO_CONNECTION) {
@@ -93,6 +94,26 @@ final class SnapshotSave extends AdminCommand {
       throw Exit.INTERRUPTED.because(
           "the snapshot does not match the SHA-256 at its end, so it was not saved: try again, or"
               + " use another member");
+    }
+  }
+
+  /** Returns the time that is left. It starts at its first use, when the command has connected. */
+  private static final class Countdown implements Supplier<Duration> {
+    private final Duration total;
+    private boolean hasStarted;
+    private long startNanos;
+
+    Countdown(Duration total) {
+      this.total = total;
+    }
+
+    @Override
+    public Duration get() {
+      if (!hasStarted) {
+        hasStarted = true;
+        startNanos = System.nanoTime();
+      }
+      return total.minusNanos(System.nanoTime() - startNanos);
     }
   }
 }
