@@ -129,10 +129,7 @@ final class ListenCheck {
             && Causes.root(cause) instanceof IOException reason
         ? MemberUrl.socketFileOf(bind.url())
             .map(file -> new AddressUnavailable(file, reason))
-            .orElseGet(
-                () ->
-                    new AddressUnavailable(
-                        new InetSocketAddress(bind.url().getHost(), bind.url().getPort()), reason))
+            .orElseGet(() -> new AddressUnavailable(MemberUrl.socketAddressOf(bind.url()), reason))
             .getMessage()
         : "cannot listen: " + cause.getMessage();
   }

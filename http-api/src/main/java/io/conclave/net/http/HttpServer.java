@@ -218,8 +218,7 @@ public final class HttpServer {
     Consumer<Channel> accepted = channel -> accept(channel, secure, service, true);
     return MemberUrl.socketFileOf(url)
         .map(path -> loops.listen(path, BACKLOG, accepted))
-        .orElseGet(
-            () -> loops.listen(new InetSocketAddress(host(url), url.getPort()), BACKLOG, accepted))
+        .orElseGet(() -> loops.listen(MemberUrl.socketAddressOf(url), BACKLOG, accepted))
         .handle(
             (listener, failure) -> {
               if (failure != null) {
@@ -304,11 +303,6 @@ public final class HttpServer {
   private HttpServer undo(Throwable failure) {
     stop();
     throw new CompletionException(Causes.unwrapped(failure));
-  }
-
-  private static String host(URI url) {
-    String host = url.getHost();
-    return host.startsWith("[") ? host.substring(1, host.length() - 1) : host;
   }
 
   /** Thrown when the server cannot listen on a URL. */

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.conclave.net.transport.IpLiteral;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
@@ -120,6 +121,12 @@ public record MemberUrl(String scheme, String host, String port) implements Comp
     return bindable.getScheme().startsWith("unix")
         ? Optional.of(Path.of(URLDecoder.decode(bindable.getRawSchemeSpecificPart(), UTF_8)))
         : Optional.empty();
+  }
+
+  /** Resolves a {@link #bindable} URI of TCP. {@link URI#getHost} fails for an underscore. */
+  public static InetSocketAddress socketAddressOf(URI bindable) {
+    HostPort address = HostPort.parse(bindable.getRawAuthority()).orElseThrow();
+    return new InetSocketAddress(address.host(), Integer.parseInt(address.port()));
   }
 
   private URI bindable() {

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -84,5 +85,12 @@ final class MemberUrlTest {
     assertEquals(Optional.of(65535), new MemberUrl("http", "a", "65535").portNumber());
     assertFalse(new MemberUrl("http", "a", "65536").portNumber().isPresent());
     assertFalse(new MemberUrl("http", "a", "99999999999999").portNumber().isPresent());
+  }
+
+  @Test
+  void aListenAddressDoesNotDependOnTheHostRulesOfUri() {
+    // URI finds no host in this one, as in a name with an underscore, which would need a lookup.
+    var url = MemberUrl.bindable(MemberUrl.parseList("http://127.1:7")).getFirst();
+    assertEquals(new InetSocketAddress("127.0.0.1", 7), MemberUrl.socketAddressOf(url));
   }
 }

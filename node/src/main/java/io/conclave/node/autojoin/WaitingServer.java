@@ -90,8 +90,7 @@ final class WaitingServer implements AutoCloseable {
       Map<InetSocketAddress, Set<String>> schemes = new LinkedHashMap<>();
       for (URI url : MemberUrl.bindable(urls.stream().filter(one -> !one.isUnix()).toList())) {
         schemes
-            .computeIfAbsent(
-                new InetSocketAddress(url.getHost(), url.getPort()), address -> new HashSet<>())
+            .computeIfAbsent(MemberUrl.socketAddressOf(url), address -> new HashSet<>())
             .add(url.getScheme());
       }
       for (var address : schemes.entrySet()) {
