@@ -47,10 +47,10 @@ public final class AnyAddress {
     if (all.length > 1 || !all[0].isAnyLocalAddress()) {
       return all;
     }
-    InetAddress ipv4 = InetAddress.getByName("127.0.0.1");
+    InetAddress[] ipv4 = InetAddress.getAllByName("127.0.0.1");
     return all[0] instanceof Inet6Address
-        ? new InetAddress[] {InetAddress.getByName("::1"), ipv4}
-        : new InetAddress[] {ipv4};
+        ? new InetAddress[] {InetAddress.getAllByName("::1")[0], ipv4[0]}
+        : ipv4;
   }
 
   /** Connects to addresses that the caller has looked up. */

@@ -12,7 +12,7 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketException;
 import java.time.Duration;
-import java.util.List;
+import java.util.Arrays;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -45,9 +45,8 @@ final class AnyAddressTest {
 
   @Test
   void theUnspecifiedAddressMeansLoopback() throws IOException {
-    InetAddress ipv4 = InetAddress.getByName("127.0.0.1");
-    assertEquals(List.of(ipv4), List.of(AnyAddress.resolve("0.0.0.0")));
-    assertEquals(List.of(InetAddress.getByName("::1"), ipv4), List.of(AnyAddress.resolve("::")));
+    assertEquals("[/127.0.0.1]", Arrays.toString(AnyAddress.resolve("0.0.0.0")));
+    assertEquals("[/0:0:0:0:0:0:0:1, /127.0.0.1]", Arrays.toString(AnyAddress.resolve("::")));
   }
 
   @Test
