@@ -1,7 +1,9 @@
 package io.conclave.keyspace.tree;
 
 import io.conclave.base.Bytes;
+import io.conclave.keyspace.key.Deadline;
 import io.conclave.keyspace.key.FlatKey;
+import io.conclave.keyspace.key.HeapBytes;
 import io.conclave.keyspace.key.KeyRange;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -10,11 +12,13 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 
 /**
  * Splits a tree into the keys that stay and the keys that are deleted. It changes each affected
- * directory once and shares all files, so a million keys take a fraction of a second and little
- * memory. What stays is the same as after deleting the keys one by one.
+ * directory once, and shares all files and the loose directories that lose all their keys. So a
+ * million keys take a fraction of a second and little memory. What stays is the same as after
+ * deleting the keys one by one.
  */
 public final class BulkDelete {
   private static final Bytes SLASH = Bytes.utf8("/");
@@ -150,7 +154,30 @@ public final class BulkDelete {
     return split(root, new OfLease(lease));
   }
 
-  /** Splits the children of a directory. Its own key stays. */
+  /**
+   * Estimates the heap that deleting a range takes beside the tree. Each directory of v2 stays
+   * without its keys, and so is copied for the kept part and for the deleted one.
+   */
+  public static long copiedBytes(Directory root, KeyRange keys) {
+    return copiedBytes(root, new OfRange(keys, SLASH));
+  }
+
+  private static long copiedBytes(Directory directory, Selection selection) {
+    long[] bytes = {0};
+    selection.forEachCandidate(
+        directory,
+        child -> {
+          if (child instanceof Directory below && !below.isLoose() && below.holdsKeys()) {
+            Optional<Selection> inside = selection.below(below);
+            if (inside.isPresent()) {
+              bytes[0] += 2 * HeapBytes.ofDirectory(0) + copiedBytes(below, inside.get());
+            }
+          }
+        });
+    return bytes[0];
+  }
+
+  /** Splits the children of a directory. The caller decides which part has its own key. */
   private static Split split(Directory directory, Selection selection) {
     List<Change> changes = new ArrayList<>();
     List<Node> deleted = new ArrayList<>();
@@ -165,7 +192,10 @@ public final class BulkDelete {
                 inside.isPresent()
                     ? split(below, inside.get())
                     : new Split(below, emptyLike(below));
-            Node gone = (isDeleted ? halves.deleted.withOwn(file) : halves.deleted).prunedOrNull();
+            FileNode own = isDeleted ? file : null;
+            Node gone =
+                (halves.deleted.fileOrNull() == own ? halves.deleted : halves.deleted.withOwn(own))
+                    .prunedOrNull();
             if (gone != null) {
               deleted.add(gone);
               Directory kept = isDeleted ? halves.kept.withOwn(null) : halves.kept;
@@ -176,7 +206,14 @@ public final class BulkDelete {
             changes.add(new Change(child, Optional.empty()));
           }
         });
-    return new Split(changed(directory, changes), emptyLike(directory).withAll(deleted));
+    Directory kept = changed(directory, changes);
+    boolean isShared =
+        directory.isLoose()
+            && directory.deadline() == Deadline.NEVER
+            && !kept.hasChildren()
+            && IntStream.range(0, deleted.size())
+                .allMatch(at -> deleted.get(at).entry().equals(changes.get(at).before.entry()));
+    return new Split(kept, isShared ? directory : emptyLike(directory).withAll(deleted));
   }
 
   private static Directory changed(Directory directory, List<Change> changes) {
