@@ -1,5 +1,7 @@
 package io.conclave.net.grpc;
 
+import com.fasterxml.jackson.core.Base64Variant;
+import com.fasterxml.jackson.core.Base64Variants;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
@@ -26,6 +28,17 @@ public final class MessageJson {
 
   private static final int INTEGER_DIGITS_MAX = 20;
 
+  private static final int LONG_BYTES = 1 << 20;
+
+  /** Jackson's own variant knows no padding. */
+  private static final Base64Variant URL_SAFE =
+      new Base64Variant(
+          "URL",
+          "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_",
+          true,
+          '=',
+          Integer.MAX_VALUE);
+
   private final boolean skipsUnknownEnums;
 
   /** Creates a parser that either skips or refuses the names that an enum lacks. */
@@ -51,7 +64,7 @@ public final class MessageJson {
   /** Reads the object at the parser's current token, without the limit on the number of fields. */
   public static Message readResponse(MessageType type, JsonParser parser)
       throws IOException, MalformedMessage {
-    return new MessageJson(true).readMessage(parser, type, ReadLimits.trusted(), 0);
+    return new MessageJson(true).readMessage(parser, Bytes.EMPTY, type, ReadLimits.trusted(), 0);
   }
 
   /** Reads all of the concatenated messages of a streaming call. */
@@ -71,7 +84,7 @@ public final class MessageJson {
       while (messages.size() < messagesMax && parser.nextToken() != null) {
         limits.count();
         boolean isNull = parser.currentToken() == JsonToken.VALUE_NULL;
-        messages.add(isNull ? type.create() : readMessage(parser, type, limits, 0));
+        messages.add(isNull ? type.create() : readMessage(parser, text, type, limits, 0));
       }
       return messages;
     } catch (JsonProcessingException malformed) {
@@ -81,7 +94,9 @@ public final class MessageJson {
     }
   }
 
-  private Message readMessage(JsonParser parser, MessageType type, ReadLimits limits, int depth)
+  /** The {@code source} is the parser's whole input, or empty if that is a stream. */
+  private Message readMessage(
+      JsonParser parser, Bytes source, MessageType type, ReadLimits limits, int depth)
       throws IOException, MalformedMessage {
     limits.checkDepth(depth);
     if (parser.currentToken() != JsonToken.START_OBJECT) {
@@ -97,19 +112,19 @@ public final class MessageJson {
       }
       message.clear(field.get()); // If a name occurs twice, the last value counts, as in etcd.
       if (value != JsonToken.VALUE_NULL) {
-        readField(parser, message, field.get(), limits, depth);
+        readField(parser, source, message, field.get(), limits, depth);
       }
     }
     return message;
   }
 
   private void readField(
-      JsonParser parser, Message message, Field field, ReadLimits limits, int depth)
+      JsonParser parser, Bytes source, Message message, Field field, ReadLimits limits, int depth)
       throws IOException, MalformedMessage {
     if (!field.repeated()) {
       limits.count();
       if (!isSkipped(parser, field)) {
-        message.read(field, readValue(parser, field, limits, depth));
+        message.read(field, readValue(parser, source, field, limits, depth));
       }
       return;
     }
@@ -119,7 +134,7 @@ public final class MessageJson {
     while (parser.nextToken() != JsonToken.END_ARRAY) {
       limits.count();
       if (!isSkipped(parser, field)) {
-        message.read(field, readValue(parser, field, limits, depth));
+        message.read(field, readValue(parser, source, field, limits, depth));
       }
     }
   }
@@ -131,14 +146,21 @@ public final class MessageJson {
         && !field.values().contains(parser.getText());
   }
 
-  private Object readValue(JsonParser parser, Field field, ReadLimits limits, int depth)
+  private Object readValue(
+      JsonParser parser, Bytes source, Field field, ReadLimits limits, int depth)
       throws IOException, MalformedMessage {
     if (field.kind() == Kind.MESSAGE) {
-      return readMessage(parser, Schema.type(field.type()), limits, depth + 1);
+      return readMessage(parser, source, Schema.type(field.type()), limits, depth + 1);
     }
     JsonToken token = parser.currentToken();
     if (field.kind() == Kind.BOOL ? !token.isBoolean() : !token.isScalarValue()) {
       throw wrongType(field, token);
+    }
+    if (field.kind() == Kind.BYTES && token == JsonToken.VALUE_STRING) {
+      Optional<Base64Variant> alphabet = alphabetIfLong(parser, source);
+      if (alphabet.isPresent()) {
+        return Bytes.adopt(parser.getBinaryValue(alphabet.get().withPaddingAllowed()));
+      }
     }
     String text = parser.getText();
     return switch (field.kind()) {
@@ -165,6 +187,25 @@ public final class MessageJson {
 
   private static MalformedMessage wrongType(Field field, JsonToken token) {
     return new MalformedMessage("json: %s can't be a %s".formatted(field.name(), token));
+  }
+
+  /**
+   * Returns the alphabet of the current string if it is long. Jackson then decodes it as it reads,
+   * because its text would take six times its length.
+   */
+  private static Optional<Base64Variant> alphabetIfLong(JsonParser parser, Bytes source) {
+    if (source.length() < LONG_BYTES) {
+      return Optional.empty();
+    }
+    int quote = (int) parser.currentTokenLocation().getByteOffset();
+    boolean isUrlSafe = false;
+    int end = quote + 1;
+    for (; quote >= 0 && end < source.length() && source.at(end) != '"'; end++) {
+      isUrlSafe |= source.at(end) == '-' || source.at(end) == '_';
+    }
+    return end - quote < LONG_BYTES
+        ? Optional.empty()
+        : Optional.of(isUrlSafe ? URL_SAFE : Base64Variants.MIME_NO_LINEFEEDS);
   }
 
   private static Bytes bytes(Field field, JsonToken token, String text) throws MalformedMessage {

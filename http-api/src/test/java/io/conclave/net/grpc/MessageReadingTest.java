@@ -160,6 +160,23 @@ final class MessageReadingTest {
         "???>>>a", ((PutRequest) parse(PutRequest.TYPE, "{\"key\":\"Pz8_Pj4-YQ\"}")).key().utf8());
   }
 
+  /** A long string takes another way through the parser. */
+  @Test
+  void aLongValueHasTheSameNotations() throws MalformedMessage {
+    int lines = 200_000;
+    String expected = "???>>>".repeat(lines) + "a";
+    for (String line : List.of("Pz8/Pj4+", "Pz8_Pj4-", "Pz8\\/Pj4\\u002B\\r\\n")) {
+      for (String end : List.of("YQ==", "YQ")) {
+        String json = "{\"value\": \"" + line.repeat(lines) + end + "\", \"key\":\"Pz8_\"}";
+        var put = (PutRequest) parse(PutRequest.TYPE, json);
+        assertTrue(expected.equals(put.value().utf8()), line + end);
+        assertEquals("???", put.key().utf8());
+      }
+    }
+    String junk = "{\"value\":\"" + "Pz8/Pj4+".repeat(lines) + "!\"}";
+    assertThrows(MalformedMessage.class, () -> parse(PutRequest.TYPE, junk));
+  }
+
   @Test
   void largeRequestsShareOneBudget() throws MalformedMessage {
     var limits = new GrpcServer.Limits(1 << 20, 100_000, new ByteBudget(1 << 20));
