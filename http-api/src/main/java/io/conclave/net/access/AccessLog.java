@@ -94,8 +94,11 @@ public final class AccessLog {
   }
 
   private synchronized void enqueue(AccessLine line) {
-    if (queuedBytes > queueBytesMax) {
-      problem = "the file is written too slowly";
+    if (queuedBytes > queueBytesMax || line.bytes > queueBytesMax) {
+      problem =
+          line.bytes > queueBytesMax
+              ? "a request names more keys than this member's memory can write at once"
+              : "the file is written too slowly";
       lost.incrementAndGet();
       return;
     }

@@ -140,6 +140,16 @@ final class AccessLogTest implements AccessLog.Output {
   }
 
   @Test
+  void aLineAboveTheWholeQueueIsCountedAndNotBuilt() {
+    var everything = new AccessFilter(AccessFilter.Level.ALL, List.of());
+    AccessLog log = AccessLog.start(new AccessLog.Settings(everything, this), () -> 7);
+    log.add(line(false, AccessLine.Result.OK, range("k".repeat(33 << 20), "")));
+    log.close();
+    assertEquals(1, log.lostLines());
+    assertEquals(List.of(), written);
+  }
+
+  @Test
   void aLineKeepsItsFields() throws Exception {
     AccessLine line = line(true, AccessLine.Result.OK, range("a", "b"));
     line.setClient("anna", InetAddress.getByAddress(new byte[] {127, 0, 0, 1}));
