@@ -6,6 +6,7 @@ import io.conclave.net.clients.SharedLimit;
 import io.conclave.net.wire.Http2Limits;
 import io.conclave.raft.core.Sizes;
 import io.conclave.settings.InvalidSettings;
+import io.conclave.settings.PlannedHeap;
 import io.conclave.settings.SettingsReader;
 import io.conclave.settings.v3.V3Settings;
 import java.time.Duration;
@@ -81,7 +82,8 @@ public record HttpSettings(
    */
   public static HttpSettings from(Config root) {
     SettingsReader reader = new SettingsReader(root, "conclave.http");
-    int formBytesMax = (int) reader.bytes("form-bytes-max", 1, Sizes.VALUE_MAX);
+    int formBytesMax =
+        (int) reader.bytesOrShare("form-bytes-max", 1, Sizes.VALUE_MAX, PlannedHeap.maximum());
     Duration idleTimeout = reader.duration("idle-timeout", Duration.ofSeconds(1), LONGEST);
     Duration stopGrace = reader.duration("stop-grace", Duration.ZERO, Duration.ofMinutes(1));
     int connectionsMax = reader.integer("connections-max", 1, 1_000_000);
