@@ -7,6 +7,7 @@ import io.conclave.base.LaterVersion;
 import io.conclave.base.MalformedData;
 import io.conclave.base.UnreadableValue;
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.Expansion;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.history.LiveEvent;
 import io.conclave.keyspace.state.KeySpace;
@@ -25,8 +26,8 @@ import java.util.List;
  */
 public final class AppliedTree {
   /**
-   * Limit on the outcomes and events that one call collects: enough for a thousand small writes,
-   * and small compared with the smallest heap.
+   * Limit on the outcomes, events and {@linkplain Expansion copies} that one call collects: enough
+   * for a thousand small writes, and small compared with the smallest heap.
    */
   private static final long HELD_BYTES_MAX = 1 << 20;
 
@@ -154,7 +155,7 @@ public final class AppliedTree {
       KeySpaceBatch.Applied step = apply(batch, entry, commandOrNull);
       outcomes.add(step.outcome());
       events.addAll(step.events());
-      held += step.bytes();
+      held += step.bytes() + (commandOrNull == null ? 0 : Expansion.bytesOf(commandOrNull));
     }
     tree = batch.seal();
     observer.batchEnds(tree);

@@ -3,6 +3,7 @@ package io.conclave.keyspace;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.TreeLimit.Excess;
 import io.conclave.keyspace.TreeLimit.Kind;
+import io.conclave.keyspace.TreeLimit.Pending;
 import io.conclave.keyspace.TreeLimit.Use;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.KeyOperation;
@@ -54,8 +55,8 @@ public final class SpaceAlarm {
   }
 
   /** Returns the message for the client if {@link TreeLimit#refusal} refuses the command. */
-  public Optional<String> refusal(KeySpace tree, Command command, long pendingBytes) {
-    Optional<Excess> excess = limit.refusal(tree, command, pendingBytes);
+  public Optional<String> refusal(KeySpace tree, Command command, Pending pending) {
+    Optional<Excess> excess = limit.refusal(tree, command, pending);
     // A write that exceeds the whole limit does not show that the store is full.
     excess.filter(each -> each.growth() <= each.use().bytesMax()).ifPresent(refusedOrNull::set);
     return excess.map(Excess::message);
@@ -65,8 +66,8 @@ public final class SpaceAlarm {
    * Returns the outcome of a write that fits neither the store nor the quota of its prefix. Call
    * this before {@link #refusal}, because such a write must raise no alarm.
    */
-  public Optional<Outcome> prefixRefusal(KeySpace tree, Command command, long pendingBytes) {
-    return tree.quotas().isEmpty() || limit.refusal(tree, command, pendingBytes).isEmpty()
+  public Optional<Outcome> prefixRefusal(KeySpace tree, Command command, Pending pending) {
+    return tree.quotas().isEmpty() || limit.refusal(tree, command, pending).isEmpty()
         ? Optional.empty()
         : tree.expectedQuotaRefusal(command);
   }
@@ -81,7 +82,7 @@ public final class SpaceAlarm {
       }
       refusedOrNull.compareAndSet(refused, null);
     }
-    return limit.refusal(tree, SMALL_WRITE, 0).map(Excess::use);
+    return limit.refusal(tree, SMALL_WRITE, Pending.NONE).map(Excess::use);
   }
 
   /** Forgets the last refused write. The store then counts as full only if no write fits. */

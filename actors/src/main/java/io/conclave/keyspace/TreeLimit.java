@@ -3,6 +3,7 @@ package io.conclave.keyspace;
 import io.conclave.base.HeapTooSmall;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.CommandVersion;
+import io.conclave.keyspace.command.Expansion;
 import io.conclave.keyspace.key.GrowthMargin;
 import io.conclave.keyspace.state.KeySpace;
 import java.util.Optional;
@@ -79,6 +80,16 @@ public record TreeLimit(long quotaSetting, long heapBytesMax, long earlierHeapBy
     private boolean isAmple(long pendingBytes) {
       return fits(pendingBytes + Math.max(bytesMax / 2, AMPLE_BYTES));
     }
+  }
+
+  /**
+   * The size of some commands that are not applied yet.
+   *
+   * @param bytes their encoded length
+   * @param expansionBytes the sum of their {@link Expansion}
+   */
+  public record Pending(long bytes, long expansionBytes) {
+    public static final Pending NONE = new Pending(0, 0);
   }
 
   /** A write that is refused because it would add {@code growth} bytes to this use. */
@@ -158,16 +169,20 @@ public record TreeLimit(long quotaSetting, long heapBytesMax, long earlierHeapBy
    * into the {@link GrowthMargin}.
    *
    * @param tree the newest applied tree
-   * @param pendingBytes the size of the commands that are proposed but not yet applied to {@code
-   *     tree}
+   * @param pending the other commands that are proposed but not yet applied to {@code tree}
    * @return empty if the command may be proposed
    */
-  public Optional<Excess> refusal(KeySpace tree, Command command, long pendingBytes) {
+  public Optional<Excess> refusal(KeySpace tree, Command command, Pending pending) {
     Use quota = use(Kind.QUOTA, tree);
     Use heap = use(Kind.HEAP, tree);
     // The pending commands are assumed to have the same share of large values as the store.
-    long pendingHeap = (long) (pendingBytes * ((heap.bytes + 1.0) / (quota.bytes + 1.0)));
-    if (quota.isAmple(pendingBytes) && heap.isAmple(pendingHeap)) {
+    long pendingHeap =
+        (long) (pending.bytes * ((heap.bytes + 1.0) / (quota.bytes + 1.0)))
+            + pending.expansionBytes;
+    long pendingBytes = pending.bytes + pending.expansionBytes;
+    long expansionBytes = Expansion.bytesOf(command);
+    if (quota.isAmple(pendingBytes + expansionBytes)
+        && heap.isAmple(pendingHeap + expansionBytes)) {
       return Optional.empty();
     }
     long growth = tree.growth(command);

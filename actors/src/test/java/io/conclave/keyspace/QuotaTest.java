@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.keyspace.SpaceAlarm.Level;
 import io.conclave.keyspace.TreeLimit.Kind;
+import io.conclave.keyspace.TreeLimit.Pending;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.key.KeyPath;
@@ -22,7 +23,7 @@ final class QuotaTest {
   private static final int BEFORE_QUOTAS = CommandVersion.VALUE_FILES.number - 1;
 
   private static Optional<Kind> refusal(TreeLimit limit, KeySpace tree, Command command) {
-    return limit.refusal(tree, command, 0).map(excess -> excess.use().kind());
+    return limit.refusal(tree, command, Pending.NONE).map(excess -> excess.use().kind());
   }
 
   @Test
@@ -31,7 +32,8 @@ final class QuotaTest {
     KeySpace large = new StoreRig().fill(8, 500_000).tree;
     assertEquals(Optional.empty(), refusal(limit, large, put("/new", 100_000)));
     assertEquals(Optional.of(Kind.QUOTA), refusal(limit, large, put("/new", 500_000)));
-    String message = limit.refusal(large, put("/new", 500_000), 0).orElseThrow().message();
+    String message =
+        limit.refusal(large, put("/new", 500_000), Pending.NONE).orElseThrow().message();
     assertTrue(message.endsWith("--quota-backend-bytes"), message);
     KeySpace small = new StoreRig().fill(110, 900).tree;
     assertEquals(Optional.of(Kind.HEAP), refusal(limit, small, put("/new", 900)));
@@ -89,13 +91,13 @@ final class QuotaTest {
   void theAlarmLastsUntilTheRefusedWriteFitsOrItIsDisarmed() {
     SpaceAlarm alarm = new SpaceAlarm(new TreeLimit(4 * MIB, MIB));
     StoreRig store = new StoreRig().fill(8, 500_000);
-    alarm.refusal(store.tree, put("/new", 5 * MIB), 0).orElseThrow();
+    alarm.refusal(store.tree, put("/new", 5 * MIB), Pending.NONE).orElseThrow();
     assertFalse(alarm.exceeded(store.tree).isPresent());
-    alarm.refusal(store.tree, put("/new", 500_000), 0).orElseThrow();
+    alarm.refusal(store.tree, put("/new", 500_000), Pending.NONE).orElseThrow();
     assertTrue(alarm.exceeded(store.tree).isPresent());
     alarm.disarm();
     assertFalse(alarm.exceeded(store.tree).isPresent());
-    alarm.refusal(store.tree, put("/new", 500_000), 0).orElseThrow();
+    alarm.refusal(store.tree, put("/new", 500_000), Pending.NONE).orElseThrow();
     store.apply(new Command.Delete(KeyPath.of("/0"), false, false));
     assertFalse(alarm.exceeded(store.tree).isPresent());
   }

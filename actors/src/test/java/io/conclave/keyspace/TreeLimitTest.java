@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.base.Bytes;
+import io.conclave.keyspace.TreeLimit.Pending;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.KeyOperation;
@@ -14,6 +15,7 @@ import io.conclave.keyspace.state.KeySpace;
 import io.conclave.raft.core.Stamp;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 final class TreeLimitTest {
@@ -29,7 +31,7 @@ final class TreeLimitTest {
   }
 
   private Optional<String> refusal(Command command) {
-    return LIMIT.refusal(full, command, 0).map(TreeLimit.Excess::message);
+    return LIMIT.refusal(full, command, Pending.NONE).map(TreeLimit.Excess::message);
   }
 
   @Test
@@ -67,20 +69,38 @@ final class TreeLimitTest {
   }
 
   @Test
+  void deepKeysCountInAnEmptyStoreAndWhileTheyArePending() {
+    var limit = new TreeLimit(0, 40 << 20);
+    KeySpace empty = KeySpace.initial(1);
+    assertEquals(Optional.empty(), limit.refusal(empty, deepPuts(100), Pending.NONE));
+    assertTrue(limit.refusal(empty, deepPuts(400), Pending.NONE).isPresent());
+    assertTrue(limit.refusal(empty, deepPuts(100), new Pending(0, 30 << 20)).isPresent());
+  }
+
+  private static Command deepPuts(int count) {
+    List<KeyOperation> puts =
+        IntStream.range(0, count)
+            .<KeyOperation>mapToObj(number -> put("/" + number + "/d".repeat(990), 1))
+            .toList();
+    return new Command.Operate(new KeyOperation.Txn(List.of(), puts, List.of()));
+  }
+
+  @Test
   void whatIsUnderWayCounts() {
     Command small = set("/small", 1_000);
-    assertEquals(Optional.empty(), LIMIT.refusal(full, small, 0));
-    assertTrue(LIMIT.refusal(full, small, 1 << 20).isPresent());
+    assertEquals(Optional.empty(), LIMIT.refusal(full, small, Pending.NONE));
+    assertTrue(LIMIT.refusal(full, small, new Pending(1 << 20, 0)).isPresent());
   }
 
   @Test
   void whatMakesTheTreeSmallerPassesHoweverFullItIs() {
     KeySpace overfull = full.apply(set("/more", 2 << 20), Stamp.ZERO).after();
     assertEquals(
-        Optional.empty(), LIMIT.refusal(overfull, new Command.Delete(LARGE, false, false), 0));
-    assertEquals(Optional.empty(), LIMIT.refusal(overfull, new Command.Sync(), 0));
-    assertEquals(Optional.empty(), LIMIT.refusal(overfull, set("/large", 5 << 20), 0));
-    assertTrue(LIMIT.refusal(overfull, set("/large", 10 << 20), 0).isPresent());
+        Optional.empty(),
+        LIMIT.refusal(overfull, new Command.Delete(LARGE, false, false), Pending.NONE));
+    assertEquals(Optional.empty(), LIMIT.refusal(overfull, new Command.Sync(), Pending.NONE));
+    assertEquals(Optional.empty(), LIMIT.refusal(overfull, set("/large", 5 << 20), Pending.NONE));
+    assertTrue(LIMIT.refusal(overfull, set("/large", 10 << 20), Pending.NONE).isPresent());
   }
 
   /**
@@ -93,7 +113,7 @@ final class TreeLimitTest {
         new Command.Set(KeyPath.of("/s/a"), Bytes.utf8("x"), false, new Ttl.Seconds(30), false);
     KeySpace overfull =
         full.apply(renewal, Stamp.ZERO).after().apply(set("/more", 8 << 20), Stamp.ZERO).after();
-    assertEquals(Optional.empty(), LIMIT.refusal(overfull, renewal, 0));
+    assertEquals(Optional.empty(), LIMIT.refusal(overfull, renewal, Pending.NONE));
   }
 
   private static KeyOperation put(String key, int bytes) {
@@ -104,11 +124,13 @@ final class TreeLimitTest {
   void aFullStoreLetsExistingKeysGrowALittle() {
     var limit = new TreeLimit(full.treeBytes(), Long.MAX_VALUE);
     var mark = new Command.Operate(put("/large", (9 << 20) + 1_100));
-    assertEquals(Optional.empty(), limit.refusal(full, mark, 0));
-    assertTrue(limit.refusal(full, mark, 1 << 20).isPresent());
+    assertEquals(Optional.empty(), limit.refusal(full, mark, Pending.NONE));
+    assertTrue(limit.refusal(full, mark, new Pending(1 << 20, 0)).isPresent());
     assertTrue(
-        limit.refusal(full, new Command.Operate(put("/large", (9 << 20) + 9_000)), 0).isPresent());
-    assertTrue(limit.refusal(full, new Command.Operate(put("/new", 1)), 0).isPresent());
+        limit
+            .refusal(full, new Command.Operate(put("/large", (9 << 20) + 9_000)), Pending.NONE)
+            .isPresent());
+    assertTrue(limit.refusal(full, new Command.Operate(put("/new", 1)), Pending.NONE).isPresent());
   }
 
   @Test
@@ -120,11 +142,13 @@ final class TreeLimitTest {
             .after();
     var lastStatus = new Command.Operate(put("/registry/pods/n/a", 33_000));
     var byQuota = new TreeLimit(tree.treeBytes(), Long.MAX_VALUE);
-    assertEquals(Optional.empty(), byQuota.refusal(tree, lastStatus, 0));
+    assertEquals(Optional.empty(), byQuota.refusal(tree, lastStatus, Pending.NONE));
     var lowered = new TreeLimit(tree.treeBytes() / 2, Long.MAX_VALUE);
-    assertEquals(Optional.empty(), lowered.refusal(tree, lastStatus, 0));
+    assertEquals(Optional.empty(), lowered.refusal(tree, lastStatus, Pending.NONE));
     assertTrue(
-        byQuota.refusal(tree, new Command.Operate(put("/registry/pods/n/b", 1)), 0).isPresent());
+        byQuota
+            .refusal(tree, new Command.Operate(put("/registry/pods/n/b", 1)), Pending.NONE)
+            .isPresent());
   }
 
   /** Without the comparison, many transactions could count on the same delete. */
@@ -144,10 +168,15 @@ final class TreeLimitTest {
     assertEquals(
         Optional.empty(),
         limit.refusal(
-            full, new Command.Operate(new KeyOperation.Txn(List.of(guard), move, List.of())), 0));
+            full,
+            new Command.Operate(new KeyOperation.Txn(List.of(guard), move, List.of())),
+            Pending.NONE));
     assertTrue(
         limit
-            .refusal(full, new Command.Operate(new KeyOperation.Txn(List.of(), move, List.of())), 0)
+            .refusal(
+                full,
+                new Command.Operate(new KeyOperation.Txn(List.of(), move, List.of())),
+                Pending.NONE)
             .isPresent());
     KeyOperation nested = new KeyOperation.Txn(List.of(guard), move, List.of());
     for (int depth = 0; depth < 60; depth++) {
@@ -155,7 +184,8 @@ final class TreeLimitTest {
           new KeyOperation.Txn(List.of(guard), List.of(put("/" + depth, 1), nested), List.of());
     }
     assertTrue(
-        limit.refusal(full, new Command.Operate(nested), 0).orElseThrow().growth() > 8 << 20);
+        limit.refusal(full, new Command.Operate(nested), Pending.NONE).orElseThrow().growth()
+            > 8 << 20);
   }
 
   /** The condition may hold by the time the command is applied. */
@@ -166,8 +196,8 @@ final class TreeLimitTest {
     Command.Condition other = new Command.Condition(true, Bytes.utf8("other"), 0);
     Command swap =
         new Command.CompareAndSwap(KeyPath.of("/small"), value, false, Ttl.PERMANENT, false, other);
-    assertTrue(LIMIT.refusal(tree, swap, 0).isPresent());
+    assertTrue(LIMIT.refusal(tree, swap, Pending.NONE).isPresent());
     Command create = new Command.Create(KeyPath.of("/small"), value, false, Ttl.PERMANENT);
-    assertTrue(LIMIT.refusal(tree, create, 0).isPresent());
+    assertTrue(LIMIT.refusal(tree, create, Pending.NONE).isPresent());
   }
 }

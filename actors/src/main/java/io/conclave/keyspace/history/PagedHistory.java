@@ -360,6 +360,10 @@ public final class PagedHistory extends ChangeHistory {
                 || next.bytes() > LARGE_PAGE_BYTES && next.size().bytes() > LARGE_PAGE_BYTES
             ? sealed(values).closed(List.of(next.withDeletesInBulk()), next.size(), values)
             : append(next, values);
+    long directoryBytes = next.replacedDirectoryBytes();
+    if (directoryBytes > 0) {
+      after = after.with(after.pages.afterRelease(directoryBytes), after.open);
+    }
     if (after.openPage() == openPage()) {
       return after;
     }

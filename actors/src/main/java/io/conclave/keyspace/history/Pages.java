@@ -110,6 +110,11 @@ record Pages(
     return new Pages(log, deleting, oldestKept, packedBefore, size, rest, releasedBytes + released);
   }
 
+  /** Counts heap that was released at once, because no page refers to it. */
+  Pages afterRelease(long bytes) {
+    return new Pages(log, deleting, oldestKept, packedBefore, size, recent, releasedBytes + bytes);
+  }
+
   /** Packs the bulk removals before page {@code end}, as far as {@code packer} gets. */
   Pages packed(RemovalPacker packer, long end) {
     Pages pages = this;

@@ -2,6 +2,7 @@ package io.conclave.keyspace.history;
 
 import io.conclave.base.Bytes;
 import io.conclave.base.ShortLists;
+import io.conclave.keyspace.command.Expansion;
 import io.conclave.keyspace.command.HistoryLimits;
 import io.conclave.keyspace.command.KeyChange;
 import io.conclave.keyspace.key.KeyPath;
@@ -235,6 +236,19 @@ public final class RevisionChanges {
     long replaced = 0;
     for (Part part : parts) {
       replaced += part.replacedHeapBytes();
+    }
+    return replaced;
+  }
+
+  /** Estimates the directories of deep keys that an earlier tree no longer shares. */
+  long replacedDirectoryBytes() {
+    long replaced = 0;
+    Bytes last = Bytes.EMPTY;
+    for (Part part : parts) {
+      if (part instanceof Changed one && one.before != null) {
+        replaced += Expansion.bytesOf(one.key, last);
+        last = one.key;
+      }
     }
     return replaced;
   }

@@ -1,6 +1,7 @@
 package io.conclave.keyspace.history;
 
 import io.conclave.base.Bytes;
+import io.conclave.keyspace.command.Expansion;
 import io.conclave.keyspace.command.HistoryLimits;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.tree.Directory;
@@ -17,6 +18,11 @@ final class Rollback {
 
   /** The size of the files that were decoded from pages, which no other tree shares. */
   private long decodedBytes;
+
+  /** The size of the directories of deep keys, which each edit creates or copies. */
+  private long directoryBytes;
+
+  private Bytes lastKey = Bytes.EMPTY;
 
   /** Ends a rollback that exceeds its heap limit. */
   static final class TooLarge extends RuntimeException {
@@ -75,6 +81,8 @@ final class Rollback {
       tree.removeKey(key);
     }
     edits++;
+    directoryBytes += Expansion.bytesOf(key, lastKey);
+    lastKey = key;
     requireRoomFor(0);
   }
 
@@ -88,7 +96,10 @@ final class Rollback {
   /** An edit copies a path of the tree, until all arrays of references have been copied. */
   private long heapBytes() {
     long referenceBytes = (long) Long.BYTES * tree.root().keys();
-    return decodedBytes + Math.min(edits * HistoryLimits.EVENT_BYTES, referenceBytes);
+    long treeBytes = tree.root().dataBytes() - tree.root().largeValueBytes();
+    return decodedBytes
+        + Math.min(edits * HistoryLimits.EVENT_BYTES, referenceBytes)
+        + Math.min(directoryBytes, treeBytes);
   }
 
   OldKeys finish() {

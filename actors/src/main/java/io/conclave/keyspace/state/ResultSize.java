@@ -12,6 +12,7 @@ import io.conclave.keyspace.command.KeyResult;
 import io.conclave.keyspace.command.KeyResult.KeyValue;
 import io.conclave.keyspace.key.HeapBytes;
 import io.conclave.keyspace.key.KeyRange;
+import io.conclave.keyspace.tree.BulkDelete;
 import io.conclave.keyspace.tree.RangeReader;
 import java.util.List;
 
@@ -52,6 +53,31 @@ public final class ResultSize {
 
   private static long sortBytes(ReadView tree, List<KeyOperation> branch) {
     return branch.stream().mapToLong(each -> sortBytes(tree, each)).max().orElse(0);
+  }
+
+  /**
+   * Whether the deletes of an operation copy so many directories that these, the keys and the
+   * history would together exceed {@code heapBytesMax}.
+   */
+  public static boolean deletesExceed(KeySpace tree, KeyOperation operation, long heapBytesMax) {
+    long keyBytes = tree.treeHeapBytes();
+    long room = Math.max(heapBytesMax / 8, heapBytesMax - keyBytes - tree.changes().heapBytes());
+    return 2 * keyBytes > room && deleteCopiesBytes(tree, operation, room) > room;
+  }
+
+  /** Counting stops above {@code bytesMax}. */
+  private static long deleteCopiesBytes(KeySpace tree, KeyOperation operation, long bytesMax) {
+    long bytes = 0;
+    if (operation instanceof DeleteRange delete && !delete.keys().isOneKey()) {
+      bytes = BulkDelete.copiedBytes(tree.root(), delete.keys());
+    } else if (operation instanceof Txn txn) {
+      for (List<KeyOperation> branch : List.of(txn.success(), txn.failure())) {
+        for (KeyOperation each : branch) {
+          bytes += bytes > bytesMax ? 0 : deleteCopiesBytes(tree, each, bytesMax - bytes);
+        }
+      }
+    }
+    return bytes;
   }
 
   /** Whether the result of an operation can contain keys and values. */

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.TreeCodec;
 import io.conclave.keyspace.TreeLimit;
+import io.conclave.keyspace.TreeLimit.Pending;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.KeyOperation;
@@ -169,7 +170,7 @@ final class LeaseClockTest {
   @Test
   void aRenewalNeedsNoMemoryForKeys() {
     Command renewal = new Command.KeepAlive(List.of(LEASE));
-    assertEquals(Optional.empty(), new TreeLimit(1, 1).refusal(tree, renewal, 0));
+    assertEquals(Optional.empty(), new TreeLimit(1, 1).refusal(tree, renewal, Pending.NONE));
   }
 
   @Test

@@ -5,7 +5,9 @@ import io.conclave.api.ReadCounters;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.CommandCodec;
 import io.conclave.keyspace.OperationCounts;
+import io.conclave.keyspace.TreeLimit.Pending;
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.Expansion;
 import io.conclave.keyspace.command.HistoryLimits;
 import io.conclave.keyspace.command.KeyEvent;
 import io.conclave.keyspace.command.KeyResult;
@@ -34,6 +36,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -81,6 +84,9 @@ public final class KeyGateway {
   private final ReadThreads threads;
   private final EventValues values;
   private final ProposalQueue proposals;
+
+  /** The sum of {@link Expansion#bytesOf} for the commands that the member has yet to apply. */
+  private final AtomicLong pendingExpansionBytes = new AtomicLong();
 
   /**
    * @param budget the budget in which a listing reserves memory while it is built
@@ -309,27 +315,33 @@ public final class KeyGateway {
 
   /** Whether this member's disk has no room for a write, which another member would take. */
   public boolean lacksOwnRoom(Command command) {
-    long pendingBytes = gateways.member().proposalBytes();
-    return gateways.disk().refuses(command, pendingBytes)
+    var pending = new Pending(gateways.member().proposalBytes(), pendingExpansionBytes.get());
+    return gateways.disk().refuses(command, pending.bytes())
         && gateways.published().quorumHasRoom().get()
-        && gateways.space().prefixRefusal(newest(), command, pendingBytes).isEmpty();
+        && gateways.space().prefixRefusal(newest(), command, pending).isEmpty();
   }
 
   private CompletionStage<MemberReply<Outcome>> proposeInTurn(
       ClientId client, Command command, Requester from) {
     Bytes first = CommandCodec.encode(command);
     var encoded = new AtomicReference<>(Optional.of(first));
+    long expansionBytes = Expansion.bytesOf(command);
     CompletionStage<MemberReply<Outcome>> reply =
         proposals.inTurn(
             client.tenant(),
             first.length(),
+            expansionBytes,
             from.hasGone(),
             deadlineNanos ->
-                propose(
-                    command,
-                    encoded.get().orElseGet(() -> CommandCodec.encode(command)),
-                    deadlineNanos,
-                    from),
+                whilePending(
+                    expansionBytes,
+                    others ->
+                        propose(
+                            command,
+                            encoded.get().orElseGet(() -> CommandCodec.encode(command)),
+                            others,
+                            deadlineNanos,
+                            from)),
             why -> {
               metrics.proposalsFailed.inc();
               return new MemberReply.Failed<>(why);
@@ -338,21 +350,36 @@ public final class KeyGateway {
     return reply;
   }
 
+  /**
+   * Runs a proposal with the size of the others. Its own size counts from before its check, so that
+   * simultaneous writes cannot all count on the same room.
+   */
+  private <T> CompletionStage<T> whilePending(
+      long expansionBytes, Function<Pending, CompletionStage<T>> proposal) {
+    long bytes = gateways.member().proposalBytes();
+    if (expansionBytes == 0) {
+      return proposal.apply(new Pending(bytes, pendingExpansionBytes.get()));
+    }
+    var others = new Pending(bytes, pendingExpansionBytes.getAndAdd(expansionBytes));
+    return CompletableFuture.completedFuture(others)
+        .thenCompose(proposal)
+        .whenComplete((reply, bug) -> pendingExpansionBytes.addAndGet(-expansionBytes));
+  }
+
   private CompletionStage<MemberReply<Outcome>> propose(
-      Command command, Bytes encoded, long deadlineNanos, Requester from) {
-    long pendingBytes = gateways.member().proposalBytes();
-    Optional<Outcome> overQuota = gateways.space().prefixRefusal(newest(), command, pendingBytes);
+      Command command, Bytes encoded, Pending pending, long deadlineNanos, Requester from) {
+    Optional<Outcome> overQuota = gateways.space().prefixRefusal(newest(), command, pending);
     if (overQuota.isPresent()) {
       return CompletableFuture.completedFuture(new MemberReply.Done<>(overQuota.get(), raft()));
     }
-    boolean lacksRoom = gateways.disk().refuses(command, pendingBytes);
+    boolean lacksRoom = gateways.disk().refuses(command, pending.bytes());
     if (lacksRoom && gateways.published().quorumHasRoom().get()) {
       return refusedForOwnDisk(from);
     }
     Optional<Failure> refusal =
         lacksRoom
             ? Optional.of(new Failure.Refused(Refusal.NO_SPACE))
-            : gateways.space().refusal(newest(), command, pendingBytes).map(Failure.NoRoom::new);
+            : gateways.space().refusal(newest(), command, pending).map(Failure.NoRoom::new);
     if (refusal.isPresent()) {
       metrics.proposalsFailed.inc();
       return CompletableFuture.completedFuture(new MemberReply.Failed<>(refusal.get()));

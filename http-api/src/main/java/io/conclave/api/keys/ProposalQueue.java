@@ -87,32 +87,41 @@ final class ProposalQueue {
    * Proposes a command of {@code bytes} when it is its turn.
    *
    * @param client see {@link io.conclave.net.clients.ClientId#tenant}
+   * @param expansionBytes the heap that it takes beyond its length once it is applied
    * @param propose gets the deadline, and must not block
    * @param refusal builds the reply for a command that was not proposed
    */
   <T> CompletionStage<MemberReply<T>> inTurn(
       String client,
       int bytes,
+      long expansionBytes,
       BooleanSupplier clientHasGone,
       LongFunction<CompletionStage<MemberReply<T>>> propose,
       Function<Failure, MemberReply<T>> refusal) {
     long arrivedNanos = nanoTime.getAsLong();
     noteWrite(client, arrivedNanos);
     var write = new Write<>(client, arrivedNanos, clientHasGone, refusal);
-    if (bytes <= SHORT_BYTES) {
+    long weight = bytes + expansionBytes;
+    if (weight <= SHORT_BYTES) {
       return inTurn(shortCommands, write, 1, SHORT_BYTES, propose);
     }
+    long heldBytes = Math.max(bytes, SHORT_BYTES);
     if (!shortCommands.turns.hasWaiting(client)) {
-      return inTurn(longCommands, write, bytes, bytes, propose);
+      return inTurn(longCommands, write, weight, heldBytes, propose);
     }
     // It must not pass the client's short commands, so it waits behind them first.
     return inTurn(
         shortCommands,
         write,
         0,
-        Math.min(bytes, TransferBudget.OWN_BYTES), // a longer request has memory of a budget
+        Math.min(heldBytes, TransferBudget.OWN_BYTES), // a longer request has memory of a budget
         deadline ->
-            inTurn(longCommands, write.arrivedAt(deadline - timeoutNanos), bytes, bytes, propose));
+            inTurn(
+                longCommands,
+                write.arrivedAt(deadline - timeoutNanos),
+                weight,
+                heldBytes,
+                propose));
   }
 
   private record Write<T>(

@@ -3,6 +3,7 @@ package io.conclave.api.v3;
 import io.conclave.api.keys.KeyLimits;
 import io.conclave.base.Bytes;
 import io.conclave.base.ShortLists;
+import io.conclave.keyspace.command.Expansion;
 import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.command.KeyOperation.Bounds;
 import io.conclave.keyspace.command.KeyOperation.Compare;
@@ -25,6 +26,7 @@ import io.conclave.net.grpc.RangeRequest;
 import io.conclave.net.grpc.RequestOp;
 import io.conclave.net.grpc.Status;
 import io.conclave.net.grpc.TxnRequest;
+import io.conclave.settings.PlannedHeap;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -45,6 +47,12 @@ final class KeyRequests {
    * and copies up to 4 KiB of them before the memory for the response is reserved.
    */
   private static final int RANGES_MAX = 1_024;
+
+  /**
+   * Limit on the {@link Expansion} of one write. That takes new memory even if the keys exist,
+   * because readers keep the earlier tree, and each member may propose such a write at once.
+   */
+  private static final long EXPANSION_BYTES_MAX = PlannedHeap.maximum() / 12;
 
   private final KeyLimits limits;
 
@@ -83,6 +91,10 @@ final class KeyRequests {
     }
     if (!operation.isRead()) {
       checkSize(request.encodedBytes(), limits.requestBytesMax());
+      long expansionBytes = Expansion.bytesOf(operation);
+      if (expansionBytes > EXPANSION_BYTES_MAX) {
+        throw new Refused(EtcdError.EXPANDS_TOO_MUCH.status(expansionBytes, EXPANSION_BYTES_MAX));
+      }
     }
     return operation;
   }

@@ -16,6 +16,7 @@ import io.conclave.net.grpc.Status;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.ProposalTracker.Failure;
+import io.conclave.settings.PlannedHeap;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -26,6 +27,9 @@ final class Writes {
   /** The reply to a command that this member denies without proposing it. */
   private static final MemberReply<Outcome> DENIED =
       new MemberReply.Done<>(new Outcome.Forbidden(), new LogPosition(0, 0));
+
+  /** The rest of the heap is for the log, requests and responses. */
+  private static final long DELETE_HEAP_BYTES_MAX = PlannedHeap.maximum() / 4 * 3;
 
   private final KeyGateway keys;
   private final V3Access access;
@@ -92,7 +96,7 @@ final class Writes {
     private final Optional<Caller> authenticated;
     private final Command command;
 
-    /** The status that the client gets if the latest attempt is forbidden. */
+    /** The status that the client gets if the latest attempt is not proposed. */
     private Status denial;
 
     private Write(Credentials from, Optional<Caller> authenticated, Command command) {
@@ -104,7 +108,7 @@ final class Writes {
     /** Proposes the command if the users and roles in {@code tree} allow it. */
     private CompletionStage<MemberReply<Outcome>> attempt(ClientView tree) {
       Caller caller = authenticated.orElseGet(() -> access.caller(from, tree));
-      Optional<Status> refusal = access.refusal(caller, tree, command);
+      Optional<Status> refusal = access.refusal(caller, tree, command).or(this::sizeRefusal);
       denial = refusal.orElse(V3Access.refusal(caller));
       return refusal.isPresent()
           ? CompletableFuture.completedFuture(DENIED)
@@ -112,6 +116,13 @@ final class Writes {
               from.sender().id(),
               access.shared().withCaller(caller, from.client(), command),
               from.requester());
+    }
+
+    private Optional<Status> sizeRefusal() {
+      return command instanceof Command.Operate(KeyOperation operation)
+              && ResultSize.deletesExceed(keys.newest(), operation, DELETE_HEAP_BYTES_MAX)
+          ? Optional.of(EtcdError.DELETE_TOO_LARGE.status())
+          : Optional.empty();
     }
   }
 

@@ -25,6 +25,15 @@ public enum EtcdError {
   INVALID_SORT_OPTION(Code.INVALID_ARGUMENT, "etcdserver: invalid sort option"),
   KEY_TOO_LONG(Code.INVALID_ARGUMENT, "the key has %d bytes, the limit is %d"),
   KEY_TOO_DEEP(Code.INVALID_ARGUMENT, "the key has %d components, the limit is %d"),
+  EXPANDS_TOO_MUCH(
+      Code.INVALID_ARGUMENT,
+      "etcdserver: request is too large: its keys with their directories and small values take %d"
+          + " bytes of memory, the limit is %d; split the transaction, or give the members more"
+          + " memory"),
+  DELETE_TOO_LARGE(
+      Code.INVALID_ARGUMENT,
+      "etcdserver: request is too large: the range has too many directories of v2 for this member's"
+          + " memory; delete it in parts, or delete its directory through v2"),
   TXN_TOO_DEEP(Code.INVALID_ARGUMENT, "the transaction is nested deeper than %d levels"),
   TOO_MANY_RANGES(
       Code.INVALID_ARGUMENT,

@@ -50,6 +50,9 @@ public final class LongResponses {
   private final Supplier<KeySpace> newest;
   private final long keptBytesMax;
 
+  /** The {@link Source#releasedBytes} at the last sweep. */
+  private volatile long sweptReleasedBytes;
+
   /** The actions that evict the responses that keep a tree alive. */
   private final Map<Runnable, Source> open = new ConcurrentHashMap<>();
 
@@ -212,7 +215,11 @@ public final class LongResponses {
    * {@code evict} may run on any thread, and repeatedly.
    */
   public Runnable track(KeySpace tree, Runnable evict) {
-    open.put(evict, Source.of(tree));
+    Source source = Source.of(tree);
+    if (source.releasedBytes - sweptReleasedBytes > keptBytesMax / 4) {
+      sweep(); // Writes of deep keys can replace the whole tree many times in a second.
+    }
+    open.put(evict, source);
     return () -> open.remove(evict);
   }
 
@@ -229,6 +236,7 @@ public final class LongResponses {
     newestFirst.sort(Comparator.comparingLong(each -> -each.getValue().releasedBytes));
     KeySpace tree = newest.get();
     Source later = Source.of(tree);
+    sweptReleasedBytes = later.releasedBytes;
     long keptBytes = tree.treeHeapBytes();
     for (Map.Entry<Runnable, Source> each : newestFirst) {
       keptBytes += each.getValue().bytesBeside(later);

@@ -38,15 +38,35 @@ final class ProposalQueueTest {
    */
   private CompletableFuture<MemberReply<Long>> proposeSecond(int bytes) {
     var unused =
-        queue.inTurn("a", LONG_BYTES, () -> false, deadline -> ahead, MemberReply.Failed::new);
+        queue.inTurn("a", LONG_BYTES, 0, () -> false, deadline -> ahead, MemberReply.Failed::new);
     return queue
         .inTurn(
             "a",
             bytes,
+            0,
             () -> false,
             deadline -> CompletableFuture.completedFuture(done(deadline)),
             MemberReply.Failed::new)
         .toCompletableFuture();
+  }
+
+  @Test
+  void aShortCommandThatExpandsWaitsLikeALongOne() {
+    var unused =
+        queue.inTurn("a", 100, LONG_BYTES, () -> false, deadline -> ahead, MemberReply.Failed::new);
+    var second =
+        queue
+            .inTurn(
+                "a",
+                100,
+                LONG_BYTES,
+                () -> false,
+                deadline -> CompletableFuture.completedFuture(done(deadline)),
+                MemberReply.Failed::new)
+            .toCompletableFuture();
+    assertFalse(second.isDone());
+    ahead.complete(done(0));
+    assertEquals(done(TIMEOUT_NANOS), second.join());
   }
 
   @Test
@@ -81,7 +101,7 @@ final class ProposalQueueTest {
           return reply;
         };
     return queue
-        .inTurn(client, 100, () -> false, propose, MemberReply.Failed::new)
+        .inTurn(client, 100, 0, () -> false, propose, MemberReply.Failed::new)
         .toCompletableFuture();
   }
 
@@ -124,6 +144,7 @@ final class ProposalQueueTest {
             .inTurn(
                 "a",
                 LONG_BYTES,
+                0,
                 () -> false,
                 deadline -> CompletableFuture.completedFuture(done(proposed.size())),
                 MemberReply.Failed::new)
