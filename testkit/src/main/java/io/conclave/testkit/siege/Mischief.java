@@ -386,6 +386,24 @@ enum Mischief {
 
   V3_ENDING_LEASES("v3: leases by the thousand that end together", V3Mischief::endingLeases),
 
+  V3_DEEP_TRANSACTIONS(
+      "v3: simultaneous transactions whose keys have up to a thousand components",
+      ExpandingWrites::deepTransactions),
+
+  V3_DEEP_HISTORY(
+      "v3: deep keys that are rewritten beside unread lists, and read at older revisions",
+      ExpandingWrites::deepHistory),
+
+  V3_DEEP_DELETES(
+      "v3: deletes of ranges with many directories that v2 has made", ExpandingWrites::deepDeletes),
+
+  V3_COPIED_TRANSACTIONS(
+      "v3: transactions of long leased keys, and of thousands of puts that keep their values",
+      ExpandingWrites::copiedTransactions),
+
+  V3_LARGE_JSON(
+      "v3: values of up to 10 MB in JSON, with their previous values", ExpandingWrites::largeJson),
+
   V3_FRAMES("HTTP/2: small frames of all sorts without end", V3Mischief::frames),
 
   V3_RESETS("v3: calls that are begun and reset at once", V3Mischief::resets),
@@ -440,7 +458,7 @@ enum Mischief {
     return request("GET", "/v2/keys" + key, "");
   }
 
-  private static String delete(String key) {
+  static String delete(String key) {
     return request("DELETE", "/v2/keys" + key + "?recursive=true", "");
   }
 
@@ -456,12 +474,12 @@ enum Mischief {
     return request(method, "/v2/keys" + key, length + FORM);
   }
 
-  private static String lengthOf(String body) {
+  static String lengthOf(String body) {
     return "Content-Length: " + body.length() + "\r\n";
   }
 
   /** Returns the complete head of a request. */
-  private static String request(String method, String target, String headers) {
+  static String request(String method, String target, String headers) {
     return method + " " + target + " HTTP/1.1\r\nHost: x\r\n" + headers + "\r\n";
   }
 }

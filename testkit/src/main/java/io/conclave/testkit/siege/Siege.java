@@ -1,6 +1,8 @@
 package io.conclave.testkit.siege;
 
 import io.conclave.persistence.disk.DurableFiles;
+import io.conclave.testkit.process.LaunchCommand;
+import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -10,6 +12,7 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -33,6 +36,9 @@ import picocli.CommandLine.Option;
     },
     footer = {"", "Examples:", "  conclave-siege --seconds 60", "  conclave-siege --list"})
 public final class Siege implements Callable<Integer> {
+  /** Stands for the heap and the budgets that the launcher gives the smallest supported member. */
+  static final String SMALLEST = "smallest";
+
   @Option(
       names = "--seconds",
       paramLabel = "S",
@@ -53,7 +59,11 @@ public final class Siege implements Callable<Integer> {
       description = "run only these kinds of mischief; --list shows all kinds")
   private List<String> only = List.of();
 
-  @Option(names = "--heap", paramLabel = "SIZE", defaultValue = "192m", description = "its -Xmx")
+  @Option(
+      names = "--heap",
+      paramLabel = "SIZE",
+      defaultValue = "192m",
+      description = "its -Xmx, or '" + SMALLEST + "' for the heap of a member with 256 MiB")
   private String heap;
 
   @Option(
@@ -103,6 +113,20 @@ public final class Siege implements Callable<Integer> {
         : CommandLine.ExitCode.SOFTWARE;
   }
 
+  private static List<String> heapOptions(String heap) throws IOException {
+    if (!heap.equals(SMALLEST)) {
+      return List.of("-Xmx" + heap);
+    }
+    Process shell =
+        new ProcessBuilder("sh", "-c", ". deploy/heap.sh && heap_options '' 256")
+            .directory(LaunchCommand.projectRoot().toFile())
+            .redirectErrorStream(true)
+            .start();
+    try (BufferedReader output = shell.inputReader()) {
+      return output.lines().flatMap(line -> Stream.of(line.split(" "))).toList();
+    }
+  }
+
   /**
    * Runs a siege and prints its report.
    *
@@ -119,7 +143,7 @@ public final class Siege implements Callable<Integer> {
             kinds,
             length,
             seed,
-            heap,
+            heapOptions(heap),
             waitMax,
             home,
             System.out::println,

@@ -1,7 +1,10 @@
 package io.conclave.testkit.siege;
 
 import io.conclave.base.Bytes;
+import io.conclave.net.grpc.Message;
 import io.conclave.testkit.process.MemberProcess;
+import io.conclave.testkit.wire.GrpcClient;
+import io.conclave.testkit.wire.GrpcResponse;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireHead;
 import io.conclave.testkit.wire.WrongResponse;
@@ -35,6 +38,7 @@ final class SiegeClient implements AutoCloseable {
   private static final Duration MOMENT = Duration.ofMillis(100);
   private static final int PIPELINED_CHARS = 8192;
   private static final int SHOWN_CHARS = 200;
+  private static final String GRPC_INTERNAL = "13";
   private static final Pattern ERROR_CODE = Pattern.compile("\"errorCode\":(\\d+)");
 
   private final MemberProcess member;
@@ -190,6 +194,24 @@ final class SiegeClient implements AutoCloseable {
       }
     }
     return true;
+  }
+
+  /** Opens a gRPC connection that obeys flow control. The caller closes it. */
+  GrpcClient connectWithGrpc() throws IOException {
+    return new GrpcClient(member.clientUrl(), RESPONSE_TIMEOUT, 1 << 20);
+  }
+
+  /**
+   * Counts the status of a gRPC call.
+   *
+   * @throws Misbehaved if it reports an internal error
+   */
+  <R extends Message> GrpcResponse<R> count(GrpcResponse<R> response) throws Misbehaved {
+    count("grpc " + response.status());
+    if (response.status().equals(GRPC_INTERNAL)) {
+      throw new Misbehaved(response.text());
+    }
+    return response;
   }
 
   /** Sleeps for up to three seconds with all connections open. */

@@ -51,7 +51,7 @@ final class SiegeRun {
   private int starts;
 
   /**
-   * @param heap the member's heap size, such as 192m
+   * @param heap the options of the JVM that size the member's heap
    * @param waitMax how long a small PUT may take
    * @param timeline receives each finding when it occurs
    * @param route gives the URL at which the checking client reaches the member
@@ -60,7 +60,7 @@ final class SiegeRun {
       List<Mischief> kinds,
       Duration length,
       long seed,
-      String heap,
+      List<String> heap,
       Duration waitMax,
       Path home,
       Consumer<String> timeline,
@@ -71,7 +71,8 @@ final class SiegeRun {
     this.random = new Random(seed);
     this.timeline = timeline;
     this.canary = new Canary(waitMax, this::addFinding);
-    List<String> flags = List.of("-Xmx" + heap, "-Xlog:gc:" + home.resolve("gc.log"));
+    List<String> flags = new ArrayList<>(heap);
+    flags.add("-Xlog:gc:" + home.resolve("gc.log"));
     this.member = MemberProcess.prepare(LaunchCommand.member(flags), "besieged", home);
     this.checker = new CheckingClient(route.apply(member.clientUrl()));
   }

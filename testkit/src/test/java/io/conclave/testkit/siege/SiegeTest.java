@@ -29,6 +29,27 @@ class SiegeTest {
         List.of(), findings, "run it again: deploy/bin/conclave-siege --seconds 30 --seed " + seed);
   }
 
+  /** This member has no optimizing compiler and collects its garbage often, so it is slower. */
+  @Test
+  @Tag("nightly")
+  @Timeout(value = 10, unit = TimeUnit.MINUTES)
+  void theSmallestMemberBearsWritesThatExpandInItsHeap() throws Exception {
+    long seed = Long.getLong("conclave.seed", 1);
+    Path home = Files.createTempDirectory(Path.of("target").toAbsolutePath(), "siege");
+    List<Mischief> kinds =
+        List.of(
+            Mischief.DEEP_KEYS,
+            Mischief.V3_DEEP_TRANSACTIONS,
+            Mischief.V3_DEEP_HISTORY,
+            Mischief.V3_DEEP_DELETES,
+            Mischief.V3_COPIED_TRANSACTIONS,
+            Mischief.V3_LARGE_JSON);
+    assertEquals(
+        List.of(),
+        Siege.run(
+            kinds, Duration.ofSeconds(60), seed, Siege.SMALLEST, Duration.ofSeconds(5), home));
+  }
+
   /** Discounting that time keeps a busy machine from failing the build. */
   @Test
   void timeInWhichOthersHadTheMachineIsNotTheMembers() {

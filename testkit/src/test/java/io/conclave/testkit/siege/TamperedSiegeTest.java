@@ -53,7 +53,7 @@ final class TamperedSiegeTest {
                   List.of(Mischief.SLOW_BODIES),
                   Duration.ofSeconds(3),
                   1,
-                  "192m",
+                  List.of("-Xmx192m"),
                   ProcessCluster.PATIENCE,
                   home,
                   System.out::println,
