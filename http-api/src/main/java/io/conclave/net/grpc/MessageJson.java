@@ -6,6 +6,7 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.StreamReadConstraints;
 import io.conclave.base.Bytes;
 import io.conclave.net.grpc.MessageType.Field;
 import io.conclave.net.grpc.MessageType.Kind;
@@ -21,14 +22,19 @@ import java.util.Optional;
  * numbers as strings, bytes in base64, and empty fields omitted. Unknown fields are skipped.
  */
 public final class MessageJson {
-  private static final JsonFactory JSON = new JsonFactory();
+  /** A longer string must be base64, and is never built as a text. */
+  private static final int LONG_BYTES = 1 << 20;
+
+  private static final JsonFactory JSON =
+      JsonFactory.builder()
+          .streamReadConstraints(
+              StreamReadConstraints.builder().maxStringLength(LONG_BYTES).build())
+          .build();
 
   /** Longer numbers with a fraction or exponent are refused, because their parser is quadratic. */
   private static final int DECIMAL_CHARS_MAX = 100;
 
   private static final int INTEGER_DIGITS_MAX = 20;
-
-  private static final int LONG_BYTES = 1 << 20;
 
   /** Jackson's own variant knows no padding. */
   private static final Base64Variant URL_SAFE =

@@ -175,6 +175,8 @@ final class MessageReadingTest {
     }
     String junk = "{\"value\":\"" + "Pz8/Pj4+".repeat(lines) + "!\"}";
     assertThrows(MalformedMessage.class, () -> parse(PutRequest.TYPE, junk));
+    String name = "{\"name\":\"" + "n".repeat(2 << 20) + "\"}";
+    assertThrows(MalformedMessage.class, () -> parse(AuthRoleAddRequest.TYPE, name));
   }
 
   @Test
