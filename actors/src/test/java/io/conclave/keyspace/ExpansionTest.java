@@ -44,7 +44,8 @@ final class ExpansionTest {
       long before = store.tree.treeHeapBytes();
       store.apply(command);
       long grown = store.tree.treeHeapBytes() - before;
-      assertEquals(grown, Expansion.bytesOf(command), 4_000.0 + grown / 20.0, "round " + round);
+      long error = Math.abs(grown - Expansion.bytesOf(command));
+      assertTrue(error <= 4_000 + grown / 20, "round " + round + " is off by " + error);
     }
   }
 

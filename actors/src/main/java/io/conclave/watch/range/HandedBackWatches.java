@@ -19,7 +19,11 @@ public final class HandedBackWatches {
   private int sweeps;
 
   /** No change from {@code from} to before {@code next} matches a watch. */
-  private record Quiet(long from, long next) {}
+  private record Quiet(long from, long next) {
+    boolean contains(long start) {
+      return from <= start && start <= next;
+    }
+  }
 
   /** Creates a memory of this size. It leaves further watches out. */
   public HandedBackWatches(long bytesMax) {
@@ -31,8 +35,8 @@ public final class HandedBackWatches {
     Quiet known = watches.get(spec.withId(0));
     if (known != null || bytes + spec.bytes() <= bytesMax) {
       bytes += known == null ? spec.bytes() : 0;
-      boolean extendsKnown = known != null && known.from < from && from <= known.next;
-      watches.put(spec.withId(0), new Quiet(extendsKnown ? known.from : from, next));
+      long first = known != null && known.contains(from) ? known.from : from;
+      watches.put(spec.withId(0), new Quiet(first, next));
       sweeps = 0;
     }
   }
@@ -40,7 +44,7 @@ public final class HandedBackWatches {
   /** Returns the revision at which a watch continues, if it was handed back. */
   synchronized OptionalLong next(WatchSpec spec, long from) {
     Quiet quiet = watches.get(spec.withId(0));
-    return quiet != null && quiet.from <= from && from <= quiet.next
+    return quiet != null && quiet.contains(from)
         ? OptionalLong.of(quiet.next)
         : OptionalLong.empty();
   }

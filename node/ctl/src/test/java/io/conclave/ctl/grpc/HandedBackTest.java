@@ -145,8 +145,9 @@ final class HandedBackTest {
     first.thenRespond(new WatchResponse().header(new ResponseHeader().revision(7)));
     first.thenRespond(new WatchResponse().created(true));
     var create = new WatchCreateRequest().key("a");
+    var warnings = new PrintStream(new ByteArrayOutputStream(), true, StandardCharsets.UTF_8);
     try (Client client = client(first);
-        var watch = new ResumingWatch(client, create, System.err)) {
+        var watch = new ResumingWatch(client, create, warnings)) {
       assertTrue(watch.next().created());
     }
     assertTrue(create.progressNotify());
