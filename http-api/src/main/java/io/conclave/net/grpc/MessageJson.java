@@ -7,6 +7,7 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.core.util.ByteArrayBuilder;
 import io.conclave.base.Bytes;
 import io.conclave.net.grpc.MessageType.Field;
 import io.conclave.net.grpc.MessageType.Kind;
@@ -165,7 +166,7 @@ public final class MessageJson {
     if (field.kind() == Kind.BYTES && token == JsonToken.VALUE_STRING) {
       Optional<Base64Variant> alphabet = alphabetIfLong(parser, source);
       if (alphabet.isPresent()) {
-        return Bytes.adopt(parser.getBinaryValue(alphabet.get().withPaddingAllowed()));
+        return longBytes(field, parser, alphabet.get());
       }
     }
     String text = parser.getText();
@@ -214,6 +215,21 @@ public final class MessageJson {
         : Optional.of(isUrlSafe ? URL_SAFE : Base64Variants.MIME_NO_LINEFEEDS);
   }
 
+  private static Bytes longBytes(Field field, JsonParser parser, Base64Variant alphabet)
+      throws IOException, MalformedMessage {
+    var decoded = new ByteArrayBuilder();
+    try {
+      parser.readBinaryValue(alphabet.withPaddingAllowed(), decoded);
+    } catch (IllegalArgumentException malformed) {
+      throw illegalBase64(field);
+    }
+    return Bytes.adopt(decoded.toByteArray());
+  }
+
+  private static MalformedMessage illegalBase64(Field field) {
+    return new MalformedMessage("illegal base64 data in " + field.name());
+  }
+
   private static Bytes bytes(Field field, JsonToken token, String text) throws MalformedMessage {
     if (token != JsonToken.VALUE_STRING) {
       throw wrongType(field, token);
@@ -224,7 +240,7 @@ public final class MessageJson {
       boolean isUrlSafe = joined.indexOf('-') >= 0 || joined.indexOf('_') >= 0;
       return Bytes.adopt((isUrlSafe ? Base64.getUrlDecoder() : Base64.getDecoder()).decode(joined));
     } catch (IllegalArgumentException malformed) {
-      throw new MalformedMessage("illegal base64 data in " + field.name());
+      throw illegalBase64(field);
     }
   }
 
