@@ -1,20 +1,22 @@
 package io.conclave.net.grpc;
 
-import com.fasterxml.jackson.core.Base64Variant;
-import com.fasterxml.jackson.core.Base64Variants;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
-import com.fasterxml.jackson.core.util.ByteArrayBuilder;
 import io.conclave.base.Bytes;
 import io.conclave.net.grpc.MessageType.Field;
 import io.conclave.net.grpc.MessageType.Kind;
 import java.io.IOException;
 import java.math.BigDecimal;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Base64;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 
@@ -36,15 +38,6 @@ public final class MessageJson {
   private static final int DECIMAL_CHARS_MAX = 100;
 
   private static final int INTEGER_DIGITS_MAX = 20;
-
-  /** Jackson's own variant knows no padding. */
-  private static final Base64Variant URL_SAFE =
-      new Base64Variant(
-          "URL",
-          "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_",
-          true,
-          '=',
-          Integer.MAX_VALUE);
 
   private final boolean skipsUnknownEnums;
 
@@ -87,11 +80,12 @@ public final class MessageJson {
   private List<Message> read(MessageType type, Bytes text, int messagesMax, ReadLimits limits)
       throws MalformedMessage {
     List<Message> messages = new ArrayList<>();
-    try (JsonParser parser = JSON.createParser(text.unsafeArray())) {
+    Bytes source = Bytes.adopt(text.unsafeArray()); // A view would be copied for each field.
+    try (JsonParser parser = JSON.createParser(source.unsafeArray())) {
       while (messages.size() < messagesMax && parser.nextToken() != null) {
         limits.count();
         boolean isNull = parser.currentToken() == JsonToken.VALUE_NULL;
-        messages.add(isNull ? type.create() : readMessage(parser, text, type, limits, 0));
+        messages.add(isNull ? type.create() : readMessage(parser, source, type, limits, 0));
       }
       return messages;
     } catch (JsonProcessingException malformed) {
@@ -164,15 +158,12 @@ public final class MessageJson {
       throw wrongType(field, token);
     }
     if (field.kind() == Kind.BYTES && token == JsonToken.VALUE_STRING) {
-      Optional<Base64Variant> alphabet = alphabetIfLong(parser, source);
-      if (alphabet.isPresent()) {
-        return longBytes(field, parser, alphabet.get());
-      }
+      return bytes(field, parser, source);
     }
     String text = parser.getText();
     return switch (field.kind()) {
       case BOOL -> token == JsonToken.VALUE_TRUE ? 1L : 0L;
-      case BYTES -> bytes(field, token, text);
+      case BYTES -> throw wrongType(field, token);
       case STRING -> {
         if (token != JsonToken.VALUE_STRING) {
           throw wrongType(field, token);
@@ -197,51 +188,56 @@ public final class MessageJson {
   }
 
   /**
-   * Returns the alphabet of the current string if it is long. Jackson then decodes it as it reads,
-   * because its text would take six times its length.
+   * Decodes the base64 of the current string. It is taken from the source if possible, because the
+   * parser's text would take six times its length.
    */
-  private static Optional<Base64Variant> alphabetIfLong(JsonParser parser, Bytes source) {
-    if (source.length() < LONG_BYTES) {
-      return Optional.empty();
-    }
-    int quote = (int) parser.currentTokenLocation().getByteOffset();
-    boolean isUrlSafe = false;
-    int end = quote + 1;
-    for (; quote >= 0 && end < source.length() && source.at(end) != '"'; end++) {
-      isUrlSafe |= source.at(end) == '-' || source.at(end) == '_';
-    }
-    return end - quote < LONG_BYTES
-        ? Optional.empty()
-        : Optional.of(isUrlSafe ? URL_SAFE : Base64Variants.MIME_NO_LINEFEEDS);
-  }
-
-  private static Bytes longBytes(Field field, JsonParser parser, Base64Variant alphabet)
+  private static Bytes bytes(Field field, JsonParser parser, Bytes source)
       throws IOException, MalformedMessage {
-    var decoded = new ByteArrayBuilder();
+    int quote =
+        source.length() < LONG_BYTES ? -1 : (int) parser.currentTokenLocation().getByteOffset();
     try {
-      parser.readBinaryValue(alphabet.withPaddingAllowed(), decoded);
-    } catch (IllegalArgumentException malformed) {
-      throw illegalBase64(field);
-    }
-    return Bytes.adopt(decoded.toByteArray());
-  }
-
-  private static MalformedMessage illegalBase64(Field field) {
-    return new MalformedMessage("illegal base64 data in " + field.name());
-  }
-
-  private static Bytes bytes(Field field, JsonToken token, String text) throws MalformedMessage {
-    if (token != JsonToken.VALUE_STRING) {
-      throw wrongType(field, token);
-    }
-    try {
+      byte[] text = quote < 0 ? parser.getText().getBytes(ISO_8859_1) : unescaped(source, quote);
       // Go skips the line ends that MIME encoders write. Java's MIME decoder would skip any junk.
-      String joined = text.replace("\n", "").replace("\r", "");
-      boolean isUrlSafe = joined.indexOf('-') >= 0 || joined.indexOf('_') >= 0;
-      return Bytes.adopt((isUrlSafe ? Base64.getUrlDecoder() : Base64.getDecoder()).decode(joined));
-    } catch (IllegalArgumentException malformed) {
-      throw illegalBase64(field);
+      int length = 0;
+      boolean isUrlSafe = false;
+      for (byte each : text) {
+        isUrlSafe |= each == '-' || each == '_';
+        if (each != '\n' && each != '\r') {
+          text[length++] = each;
+        }
+      }
+      Base64.Decoder decoder = isUrlSafe ? Base64.getUrlDecoder() : Base64.getDecoder();
+      ByteBuffer decoded = decoder.decode(ByteBuffer.wrap(text, 0, length));
+      return Bytes.adopt(decoded.array()).slice(0, decoded.limit());
+    } catch (IllegalArgumentException | IndexOutOfBoundsException malformed) {
+      throw new MalformedMessage("illegal base64 data in " + field.name());
     }
+  }
+
+  /**
+   * Returns the string that begins at a quote, padded with line ends. A character that base64
+   * cannot have becomes a space.
+   */
+  private static byte[] unescaped(Bytes source, int quote) {
+    byte[] json = source.unsafeArray();
+    int end = quote + 1;
+    while (json[end] != '"') {
+      end++;
+    }
+    byte[] text = new byte[end - quote - 1];
+    int length = 0;
+    for (int at = quote + 1; at < end; at++) {
+      int next = json[at];
+      if (next == '\\' && json[++at] == 'u') {
+        next = HexFormat.fromHexDigits(new String(json, at + 1, 4, ISO_8859_1));
+        at += 4;
+      } else if (next == '\\') {
+        next = json[at] == '/' ? '/' : json[at] == 'n' || json[at] == 'r' ? '\n' : ' ';
+      }
+      text[length++] = (byte) (next > Byte.MAX_VALUE ? ' ' : next);
+    }
+    Arrays.fill(text, length, text.length, (byte) '\n');
+    return text;
   }
 
   private static Long number(Field field, String text) throws MalformedMessage {

@@ -165,7 +165,7 @@ final class MessageReadingTest {
   void aLongValueHasTheSameNotations() throws MalformedMessage {
     int lines = 200_000;
     String expected = "???>>>".repeat(lines) + "a";
-    for (String line : List.of("Pz8/Pj4+", "Pz8_Pj4-", "Pz8\\/Pj4\\u002B\\r\\n")) {
+    for (String line : List.of("Pz8/Pj4+", "Pz8_Pj4-", "Pz8\\/Pj\\r\\n4\\u002B")) {
       for (String end : List.of("YQ==", "YQ")) {
         String json = "{\"value\": \"" + line.repeat(lines) + end + "\", \"key\":\"Pz8_\"}";
         var put = (PutRequest) parse(PutRequest.TYPE, json);
@@ -173,8 +173,10 @@ final class MessageReadingTest {
         assertEquals("???", put.key().utf8());
       }
     }
-    String junk = "{\"value\":\"" + "Pz8/Pj4+".repeat(lines) + "!\"}";
-    assertThrows(MalformedMessage.class, () -> parse(PutRequest.TYPE, junk));
+    for (String junk : List.of("!\"}", " YQ\"}", "YQ==YQ==\"}", "\\u0159Q\"}", "\\\"\"}", "YQ")) {
+      String json = "{\"value\":\"" + "Pz8/Pj4+".repeat(lines) + junk;
+      assertThrows(MalformedMessage.class, () -> parse(PutRequest.TYPE, json), junk);
+    }
     String name = "{\"name\":\"" + "n".repeat(2 << 20) + "\"}";
     assertThrows(MalformedMessage.class, () -> parse(AuthRoleAddRequest.TYPE, name));
   }
