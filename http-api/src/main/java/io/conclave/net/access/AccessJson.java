@@ -29,6 +29,9 @@ final class AccessJson {
       write(i == 0 ? "{" : ",{", line.keys.get(i));
     }
     json.raw(']');
+    if (line.omittedKeys > 0) {
+      json.raw(",\"omitted_keys\":").number(line.omittedKeys);
+    }
     line.arguments.forEach(argument -> field(argument.field(), argument.text()));
     line.roles.forEach(this::write);
     line.deleted.ifPresent(count -> json.raw(",\"deleted\":").number(count));

@@ -5,6 +5,7 @@ import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.key.KeyRanges;
 import java.net.InetAddress;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -30,7 +31,15 @@ public final class AccessLine {
    * @param branch the branches of a transaction that lead to the operation, or else ""
    * @param change what happens to a permission of v2, or else ""
    */
-  record Keys(String operation, KeyRange range, String branch, String change) {}
+  record Keys(String operation, KeyRange range, String branch, String change) {
+    long bytes() {
+      return (long) OBJECT_BYTES + range.key().length() + range.end().length() + branch.length();
+    }
+
+    boolean isRead() {
+      return operation.equals("get") || operation.equals("compare");
+    }
+  }
 
   /** The roles that a user of v2 gets or loses. */
   record Roles(String field, List<Bytes> names) {}
@@ -48,6 +57,7 @@ public final class AccessLine {
   final List<Argument> arguments = new ArrayList<>();
   InetAddress address = InetAddress.getLoopbackAddress();
   String user = "";
+  int omittedKeys;
   boolean isWrite;
   boolean isFailedLogin;
   boolean hasUnknownKeys;
@@ -84,9 +94,20 @@ public final class AccessLine {
 
   private void add(Keys more) {
     keys.add(more);
-    KeyRange range = more.range();
-    bytes +=
-        (long) OBJECT_BYTES + range.key().length() + range.end().length() + more.branch().length();
+    bytes += more.bytes();
+  }
+
+  /**
+   * Omits keys until the line fits, because its JSON can take six times as much. The keys that are
+   * only read go first, and then the longest.
+   */
+  void shortenTo(long bytesMax) {
+    if (bytes > bytesMax) {
+      keys.sort(Comparator.comparing(Keys::isRead).thenComparingLong(Keys::bytes));
+      for (; bytes > bytesMax && !keys.isEmpty(); omittedKeys++) {
+        bytes -= keys.removeLast().bytes();
+      }
+    }
   }
 
   private static KeyRange trimmed(KeyRange range) {

@@ -89,16 +89,14 @@ public final class AccessLog {
     if (settings.filter().accepts(line)) {
       line.revision = line.revision == 0 ? revision.getAsLong() : line.revision;
       line.timeMillis = System.currentTimeMillis();
+      line.shortenTo(queueBytesMax);
       enqueue(line);
     }
   }
 
   private synchronized void enqueue(AccessLine line) {
-    if (queuedBytes > queueBytesMax || line.bytes > queueBytesMax) {
-      problem =
-          line.bytes > queueBytesMax
-              ? "a request names more keys than this member's memory can write at once"
-              : "the file is written too slowly";
+    if (queuedBytes > queueBytesMax) {
+      problem = "the file is written too slowly";
       lost.incrementAndGet();
       return;
     }

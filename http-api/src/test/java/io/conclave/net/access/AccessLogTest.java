@@ -140,13 +140,17 @@ final class AccessLogTest implements AccessLog.Output {
   }
 
   @Test
-  void aLineAboveTheWholeQueueIsCountedAndNotBuilt() {
+  void aLineAboveTheWholeQueueOmitsReadsFirst() throws IOException {
     var everything = new AccessFilter(AccessFilter.Level.ALL, List.of());
     AccessLog log = AccessLog.start(new AccessLog.Settings(everything, this), () -> 7);
-    log.add(line(false, AccessLine.Result.OK, range("k".repeat(33 << 20), "")));
+    AccessLine line = line(true, AccessLine.Result.OK);
+    line.addKeys("get", range("k".repeat(33 << 20), ""), "success");
+    line.addKeys("delete", range("/secret", ""), "success");
+    log.add(line);
     log.close();
-    assertEquals(1, log.lostLines());
-    assertEquals(List.of(), written);
+    JsonNode json = JSON.readTree(written.getFirst());
+    assertEquals(List.of("/secret"), json.path("keys").findValuesAsText("key"));
+    assertEquals(1, json.path("omitted_keys").asInt());
   }
 
   @Test
