@@ -188,7 +188,7 @@ public final class Client implements AutoCloseable {
     for (int index = 0; index < addresses.size(); index++) {
       current = index;
       try {
-        probe(addresses.get(index), settings.commandTimeout());
+        probe(addresses.get(index), timeToConnect(settings.commandTimeout()));
         return true;
       } catch (IOException unreachable) {
         // Try the next endpoint.
@@ -476,16 +476,20 @@ public final class Client implements AutoCloseable {
     if (kept != null) {
       kept.close();
     }
-    Duration dial = settings.dialTimeout();
-    boolean limited = addresses.size() > 1 && dial.isPositive() && dial.compareTo(left) < 0;
     connectionsOpened.incrementAndGet();
-    Duration timeout = limited ? dial : left;
+    Duration timeout = timeToConnect(left);
     if (!protocols.isEmpty() && !protocols.containsKey(address)) {
       probe(address, timeout);
     }
     return protocols.get(address) == Protocol.JSON
         ? new GatewayChannel(address, settings)
         : Connection.open(address, settings, timeout);
+  }
+
+  /** A silent endpoint must leave time for the others. */
+  private Duration timeToConnect(Duration left) {
+    Duration dial = settings.dialTimeout();
+    return addresses.size() > 1 && dial.isPositive() && dial.compareTo(left) < 0 ? dial : left;
   }
 
   private void keep(Channel connection) {
