@@ -178,7 +178,10 @@ public final class HistoryCalls {
                   .changes(attributes.map(page -> page.mergedWith(changes)).orElse(changes))
                   .attributesFrom(request.attributes() ? tree.attributes().first() : 0)
                   .firstRevision(history.first())
-                  .maxTxnOps(request.txnLimits() ? settings.txnOperationsMax() : 0)
+                  .maxTxnOps(
+                      request.txnLimits()
+                          ? Math.min(settings.txnOperationsMax(), KeyRequests.USUAL_PUTS_MAX)
+                          : 0)
                   .maxRequestBytes(request.txnLimits() ? settings.requestBytesMax() : 0)
                   .directoryTtlsFrom(request.txnLimits() ? history.directoryTtlsFrom() : 0)
                   .more(found.next().isPresent());

@@ -54,6 +54,9 @@ final class KeyRequests {
    */
   private static final long EXPANSION_BYTES_MAX = PlannedHeap.maximum() / 12;
 
+  /** This many puts with usual keys stay within that limit, whatever their values are. */
+  static final long USUAL_PUTS_MAX = EXPANSION_BYTES_MAX / (5 << 10);
+
   private final KeyLimits limits;
 
   KeyRequests(KeyLimits limits) {

@@ -118,7 +118,7 @@ public record HttpSettings(
                 ? UiMode.EDIT
                 : reader.flag("ui") ? UiMode.ON : UiMode.OFF,
             reader.flag("v3"),
-            V3Settings.from(reader));
+            V3Settings.from(reader, formBytesMax));
     reader.finish();
     return settings;
   }

@@ -41,12 +41,13 @@ public record V3Settings(
   /** etcd receives messages that exceed its limit for writes by this much. */
   private static final int MESSAGE_ALLOWANCE_BYTES = 512 << 10;
 
-  public static V3Settings from(SettingsReader http) {
+  /** Reads the settings. The limit on a form also limits a write, which tools ask for. */
+  public static V3Settings from(SettingsReader http, int formBytesMax) {
     String version = http.text("reported-version");
     problemOfVersion(version).ifPresent(problem -> http.check(false, "reported-version", problem));
     return new V3Settings(
         http.integer("txn-operations-max", 0, Integer.MAX_VALUE),
-        (int) http.bytes("request-bytes-max", 0, Sizes.VALUE_MAX),
+        (int) Math.min(http.bytes("request-bytes-max", 0, Sizes.VALUE_MAX), formBytesMax),
         http.duration("progress-interval", PROGRESS_INTERVAL_MIN, DURATION_MAX),
         http.duration("token-ttl", Duration.ofSeconds(1), DURATION_MAX),
         http.flag("gateway"),
