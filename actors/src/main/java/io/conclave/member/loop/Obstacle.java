@@ -5,6 +5,8 @@ public enum Obstacle {
   NO_LEADER("it has no contact with a leader or a quorum"),
   NO_QUORUM("no quorum stores its leader's entries"),
   BEHIND("it is far behind its leader"),
+  /** The member still follows the log, so its watches get their events. */
+  UNHEARD("its messages do not reach its leader"),
   DISK_HUNG("its disk hangs"),
   DISK_FULL("its disk is full"),
   /** The member still follows the log, and refuses only the writes that store data. */
@@ -21,9 +23,14 @@ public enum Obstacle {
     return text;
   }
 
-  /** Whether the member gets no new writes, so that its reads and watches stand still too. */
-  public boolean stopsLog() {
+  /** Whether the member can serve no call that needs a quorum, not even a read. */
+  public boolean stopsReads() {
     return this != DISK_NEARLY_FULL;
+  }
+
+  /** Whether the member gets no new writes, so that its watches stand still too. */
+  public boolean stopsLog() {
+    return stopsReads() && this != UNHEARD;
   }
 
   /** Whether a call that requires a leader gets an error of its own for this. */

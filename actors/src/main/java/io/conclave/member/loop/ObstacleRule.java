@@ -55,7 +55,8 @@ final class ObstacleRule {
    * @param hasOthers whether the cluster has another voter
    * @param ticksWithoutContact see {@link io.conclave.raft.core.RaftCore#ticksWithoutContact}
    * @param leaderCommit the commit index in the leader's latest report; 0 if this member leads
-   * @param isLagging whether the {@link FitnessMonitor} finds this member lagging or left behind
+   * @param isLagging whether the {@link FitnessMonitor} finds this member lagging
+   * @param isStuck whether its leader makes no progress with it
    * @param lacksQuorum whether no quorum stores the leader's entries
    */
   record Facts(
@@ -66,6 +67,7 @@ final class ObstacleRule {
       long lastIndex,
       long appliedIndex,
       boolean isLagging,
+      boolean isStuck,
       boolean lacksQuorum,
       Disk disk,
       boolean quorumHasRoom) {}
@@ -94,7 +96,10 @@ final class ObstacleRule {
     } else if (now.leaderCommit().isPresent() && now.appliedIndex() >= leaderCommit) {
       isCatchingUp = false;
     }
-    boolean isBehind = now.isLagging() || (isCatchingUp && now.appliedIndex() < leaderCommit);
+    boolean isBehind =
+        now.isLagging()
+            || (isCatchingUp && now.appliedIndex() < leaderCommit)
+            || (now.isStuck() && (now.disk() == Disk.HUNG || stillTicks >= holdTicks));
     current = now.hasOthers() ? judge(now, isBehind) : Optional.empty();
   }
 
@@ -108,6 +113,9 @@ final class ObstacleRule {
     }
     if (isBehind) {
       return Optional.of(now.disk() == Disk.HUNG ? Obstacle.DISK_HUNG : Obstacle.BEHIND);
+    }
+    if (now.isStuck()) {
+      return Optional.of(Obstacle.UNHEARD);
     }
     if (now.lacksQuorum()) {
       return Optional.of(Obstacle.NO_QUORUM);
@@ -123,7 +131,7 @@ final class ObstacleRule {
 
   /** Whether the requests that a client repeats elsewhere are to be handed back. */
   boolean handsBack() {
-    return current.isPresent() && current.get().stopsLog();
+    return current.isPresent() && current.get().stopsReads();
   }
 
   /** Whether the leader or its quorum has been silent for a few heartbeat intervals. */

@@ -62,7 +62,8 @@ final class ObstacleWatch {
             leaderCommit(fitness),
             core.lastPosition().index(),
             core.appliedIndex(),
-            fitness.isLeftBehind() || fitness.conditionOf(core.self()) == Condition.LAGGING,
+            fitness.conditionOf(core.self()) == Condition.LAGGING,
+            fitness.isLeftBehind(),
             fitness
                 .standstill(core.membership(), core.self(), core.leader(), core.commitIndex())
                 .isPresent(),

@@ -1,6 +1,7 @@
 package io.conclave.watch.range;
 
 import io.conclave.keyspace.history.ChangeHistory;
+import java.util.regex.Pattern;
 
 /**
  * The revision at which etcd's Go client would create one watch again if its stream ended. It
@@ -39,7 +40,25 @@ public final class ResumePoint {
    * @param resumesAfterNotification whether it resumes after a notification's revision. Go's client
    *     does so from 3.4.24 and 3.5.8 on, and earlier ones resume at that revision
    */
-  public record Client(boolean requiresLeader, boolean resumesAfterNotification) {}
+  public record Client(boolean requiresLeader, boolean resumesAfterNotification) {
+    /** Matches gRPC for Go from 1.58 on, which etcd's client requires from 3.5.10 on. */
+    private static final Pattern LATER_GRPC =
+        Pattern.compile("grpc-go/1\\.(5[89]|[6-9]\\d|\\d{3})\\.");
+
+    /**
+     * Describes a client by its headers. The API version has no patch number, so a client 3.5
+     * counts as corrected only if its gRPC is as recent, and silence would be worse for it.
+     */
+    public static Client of(String apiVersion, CharSequence userAgent, boolean requiresLeader) {
+      return new Client(
+          requiresLeader,
+          switch (apiVersion) {
+            case "3.4" -> false;
+            case "3.5" -> requiresLeader && LATER_GRPC.matcher(userAgent).find();
+            default -> true;
+          });
+    }
+  }
 
   /**
    * Creates the point of a new watch.

@@ -23,6 +23,7 @@ final class ObstacleRuleTest {
   private long applied = 10;
   private boolean leads;
   private boolean isLagging;
+  private boolean isStuck;
   private boolean lacksQuorum;
   private Disk disk = Disk.SOUND;
   private boolean quorumHasRoom = true;
@@ -38,6 +39,7 @@ final class ObstacleRuleTest {
               last,
               applied,
               isLagging,
+              isStuck,
               lacksQuorum,
               disk,
               quorumHasRoom));
@@ -109,6 +111,17 @@ final class ObstacleRuleTest {
     }
     isLagging = true;
     assertEquals(Optional.of(Obstacle.BEHIND), after(1));
+  }
+
+  @Test
+  void aStuckMemberKeepsItsWatchesWhileItReceivesEntries() {
+    after(1);
+    isStuck = true;
+    assertEquals(Optional.of(Obstacle.UNHEARD), after(ELECTION));
+    assertTrue(rule.handsBack());
+    assertFalse(Obstacle.UNHEARD.stopsLog());
+    leaderCommit = OptionalLong.of(last + 1);
+    assertEquals(Optional.of(Obstacle.BEHIND), after(3 * HEARTBEAT));
   }
 
   @Test

@@ -128,8 +128,11 @@ final class HandBackTest {
     put("/k");
     stream.requestProgress();
     assertEquals(2, responses(stream).size());
-    assertFalse(stream.handBack(OLD_GO));
-    assertTrue(stream.handBack(NEW_GO));
+    assertFalse(stream.handBack(ResumePoint.Client.of("3.4", "grpc-go/1.64.0", true)));
+    assertFalse(stream.handBack(ResumePoint.Client.of("3.5", "grpc-go/1.41.0", true)));
+    assertFalse(stream.handBack(ResumePoint.Client.of("3.5", "grpc-go/1.64.0", false)));
+    assertTrue(stream.handBack(ResumePoint.Client.of("3.5", "grpc-go/1.64.0", true)));
+    assertEquals(NEW_GO, ResumePoint.Client.of("3.6", "", false));
   }
 
   @Test

@@ -135,7 +135,8 @@ public final class KeyGateway {
 
   /** Whether a write of this client is to be handed back before anything else is checked. */
   public boolean handsBack(Requester from) {
-    return isLogStopped() && from.repeatsElsewhere().getAsBoolean();
+    return gateways.published().obstacle().get().filter(Obstacle::stopsReads).isPresent()
+        && from.repeatsElsewhere().getAsBoolean();
   }
 
   /** Whether this member has an obstacle that {@linkplain Obstacle#stopsLog stops its log}. */

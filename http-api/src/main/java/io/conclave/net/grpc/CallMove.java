@@ -2,7 +2,6 @@ package io.conclave.net.grpc;
 
 import io.conclave.member.loop.Obstacle;
 import io.conclave.watch.range.ResumePoint;
-import io.netty.util.AsciiString;
 import io.netty.util.concurrent.EventExecutor;
 import java.time.Duration;
 import java.util.Optional;
@@ -39,8 +38,8 @@ final class CallMove {
   private boolean isOfEtcdClient;
   private boolean needsLeader;
 
-  /** The header has no patch version, so it does not show which 3.4 or 3.5 is corrected. */
-  private boolean mayResumeAtNotification;
+  private @Nullable CharSequence apiVersion;
+  private CharSequence userAgent = "";
 
   /** Whether a stream has sent nothing since its last request. */
   private boolean awaitsResponse;
@@ -59,11 +58,10 @@ final class CallMove {
    *
    * @param apiVersion the minor version of etcd's client, such as 3.5, or null for other clients
    */
-  void begin(@Nullable CharSequence apiVersion, boolean needsLeader) {
+  void begin(@Nullable CharSequence apiVersion, CharSequence userAgent, boolean needsLeader) {
     this.isOfEtcdClient = apiVersion != null;
-    this.mayResumeAtNotification =
-        AsciiString.contentEquals(apiVersion, "3.4")
-            || AsciiString.contentEquals(apiVersion, "3.5");
+    this.apiVersion = apiVersion;
+    this.userAgent = userAgent;
     this.needsLeader = needsLeader;
   }
 
@@ -75,7 +73,9 @@ final class CallMove {
 
   /** Whether the call is a watch that gets no events here, and would resume elsewhere. */
   boolean isSilentWatch(Rpc<?, ?> method) {
-    return moves.isLogStopped() && method.equals(WatchService.WATCH) && repeatsElsewhere();
+    return moves.obstacle().filter(Obstacle::stopsLog).isPresent()
+        && method.equals(WatchService.WATCH)
+        && repeatsElsewhere();
   }
 
   void awaitResponse(boolean awaits) {
@@ -109,7 +109,8 @@ final class CallMove {
   /** A stream that must stay is checked again, because its watches and their responses change. */
   private void checkWatch() {
     if (isSilentWatch(WatchService.WATCH)
-        && !call.handBackStream(new ResumePoint.Client(needsLeader, !mayResumeAtNotification))) {
+        && !call.handBackStream(
+            ResumePoint.Client.of(String.valueOf(apiVersion), userAgent, needsLeader))) {
       after(STREAM_PATIENCE, this::checkWatch);
     }
   }

@@ -75,13 +75,13 @@ public final class ClientMoves {
     if (obstacle().isPresent()) {
       connections.forEach(GrpcConnection::checkCallsSoon);
     }
-    if (!isLogStopped()) {
+    if (!areReadsStopped()) {
       runningDelays.forEach(delay -> delay.complete(null));
     }
   }
 
-  boolean isLogStopped() {
-    return obstacle().filter(Obstacle::stopsLog).isPresent();
+  private boolean areReadsStopped() {
+    return obstacle().filter(Obstacle::stopsReads).isPresent();
   }
 
   static boolean obeysGoAway(String userAgent) {
@@ -107,13 +107,13 @@ public final class ClientMoves {
 
   /** Completes when a new connection is to get the member's first frame. */
   public CompletableFuture<Void> takeDelay(Channel channel) {
-    if (delays.isEmpty() || !isLogStopped()) {
+    if (delays.isEmpty() || !areReadsStopped()) {
       return CompletableFuture.completedFuture(null);
     }
     Integer left = delays.computeIfPresent(ClientAddress.addressOf(channel), (from, n) -> n - 1);
     var delay = new CompletableFuture<Void>();
     runningDelays.add(delay); // This comes first, because the obstacle may end at any moment.
-    if (left == null || left < 0 || !isLogStopped()) {
+    if (left == null || left < 0 || !areReadsStopped()) {
       delay.complete(null);
     }
     return delay.completeOnTimeout(null, CONNECTION_DELAY.toNanos(), TimeUnit.NANOSECONDS);

@@ -10,6 +10,7 @@ import io.conclave.net.wire.TransferBudget.Reservation;
 import io.conclave.watch.range.ResumePoint;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Stream;
 import io.netty.util.AsciiString;
@@ -151,7 +152,7 @@ final class GrpcCall implements StreamHandler, IncomingMessages.Receiver {
     }
     usesGzip = "gzip".contentEquals(headers.get(ENCODING, ""));
     boolean needsLeader = "true".contentEquals(headers.get(HAS_LEADER, ""));
-    move.begin(headers.get(API_VERSION), needsLeader);
+    move.begin(headers.get(API_VERSION), headers.get(HttpHeaderNames.USER_AGENT, ""), needsLeader);
     if (needsLeader && !server.hasLeader()) {
       end(EtcdError.NO_LEADER.status());
       return;
