@@ -167,7 +167,7 @@ public enum Flag {
       NUMBER,
       "10485760",
       "The maximum size of a request that writes keys, in bytes. The default is also the"
-          + " highest possible limit."),
+          + " highest possible limit. With less than 384 MiB of memory, the limit is lower."),
   WATCH_PROGRESS_NOTIFY_INTERVAL(
       Section.V3,
       OBEYED_IF_VALID,
