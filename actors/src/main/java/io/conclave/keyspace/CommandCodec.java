@@ -40,7 +40,7 @@ public final class CommandCodec {
    * The latest command version that this program reads. It introduced the newest kind, flag or
    * rule.
    */
-  public static final int VERSION = 14;
+  public static final int VERSION = 15;
 
   /** The {@link #VERSION} of the previous release, 1.7.0; see {@link VersionPolicy}. */
   public static final int PREVIOUS_RELEASE_VERSION = 14;

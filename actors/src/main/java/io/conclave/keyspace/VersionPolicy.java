@@ -17,7 +17,7 @@ public record VersionPolicy(int latest, int previous, int oldest, boolean isHeld
   /** The policy of this build without {@code --hold-version}. */
   public static final VersionPolicy DEFAULT = of(false);
 
-  /** Returns the policy of this build. */
+  /** Returns the policy of this build, with or without {@code --hold-version}. */
   public static VersionPolicy of(boolean isHeld) {
     return new VersionPolicy(
         CommandCodec.VERSION,

@@ -58,7 +58,14 @@ public enum CommandVersion {
   /** {@link Command.SkipIndexes}. */
   SKIP_INDEXES(14),
   /** A voter can become a standby. */
-  DEMOTION(14);
+  DEMOTION(14),
+
+  /** A jump ends the sessions of locks and elections. */
+  ENDED_SESSIONS(15),
+  /** A client's compaction also removes the old values from v2's events. */
+  COMPACTED_EVENTS(15),
+  /** Simple tokens are also signed with a random secret of the cluster. */
+  TOKEN_SECRET(15);
 
   /** The first command version that has this command or rule. */
   public final int number;
