@@ -58,7 +58,8 @@ final class MemberStart {
     DataDirectory.prepare(DataDirectory.layoutOf(settings), log::info);
     DataDirectory.Content content = DataDirectory.contentOf(settings);
     refuse(values, content);
-    prepareTls(values, settings, log);
+    settings.peerTls().prepare(settings.listenPeerUrls(), log);
+    settings.clientTls().prepare(settings.allClientUrls(), settings.listenMetricsUrls(), log);
     if (settings.accessLog().isPresent()) {
       settings.accessLog().get().check(log);
     }
@@ -174,9 +175,7 @@ final class MemberStart {
     }
     values = values.forOrigin(origin);
     // The origin may change defaults. The warnings about the flags are in the log already.
-    settings = NodeSettings.from(values, StartupLog.silent()).forOrigin(origin, values);
-    settings.peerTls().checkRules(settings.listenPeerUrls(), log);
-    settings.clientTls().checkRules(settings.allClientUrls(), log);
+    settings = NodeSettings.from(values, StartupLog.silent());
     Runnable applyLogLevels = host.logLevels(values, log);
     if (source.anew()) {
       // Delete only now, so that the data survives if the cluster refuses the member.
@@ -229,17 +228,6 @@ final class MemberStart {
       RunningMember.release(directory);
       throw refused;
     }
-  }
-
-  /**
-   * Checks the TLS flags before the cluster's origin is known. It assumes etcd 3's rules, which
-   * accept all flags that those of etcd 2 accept.
-   */
-  private static void prepareTls(FlagValues values, NodeSettings given, StartupLog log)
-      throws StartRefused {
-    NodeSettings settings = given.forOrigin(ClusterOrigin.ETCD_3, values);
-    settings.peerTls().prepare(settings.listenPeerUrls(), List.of(), log);
-    settings.clientTls().prepare(settings.allClientUrls(), settings.listenMetricsUrls(), log);
   }
 
   /**
@@ -339,7 +327,7 @@ final class MemberStart {
               tls.outgoing().isEmpty() ? Optional.empty() : Optional.of(tls.outgoingFiles()),
               tls.policy(),
               tls.demandsCertificate(),
-              tls.rules().wrongAddress(),
+              tls.rules().checksAddress(),
               takesPlain));
     } catch (UnusableFile unusable) {
       if (urls.stream().anyMatch(MemberUrl::isHttps)) {

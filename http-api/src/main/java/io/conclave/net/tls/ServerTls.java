@@ -29,7 +29,6 @@ import java.security.cert.X509Certificate;
 import java.security.interfaces.RSAPublicKey;
 import java.time.Duration;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
@@ -87,6 +86,10 @@ public final class ServerTls implements AutoCloseable {
 
   private final LongAdder refused = new LongAdder();
   private final LogInterval refusals = new LogInterval(Duration.ofMinutes(1));
+
+  /** Health checks that only connect must not hide the refusals of real clients. */
+  private final LogInterval abandoned = new LogInterval(Duration.ofMinutes(1));
+
   private final boolean demandsCertificate;
   private final TlsPolicy policy;
   private final Preferred preferred;
@@ -229,29 +232,14 @@ public final class ServerTls implements AutoCloseable {
 
   private void failed(SocketAddress remote, Throwable cause) {
     refused.increment();
-    if (refusals.isDue()) {
+    boolean isAbandoned = Causes.root(cause) instanceof ClosedChannelException;
+    if ((isAbandoned ? abandoned : refusals).isDue()) {
       LOG.atWarn()
           .addKeyValue("remote", remote)
-          .addKeyValue("reason", reason(cause))
+          .addKeyValue("reason", HandshakeFailure.reason(cause))
           .addKeyValue("refused", refused())
           .log("refused a connection: TLS failed");
     }
-  }
-
-  /** Describes the root cause. OpenSSL's codes, such as PEER_DID_NOT_RETURN_A_..., become words. */
-  private static String reason(Throwable cause) {
-    Throwable first = Causes.root(cause);
-    String text = String.valueOf(first.getMessage());
-    return switch (first) {
-      case ClosedChannelException gone -> "the client closed the connection";
-      case NotSslRecordException garbage -> "the client does not use TLS";
-      case Throwable empty when EmptyName.isCauseOf(empty) ->
-          "the client's certificate " + EmptyName.PROBLEM;
-      default ->
-          text.startsWith("error:")
-              ? text.substring(text.lastIndexOf(':') + 1).replace('_', ' ').toLowerCase(Locale.ROOT)
-              : text;
-    };
   }
 
   /** Returns the seconds until the certificates expire; see {@link LiveTls#secondsLeft}. */

@@ -7,14 +7,12 @@ import io.conclave.node.directory.DataDirectory;
 import io.conclave.node.directory.DataLayout;
 import io.conclave.node.directory.OriginNote;
 import io.conclave.node.directory.PeerUrls;
-import io.conclave.node.directory.TakeoverNote;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.node.log.StartupLog;
 import io.conclave.persistence.backup.ClusterOrigin;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
@@ -26,8 +24,6 @@ import java.util.concurrent.Executors;
 
 /** Determines the {@link ClusterOrigin} of a starting member, without writing anything. */
 public final class OriginSearch {
-  private static final Duration RESTART_TIMEOUT = Duration.ofSeconds(1);
-
   private OriginSearch() {}
 
   /**
@@ -51,7 +47,7 @@ public final class OriginSearch {
       }
       return bootstrap.isPresent()
           ? atFirstStart(settings, bootstrap.get(), log)
-          : atRestart(settings);
+          : DatabaseOrigin.stored(DataDirectory.layoutOf(settings), settings.restoreFrom());
     } catch (IOException e) {
       throw StartRefused.because("cannot read the cluster's origin: %s", StartRefused.problemOf(e));
     }
@@ -81,27 +77,8 @@ public final class OriginSearch {
     return found.orElseThrow(
         () ->
             StartRefused.because(
-                "no member has reported which TLS rules the cluster follows: start again when"
+                "no member has reported which conventions the cluster follows: start again when"
                     + " one of them responds"));
-  }
-
-  private static ClusterOrigin atRestart(NodeSettings settings) throws IOException, StartRefused {
-    DataLayout layout = DataDirectory.layoutOf(settings);
-    ClusterOrigin stored = DatabaseOrigin.stored(layout, settings.restoreFrom());
-    return stored.equals(UNRECORDED)
-        ? new ClusterOrigin(othersKnowOfEtcd3(layout.member(), settings), true)
-        : stored;
-  }
-
-  /** Asking can delay the start, so it is done only if the answer could close an open port. */
-  private static boolean othersKnowOfEtcd3(Path member, NodeSettings settings) throws IOException {
-    if (!settings.clientTls().ignoresCa() && !settings.peerTls().ignoresCa()) {
-      return false;
-    }
-    var client = new RemoteCluster.Client(RESTART_TIMEOUT, settings.peerTls(), ignored -> {});
-    return askOthers(client, PeerUrls.read(member).orElse(PeerUrls.NONE), settings)
-        .filter(ClusterOrigin::fromEtcd3)
-        .isPresent();
   }
 
   /**
@@ -137,14 +114,10 @@ public final class OriginSearch {
     }
   }
 
-  /** A member of 1.0.0 serves no origin, but it shows whether it took etcd's directory over. */
+  /** A member of 1.0.0 serves no origin. */
   private static Optional<ClusterOrigin> ask(RemoteCluster.Client client, List<MemberUrl> urls) {
-    Optional<String> note = client.note(urls, OriginNote.PATH);
-    if (note.filter(String::isEmpty).isEmpty()) {
-      return note.flatMap(OriginNote::decode);
-    }
     return client
-        .note(urls, TakeoverNote.PATH)
-        .map(takeover -> new ClusterOrigin(!takeover.isEmpty(), true));
+        .note(urls, OriginNote.PATH)
+        .flatMap(note -> note.isEmpty() ? Optional.of(UNRECORDED) : OriginNote.decode(note));
   }
 }

@@ -30,7 +30,7 @@ public final class OriginNote {
   /**
    * Reads the note in a {@code member} directory. Releases up to 1.0.0 wrote none.
    *
-   * @throws StartRefused if the note is damaged, because a guess could weaken the TLS rules
+   * @throws StartRefused if the note is damaged, because a guess could change who has access
    */
   public static Optional<ClusterOrigin> read(Path member) throws IOException, StartRefused {
     Path file = DataFile.ORIGIN.in(member);

@@ -93,7 +93,7 @@ public final class CommandLine {
     String file = given.getOrDefault(Flag.CONFIG_FILE, "");
     if (file.isEmpty()) {
       AddressVariables.restrict(given, flags.keySet(), mentioned, log);
-      var values = new FlagValues(given, mentioned);
+      var values = new FlagValues(given);
       given
           .keySet()
           .removeIf(flag -> !flags.containsKey(flag) && !environment.containsKey(flag.variable()));
@@ -120,7 +120,7 @@ public final class CommandLine {
                         file));
           }
         });
-    var values = new FlagValues(inFile, mentioned);
+    var values = new FlagValues(inFile);
     OverlookedData.checkEarlierRelease(dataDirectory(given), values.dataDirectory(), file);
     OverlookedData.checkEtcd(ofEtcd, values, "it reads only " + file, log);
     return values;

@@ -44,7 +44,7 @@ public enum Flag {
       "auto,etcd2,etcd3",
       "Whether the member follows etcd 2 or etcd 3 where they differ. With auto, the"
           + " other flags and the origin of the data decide. With etcd3, v1 and v2 are off by"
-          + " default."),
+          + " default. Only etcd2 selects the TLS rules of etcd 2."),
   NAME(
       Section.MEMBER,
       OBEYED,
@@ -468,7 +468,12 @@ public enum Flag {
       "",
       "The host names of which a client certificate must have one, separated by commas."),
   TRUSTED_CA_FILE(
-      Section.SECURITY, OBEYED, TEXT, "", "The authority that signs the clients' certificates."),
+      Section.SECURITY,
+      OBEYED,
+      TEXT,
+      "",
+      "The authority that signs the clients' certificates. Clients then need one, unless"
+          + " --conventions is etcd2."),
   CLIENT_CRL_FILE(Section.SECURITY, OBEYED, TEXT, "", "A list of revoked client certificates."),
   PEER_CA_FILE(
       Section.SECURITY,
@@ -518,7 +523,12 @@ public enum Flag {
       "Admits a peer whose certificate does not name the address that it connects from.",
       Defaults.EXPERIMENTAL),
   PEER_TRUSTED_CA_FILE(
-      Section.SECURITY, OBEYED, TEXT, "", "The authority that signs the members' certificates."),
+      Section.SECURITY,
+      OBEYED,
+      TEXT,
+      "",
+      "The authority that signs the members' certificates. Peers then need one, unless"
+          + " --conventions is etcd2."),
   PEER_CRL_FILE(Section.SECURITY, OBEYED, TEXT, "", "A list of revoked certificates of members."),
   SELF_SIGNED_CERT_VALIDITY(
       Section.SECURITY,

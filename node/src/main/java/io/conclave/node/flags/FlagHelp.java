@@ -46,7 +46,7 @@ final class FlagHelp {
 
   /**
    * Returns the generated part of docs/reference/configuration.md: one Markdown table for each
-   * section, and the flags that select etcd 3's TLS rules.
+   * section.
    */
   static String tables() {
     var page = new StringBuilder();
@@ -59,14 +59,6 @@ final class FlagHelp {
                 .formatted(flag.flagName(), defaultCell(flag), descriptionCell(flag)));
       }
     }
-    page.append("\n### Flags that select the TLS rules of etcd 3\n\n");
-    page.append("[Without `--conventions`](conventions.md#without-the-flag), any of these flags");
-    page.append(" selects those rules:\n\n");
-    page.append(
-        Conventions.IMPLY_ETCD_3.stream()
-            .map(flag -> "`--" + flag.flagName() + "`")
-            .sorted()
-            .collect(Collectors.joining(",\n", "", ".\n")));
     return page.toString();
   }
 

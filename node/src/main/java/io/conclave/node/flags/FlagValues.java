@@ -9,7 +9,6 @@ import java.time.Duration;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -18,46 +17,40 @@ import java.util.stream.Stream;
  */
 public final class FlagValues {
   private final Map<Flag, String> given;
-  private final Set<Flag> mentioned;
   private final List<MemberUrl> clusterToJoin;
   private final boolean startsAnew;
   private final ClusterOrigin origin;
   private final Conventions conventions;
 
   FlagValues(Map<Flag, String> given) {
-    this(given, given.keySet());
-  }
-
-  /**
-   * @param mentioned all flags that were named, also those without effect
-   */
-  FlagValues(Map<Flag, String> given, Set<Flag> mentioned) {
-    this(given, mentioned, List.of(), false, ClusterOrigin.NEW);
+    this(given, List.of(), false, ClusterOrigin.NEW);
   }
 
   private FlagValues(
       Map<Flag, String> given,
-      Set<Flag> mentioned,
       List<MemberUrl> clusterToJoin,
       boolean startsAnew,
       ClusterOrigin origin) {
-    this.mentioned = Set.copyOf(mentioned);
     this.given = new EnumMap<>(Flag.class);
     this.given.putAll(given);
     this.clusterToJoin = List.copyOf(clusterToJoin);
     this.startsAnew = startsAnew;
     this.origin = origin;
-    this.conventions = Conventions.resolve(given, mentioned, origin);
+    this.conventions = Conventions.resolve(given, origin);
   }
 
   /** Returns a copy with the two options of etcd 0.1 that no current flag expresses. */
   FlagValues withEtcd01Options(List<MemberUrl> cluster, boolean anew) {
-    return new FlagValues(given, mentioned, cluster, anew, origin);
+    return new FlagValues(given, cluster, anew, origin);
   }
 
   /** Returns a copy with the conventions of a cluster of this origin. */
   public FlagValues forOrigin(ClusterOrigin found) {
-    return new FlagValues(given, mentioned, clusterToJoin, startsAnew, found);
+    return new FlagValues(given, clusterToJoin, startsAnew, found);
+  }
+
+  ClusterOrigin origin() {
+    return origin;
   }
 
   public Conventions conventions() {
@@ -90,7 +83,7 @@ public final class FlagValues {
 
   /** Whether etcd 3's conventions apply where they differ from those of etcd 2. */
   public boolean followsEtcd3() {
-    return conventions.defaults().isEtcd3();
+    return conventions.isEtcd3();
   }
 
   public Path dataDirectory() {

@@ -5,7 +5,6 @@ import io.conclave.net.http.HostPort;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.net.tls.TlsPolicy;
 import io.conclave.node.log.StartupLog;
-import io.conclave.persistence.backup.ClusterOrigin;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -167,21 +166,6 @@ public record NodeSettings(
     if (problem.isPresent()) {
       throw StartRefused.because("the members that were found: %s", problem.get());
     }
-    return with(own, InitialCluster.parse(members), token, peerTls, clientTls);
-  }
-
-  /** Returns a copy of these settings with the TLS rules for a cluster of this origin. */
-  public NodeSettings forOrigin(ClusterOrigin origin, FlagValues values) {
-    return with(
-        name,
-        initialCluster,
-        clusterToken,
-        peerTls.forOrigin(origin, values),
-        clientTls.forOrigin(origin, values));
-  }
-
-  private NodeSettings with(
-      String own, InitialCluster founders, String token, TlsSettings peers, TlsSettings clients) {
     return new NodeSettings(
         own,
         dataDirectory,
@@ -203,7 +187,7 @@ public record NodeSettings(
         v3,
         v3Settings,
         http2Settings,
-        founders,
+        InitialCluster.parse(members),
         token,
         joinsCluster,
         autoJoin,
@@ -212,8 +196,8 @@ public record NodeSettings(
         importFlags,
         forceNewCluster,
         strictReconfigCheck,
-        peers,
-        clients);
+        peerTls,
+        clientTls);
   }
 
   /** The listen URLs to which the certificates of the client side apply, as in etcd. */

@@ -7,7 +7,6 @@ import io.conclave.net.tls.TlsMaterial;
 import io.conclave.net.tls.TlsPolicy;
 import io.conclave.net.tls.UnusableFile;
 import io.conclave.node.log.StartupLog;
-import io.conclave.persistence.backup.ClusterOrigin;
 import io.conclave.persistence.disk.DataFile;
 import java.nio.file.Path;
 import java.util.List;
@@ -41,7 +40,7 @@ public record TlsSettings(
   }
 
   /**
-   * Reads the flags of one side, with the rules of a new cluster.
+   * Reads the flags of one side.
    *
    * @param protocols the versions and cipher suites, which both sides share
    * @throws StartRefused if the flags contradict each other
@@ -79,23 +78,8 @@ public record TlsSettings(
         values.text(side.trustedCa),
         values.text(side.crl),
         values.isOn(side.certAuth),
-        TlsRules.of(side, values, ClusterOrigin.NEW),
+        TlsRules.of(side, values),
         protocols.checking(names, verifiesServers));
-  }
-
-  /** Returns these settings with the rules for a cluster of this origin. */
-  TlsSettings forOrigin(ClusterOrigin origin, FlagValues values) {
-    return new TlsSettings(
-        side,
-        own,
-        outgoing,
-        autoTls,
-        caFile,
-        trustedCaFile,
-        crlFile,
-        clientCertAuth,
-        TlsRules.of(side, values, origin),
-        policy);
   }
 
   public boolean demandsCertificate() {
@@ -109,11 +93,6 @@ public record TlsSettings(
 
   public boolean clientCertUsers() {
     return rules.clientCertUsers();
-  }
-
-  /** Whether a CA is named, but incoming connections are not asked for a certificate. */
-  public boolean ignoresCa() {
-    return hasCa() && !demandsCertificate();
   }
 
   private static AllowedNames allowedNames(TlsSide side, FlagValues values) throws StartRefused {
@@ -236,40 +215,14 @@ public record TlsSettings(
     return urls.stream().filter(url -> !url.isHttps() && !url.isLocal()).toList();
   }
 
-  /** Prepares a side that has no metrics URLs, and whose rules are final. */
+  /** Prepares a side that has no metrics URLs. */
   public void prepare(List<MemberUrl> urls, StartupLog log) throws StartRefused {
     prepare(urls, List.of(), log);
-    checkRules(urls, log);
-  }
-
-  /**
-   * Logs whom the final rules admit at these listen URLs.
-   *
-   * @throws StartRefused if a flag has no effect under these rules
-   */
-  public void checkRules(List<MemberUrl> urls, StartupLog log) throws StartRefused {
-    refuseIneffectiveChecks(hasHttps(urls));
-    if (!hasHttps(urls)) {
-      return;
-    }
-    if (demandsCertificate() && rules.etcd3Cause().isPresent()) {
-      log.info(
-          "%ss need a certificate, and etcd 3's TLS rules apply, because %s"
-              .formatted(side.text(), rules.etcd3Cause().get()));
-    }
-    if (rules.wrongAddress() == TlsRules.WrongAddress.WARN) {
-      log.warn(
-          ("a peer whose certificate does not name its address is admitted, because this cluster"
-               + " ran on a release without that check: set %s to false to refuse such peers, or to"
-               + " true to end this warning")
-              .formatted(name(Flag.PEER_SKIP_CLIENT_SAN_VERIFICATION)));
-    }
-    warnOfOpenAccess(urls, log);
   }
 
   /**
    * Checks that the listen URLs can be served with these settings, warns of insecure combinations,
-   * and creates the self-signed certificate if one is needed. {@link #checkRules} must follow.
+   * and creates the self-signed certificate if one is needed.
    *
    * @param metricsUrls use the same certificate, but do not decide whether access is protected
    * @throws StartRefused if the flags are inconsistent, or a URL is https and the files are
@@ -306,6 +259,9 @@ public record TlsSettings(
     read(files());
     if (!outgoing.isEmpty()) {
       read(outgoingFiles());
+    }
+    if (hasHttps(urls)) {
+      logWhoIsAdmitted(urls, log);
     }
   }
 
@@ -349,7 +305,17 @@ public record TlsSettings(
     return policy.allowedNames().hosts().isEmpty() ? side.allowedCn : side.allowedHostname;
   }
 
-  private void warnOfOpenAccess(List<MemberUrl> urls, StartupLog log) {
+  private void logWhoIsAdmitted(List<MemberUrl> urls, StartupLog log) {
+    if (demandsCertificate()) {
+      log.info(
+          "%ss need a certificate%s"
+              .formatted(
+                  side.text(),
+                  clientCertAuth
+                      ? ""
+                      : ", because %s is set"
+                          .formatted(name(caFile.isEmpty() ? side.trustedCa : side.ca))));
+    }
     if (demandsCertificate() && !hasCa()) {
       log.warn(
           "a certificate of any CA that this machine trusts is accepted: name your CA with "

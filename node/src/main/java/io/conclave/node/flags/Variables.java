@@ -45,8 +45,7 @@ final class Variables {
     String chosen =
         onCommandLine.getOrDefault(
             Flag.CONVENTIONS, unread.getOrDefault(Flag.CONVENTIONS.variable(), "").strip());
-    boolean ignoresOld =
-        new FlagValues(Map.of(Flag.CONVENTIONS, chosen)).conventions().isExplicitlyEtcd3();
+    boolean ignoresOld = chosen.equals("etcd3");
     GivenFlags given = new GivenFlags(log);
     List<String> shadowed = new ArrayList<>();
     Optional<String> lastProblem = Optional.empty();

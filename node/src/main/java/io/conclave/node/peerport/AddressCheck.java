@@ -1,7 +1,5 @@
 package io.conclave.node.peerport;
 
-import io.conclave.log.LogInterval;
-import io.conclave.node.flags.TlsRules.WrongAddress;
 import java.net.InetAddress;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
@@ -14,15 +12,12 @@ import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Decides whether a peer may connect from its address with its certificate. DNS lookups run on
  * threads of their own, and their results are kept for a short time. Thread-safe.
  */
 final class AddressCheck {
-  private static final Logger LOG = LoggerFactory.getLogger(AddressCheck.class);
   private static final String SKIP_FLAG = "--peer-skip-client-san-verification";
 
   private static final Duration MATCH_KEPT = Duration.ofSeconds(30);
@@ -35,31 +30,24 @@ final class AddressCheck {
 
   private static final int LOOKUPS_MAX = 1024;
 
-  private final WrongAddress rule;
+  private final boolean isOn;
   private final CertifiedHosts.Dns dns;
   private final Map<Lookup, CompletableFuture<Boolean>> lookups = new ConcurrentHashMap<>();
-  private final LogInterval warnings = new LogInterval(Duration.ofMinutes(1));
 
   private record Lookup(CertifiedHosts hosts, InetAddress address) {}
 
-  AddressCheck(WrongAddress rule, CertifiedHosts.Dns dns) {
-    this.rule = rule;
+  AddressCheck(boolean isOn, CertifiedHosts.Dns dns) {
+    this.isOn = isOn;
     this.dns = dns;
   }
 
   boolean isOn() {
-    return rule != WrongAddress.ADMIT;
+    return isOn;
   }
 
   /** Completes with the reason to refuse the peer, or with empty to admit it. Never fails. */
   CompletableFuture<Optional<String>> refusal(SSLSession session, InetAddress address) {
-    if (rule == WrongAddress.REFUSE) {
-      return problem(session, address);
-    }
-    if (rule == WrongAddress.WARN) {
-      var unused = problem(session, address).thenAccept(problem -> problem.ifPresent(this::warn));
-    }
-    return CompletableFuture.completedFuture(Optional.empty());
+    return isOn ? problem(session, address) : CompletableFuture.completedFuture(Optional.empty());
   }
 
   /**
@@ -70,7 +58,7 @@ final class AddressCheck {
    */
   void require(SSLSession session, Optional<InetAddress> address) throws SSLException {
     if (address.isEmpty()) {
-      if (rule == WrongAddress.REFUSE) {
+      if (isOn) {
         throw new SSLException("the peer has not connected to a peer URL");
       }
       return;
@@ -84,17 +72,6 @@ final class AddressCheck {
             .join();
     if (refusal.isPresent()) {
       throw new SSLException(refusal.get());
-    }
-  }
-
-  private void warn(String problem) {
-    if (warnings.isDue()) {
-      LOG.atWarn()
-          .addKeyValue("reason", problem)
-          .log(
-              "admitted a peer that etcd 3 would refuse: to refuse it, set "
-                  + SKIP_FLAG
-                  + "=false");
     }
   }
 

@@ -1,5 +1,6 @@
 package io.conclave.node.peerport;
 
+import io.conclave.net.tls.HandshakeFailure;
 import io.conclave.net.transport.EventLoops;
 import io.conclave.net.transport.HandshakeQueue;
 import io.conclave.node.peerport.PeerPort.ResetReason;
@@ -310,7 +311,7 @@ final class PeerConnection extends ChannelInboundHandlerAdapter
             .tls()
             .checkMember(channel.pipeline().get(SslHandler.class).engine().getSession());
       } catch (SSLException untrusted) {
-        failed(ResetReason.TLS, String.valueOf(untrusted.getMessage()));
+        failed(ResetReason.TLS, HandshakeFailure.reason(untrusted));
         refused = true;
         reset();
       }

@@ -1,5 +1,6 @@
 package io.conclave.node.peerport;
 
+import io.conclave.net.tls.HandshakeFailure;
 import io.conclave.node.peerport.PeerPort.ResetReason;
 import java.nio.ByteBuffer;
 import java.util.Optional;
@@ -139,8 +140,7 @@ final class PeerEngine extends SSLEngine {
       }
       return result;
     } catch (SSLException refused) {
-      connection.ifPresent(
-          one -> one.failed(ResetReason.TLS, String.valueOf(refused.getMessage())));
+      connection.ifPresent(one -> one.failed(ResetReason.TLS, HandshakeFailure.reason(refused)));
       throw closeAfter(refused);
     }
   }

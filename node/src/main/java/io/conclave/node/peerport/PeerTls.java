@@ -9,7 +9,6 @@ import io.conclave.net.tls.TlsFiles;
 import io.conclave.net.tls.TlsMaterial;
 import io.conclave.net.tls.TlsPolicy;
 import io.conclave.net.tls.UnusableFile;
-import io.conclave.node.flags.TlsRules.WrongAddress;
 import io.netty.channel.ChannelHandler;
 import io.netty.handler.ssl.SslHandler;
 import java.net.InetAddress;
@@ -132,6 +131,7 @@ public final class PeerTls implements AutoCloseable {
    * @param outgoing the files for outgoing connections, if these have their own certificate
    * @param policy the certificate checks for both directions
    * @param demandsCertificate whether peers must present a certificate that {@code files} trust
+   * @param checksAddress whether that certificate must name the address of its connection
    * @param acceptsPlain whether one of this member's peer URLs is {@code http}
    */
   public static PeerTls open(
@@ -139,7 +139,7 @@ public final class PeerTls implements AutoCloseable {
       Optional<TlsFiles> outgoing,
       TlsPolicy policy,
       boolean demandsCertificate,
-      WrongAddress wrongAddress,
+      boolean checksAddress,
       boolean acceptsPlain)
       throws UnusableFile {
     Function<TlsMaterial, SSLContext> context = material -> material.context(policy);
@@ -152,7 +152,7 @@ public final class PeerTls implements AutoCloseable {
           connecting,
           policy.allowedNames(),
           demandsCertificate,
-          new AddressCheck(wrongAddress, CertifiedHosts.SYSTEM_DNS),
+          new AddressCheck(checksAddress, CertifiedHosts.SYSTEM_DNS),
           acceptsPlain);
     } catch (UnusableFile unusable) {
       accepting.close();

@@ -12,7 +12,6 @@ import io.conclave.keyspace.state.KeySpace;
 import io.conclave.node.directory.DataDirectory;
 import io.conclave.node.directory.OriginNote;
 import io.conclave.node.directory.PeerUrls;
-import io.conclave.node.directory.TakeoverNote;
 import io.conclave.node.flags.CommandLine;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
@@ -106,8 +105,6 @@ final class OriginSearchTest {
   void aJoiningMemberAsksTheCluster() throws Exception {
     try (var peer = new FakeEtcdPeer()) {
       assertEquals(new ClusterOrigin(false, true), join(peer));
-      peer.serve(TakeoverNote.PATH, () -> "a note");
-      assertEquals(new ClusterOrigin(true, true), join(peer));
       peer.serve(OriginNote.PATH, () -> OriginNote.encode(ClusterOrigin.ETCD_3));
       assertEquals(ClusterOrigin.ETCD_3, join(peer));
     }
@@ -118,16 +115,6 @@ final class OriginSearchTest {
     try (var peer = new FakeEtcdPeer()) {
       peer.serve(OriginNote.PATH, () -> "damaged");
       assertThrows(StartRefused.class, () -> join(peer));
-    }
-  }
-
-  @Test
-  void aMemberThatJoinedOnAnEarlierReleaseAsksAtItsRestart() throws Exception {
-    try (var peer = new FakeEtcdPeer();
-        DataDirectory directory = DataDirectory.open(settings("--name=a"))) {
-      peer.serve(TakeoverNote.PATH, () -> "a note");
-      urlsOf(peer).write(directory.member());
-      assertEquals(new ClusterOrigin(true, true), restart());
     }
   }
 
@@ -156,8 +143,7 @@ final class OriginSearchTest {
   }
 
   private ClusterOrigin restart() throws StartRefused {
-    return OriginSearch.find(
-        settings("--trusted-ca-file=ca"), Optional.empty(), Optional.empty(), log);
+    return OriginSearch.find(settings("--name=a"), Optional.empty(), Optional.empty(), log);
   }
 
   private NodeSettings settings(String flag) throws StartRefused {

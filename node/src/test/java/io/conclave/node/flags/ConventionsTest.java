@@ -24,29 +24,23 @@ final class ConventionsTest {
 
   @ParameterizedTest
   @CsvSource({
-    "--debug, false, false, false, true, the default",
-    "--log-level=debug, false, false, true, true, --log-level",
-    "--log-level=debug --conventions=etcd2, true, false, false, true, --conventions",
-    "--enable-v2=false --conventions=etcd2, false, false, false, false, --conventions",
-    "--conventions=etcd3, false, true, true, false, --conventions",
-    "--conventions=etcd3 --enable-v2, false, true, true, true, --conventions",
-    "--debug, true, true, true, true, bin/etcd3/etcdctl"
+    "--debug, false, false, true, the default",
+    "--log-level=debug, false, false, true, the default",
+    "--log-level=debug --conventions=etcd2, true, false, true, --conventions",
+    "--enable-v2=false --conventions=etcd2, false, false, false, --conventions",
+    "--conventions=etcd3, false, true, false, --conventions",
+    "--conventions=etcd3 --enable-v2, false, true, true, --conventions",
+    "--debug, true, true, true, bin/etcd3/etcdctl"
   })
   void theFlagReplacesAllGuessing(
-      String flags, boolean moved, boolean defaults, boolean tls, boolean v2, String reason)
+      String flags, boolean moved, boolean defaults, boolean v2, String reason)
       throws StartRefused {
     FlagValues values =
         values(flags, Map.of())
             .forOrigin(moved ? ClusterOrigin.ETCD_3_WITHOUT_V2 : ClusterOrigin.NEW);
     assertEquals(defaults, values.followsEtcd3());
-    assertEquals(tls, values.conventions().tls().isEtcd3());
     assertEquals(v2, AccessFlags.servesV2(values));
     assertTrue(values.conventions().describe().contains(reason));
-  }
-
-  @Test
-  void theFlagsThatImplyEtcd3AreFrozen() {
-    assertEquals(94, Conventions.IMPLY_ETCD_3.size());
   }
 
   @ParameterizedTest

@@ -85,12 +85,11 @@ final class NodeSettingsTest {
     assertEquals("https://10.0.0.1:1", MemberUrl.join(secure.advertiseClientUrls()));
   }
 
-  /** As in etcd 2.3.8, the old flags require a certificate, while the new ones only verify one. */
   @ParameterizedTest
   @CsvSource({
-    "--peer-trusted-ca-file, false, false",
+    "--peer-trusted-ca-file, true, false",
     "--peer-ca-file, true, false",
-    "--trusted-ca-file, false, false",
+    "--trusted-ca-file, false, true",
     "--ca-file, false, true"
   })
   void whoConnectsMustShowACertificate(String flag, boolean peers, boolean clients)

@@ -43,7 +43,6 @@ final class TlsSettingsTest {
     NodeSettings settings = settings(flags);
     settings.peerTls().prepare(settings.listenPeerUrls(), log.log());
     settings.clientTls().prepare(settings.allClientUrls(), settings.listenMetricsUrls(), log.log());
-    settings.clientTls().checkRules(settings.allClientUrls(), log.log());
     return settings;
   }
 
@@ -96,7 +95,8 @@ final class TlsSettingsTest {
 
   @ParameterizedTest
   @CsvSource({
-    "--trusted-ca-file=ca, false, false",
+    "--trusted-ca-file=ca, true, false",
+    "--trusted-ca-file=ca --conventions=etcd2, false, false",
     "--trusted-ca-file=ca --client-cert-auth, true, false",
     "--trusted-ca-file=ca --client-cert-allowed-hostname=a, true, false",
     "--enable-v2=false, false, false",
@@ -112,17 +112,11 @@ final class TlsSettingsTest {
   }
 
   @Test
-  void aPeerCaAloneDemandsACertificateInEtcd3() throws StartRefused {
-    assertTrue(
-        settings("--enable-v2=false --peer-trusted-ca-file=ca").peerTls().demandsCertificate());
-  }
-
-  @Test
   void aCaThatIsNotEnforcedIsWarnedOf() throws StartRefused {
     TlsSettings.KeyPairFiles own = prepared(HTTPS + " --auto-tls").clientTls().own();
     prepared(
         HTTPS
-            + " --cert-file=%1$s --key-file=%2$s --trusted-ca-file=%1$s"
+            + " --conventions=etcd2 --cert-file=%1$s --key-file=%2$s --trusted-ca-file=%1$s"
                 .formatted(own.certificate(), own.key()));
     assertLogged("--trusted-ca-file is set, but clients without a certificate are accepted");
   }

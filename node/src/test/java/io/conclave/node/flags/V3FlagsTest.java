@@ -1,7 +1,6 @@
 package io.conclave.node.flags;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import com.typesafe.config.ConfigFactory;
 import io.conclave.net.http.HttpSettings;
@@ -121,8 +120,7 @@ final class V3FlagsTest {
   }
 
   @Test
-  void theReportedVersionIsASettingThatLeavesTheTlsRulesAlone() throws StartRefused {
+  void theReportedVersionIsASetting() throws StartRefused {
     assertEquals("3.8.0", settings("--reported-version=3.8.0").reportedVersion());
-    assertFalse(Conventions.IMPLY_ETCD_3.contains(Flag.REPORTED_VERSION));
   }
 }

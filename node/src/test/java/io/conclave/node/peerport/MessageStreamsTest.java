@@ -16,7 +16,6 @@ import io.conclave.metrics.PeerMetrics.Traffic;
 import io.conclave.net.tls.TlsFiles;
 import io.conclave.net.tls.TlsPolicy;
 import io.conclave.net.transport.EventLoops;
-import io.conclave.node.flags.TlsRules.WrongAddress;
 import io.conclave.node.peerport.PeerPort.ResetReason;
 import io.conclave.programs.Needs;
 import io.conclave.programs.Program;
@@ -208,7 +207,7 @@ final class MessageStreamsTest {
     PeerCertificates.make(directory, "hosts", "--member", "m1");
     PeerCertificates.makeFor(directory.resolve("hosts"), "far", "IP:127.0.0.99");
     PeerCertificates.makeFor(directory.resolve("hosts"), "named", "DNS:localhost");
-    PeerPort strict = port(Optional.of(tls("hosts/m1", WrongAddress.REFUSE)));
+    PeerPort strict = port(Optional.of(tls("hosts/m1", true)));
     var far = new MessageStreams(new PeerRoutes(), loops, Optional.of(tls("hosts/far")), "");
     far.connect(address(strict), BOOT, traffic);
     await(
@@ -218,7 +217,7 @@ final class MessageStreamsTest {
         });
     assertArrive(
         new MessageStreams(new PeerRoutes(), loops, Optional.of(tls("hosts/named")), ""), strict);
-    assertArrive(far, port(Optional.of(tls("hosts/m1", WrongAddress.WARN))));
+    assertArrive(far, port(Optional.of(tls("hosts/m1", false))));
   }
 
   private void assertArrive(MessageStreams streams, PeerPort port) throws Exception {
@@ -282,10 +281,10 @@ final class MessageStreamsTest {
   }
 
   private PeerTls tls(String certificate) throws Exception {
-    return tls(certificate, WrongAddress.ADMIT);
+    return tls(certificate, false);
   }
 
-  private PeerTls tls(String certificate, WrongAddress wrongAddress) throws Exception {
+  private PeerTls tls(String certificate, boolean checksAddress) throws Exception {
     Path own = directory.resolve(certificate);
     List<String> trusted = List.of(own.resolveSibling("ca.crt").toString());
     return keep(
@@ -294,7 +293,7 @@ final class MessageStreamsTest {
             Optional.empty(),
             TlsPolicy.DEFAULT,
             true,
-            wrongAddress,
+            checksAddress,
             false));
   }
 

@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.conclave.net.tls.AllowedNames;
 import io.conclave.net.tls.TlsFiles;
 import io.conclave.net.tls.TlsPolicy;
-import io.conclave.node.flags.TlsRules.WrongAddress;
 import io.conclave.node.peerport.PeerPort.ResetReason;
 import io.conclave.programs.Needs;
 import io.conclave.programs.Program;
@@ -97,7 +96,7 @@ final class PeerTlsTest {
             Optional.empty(),
             TlsPolicy.DEFAULT,
             true,
-            WrongAddress.ADMIT,
+            false,
             !https);
     opened.add(tls);
     return tls;
@@ -143,8 +142,7 @@ final class PeerTlsTest {
   void arteryAdmitsAPeerOnlyFromAnAddressInItsCertificate() throws Exception {
     PeerCertificates.makeFor(directory.resolve("ours"), "far", "IP:127.0.0.99");
     PeerTls strict =
-        PeerTls.open(
-            files("m1"), Optional.empty(), TlsPolicy.DEFAULT, true, WrongAddress.REFUSE, false);
+        PeerTls.open(files("m1"), Optional.empty(), TlsPolicy.DEFAULT, true, true, false);
     opened.add(strict);
     ArteryMember one = ArteryMember.with(strict, true);
     members.add(one);
@@ -173,7 +171,7 @@ final class PeerTlsTest {
   }
 
   private PeerTls tls(Optional<TlsFiles> outgoing, TlsPolicy policy) throws IOException {
-    PeerTls tls = PeerTls.open(files("m1"), outgoing, policy, true, WrongAddress.ADMIT, false);
+    PeerTls tls = PeerTls.open(files("m1"), outgoing, policy, true, false, false);
     opened.add(tls);
     return tls;
   }

@@ -4,13 +4,12 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The facts about a cluster's past that decide its conventions and TLS rules, together with the
- * flags. Backups carry them, so that a restored cluster admits the same clients and peers as its
- * source.
+ * The facts about a cluster's past that decide its conventions, and whether certificates name
+ * users. Backups carry them, so that a restored cluster treats its clients like its source.
  *
  * @param fromEtcd3 whether the cluster began with data of etcd 3
- * @param predatesAddressCheck whether the cluster ran on 1.0.0 or earlier, so that its certificates
- *     never had to name the members' addresses
+ * @param predatesAddressCheck whether the cluster ran on 1.0.0 or earlier, where data of etcd 3 did
+ *     not make certificates name users
  * @param servedOnlyV3 whether that etcd 3 had no clients of v2. The {@link #code} omits this,
  *     because 1.1.0 must understand it
  */

@@ -23,7 +23,7 @@ public enum DataFile {
   FORCED("forced"), // if the last start had --force-new-cluster
   RESTORED("restored"), // a digest of the --restore-from and the token that created the member
   PEER_URLS("peer-urls"), // the members' last known peer URLs
-  ORIGIN("origin"), // what decides the TLS rules
+  ORIGIN("origin"), // what decides the conventions
   JOURNAL("journal"), // unless --wal-dir is set
   SNAPSHOTS("snapshots"),
   VALUES("values"), // the files of large values

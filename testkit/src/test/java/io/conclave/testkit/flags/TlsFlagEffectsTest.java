@@ -167,13 +167,10 @@ final class TlsFlagEffectsTest {
     }
   }
 
-  /** Starts a member that trusts the CA on both sides, by default under etcd 3's rules. */
+  /** Starts a member that trusts the CA on both sides. */
   private static FlaggedMember trusting(String... more) throws Exception {
     Stream<String> trust =
-        Stream.of(
-            "--conventions=etcd3",
-            file("--trusted-ca-file", "ca.crt"),
-            file("--peer-trusted-ca-file", "ca.crt"));
+        Stream.of(file("--trusted-ca-file", "ca.crt"), file("--peer-trusted-ca-file", "ca.crt"));
     return secured(Stream.concat(trust, Stream.of(more)).toList());
   }
 

@@ -179,7 +179,9 @@ public final class Backups {
     } catch (StartRefused damaged) {
       console
           .err()
-          .println("The member's file 'origin' is damaged, so the backup gets etcd 3's TLS rules.");
+          .println(
+              "The member's file 'origin' is damaged, so only flags choose the conventions after a"
+                  + " restore.");
       return new ClusterOrigin(true, true);
     }
   }
