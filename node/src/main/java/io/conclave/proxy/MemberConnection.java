@@ -208,9 +208,7 @@ final class MemberConnection extends ChannelInboundHandlerAdapter {
             @Override
             protected void initChannel(Channel channel) {
               if (endpoint.url().isHttps()) {
-                channel
-                    .pipeline()
-                    .addLast(new SslHandler(engine(endpoint, ServerTls.FORWARDED_HTTP_2, "h2")));
+                secure(channel, endpoint, ServerTls.FORWARDED_HTTP_2, "h2");
               }
               channel.pipeline().addLast(reader);
             }
@@ -245,7 +243,7 @@ final class MemberConnection extends ChannelInboundHandlerAdapter {
         protected void initChannel(Channel channel) {
           connection.channel = channel;
           if (connection.endpoint.url().isHttps()) {
-            channel.pipeline().addLast(new SslHandler(engine(connection.endpoint, "http/1.1")));
+            secure(channel, connection.endpoint, "http/1.1");
           }
           if (!settings.writeTimeout().isZero()) {
             channel
@@ -274,7 +272,7 @@ final class MemberConnection extends ChannelInboundHandlerAdapter {
       }
     }
 
-    private SSLEngine engine(Endpoint endpoint, String... protocols) {
+    private void secure(Channel channel, Endpoint endpoint, String... protocols) {
       SSLEngine engine =
           tls.context().createSSLEngine(endpoint.url().host(), endpoint.address().getPort());
       engine.setUseClientMode(true);
@@ -282,7 +280,8 @@ final class MemberConnection extends ChannelInboundHandlerAdapter {
       settings.peerTls().policy().configureClient(parameters);
       parameters.setApplicationProtocols(protocols);
       engine.setSSLParameters(parameters);
-      return engine;
+      channel.pipeline().addLast(new SslHandler(engine));
+      tls.revocations().watch(channel);
     }
 
     private Deque<MemberConnection> idle(Endpoint endpoint) {

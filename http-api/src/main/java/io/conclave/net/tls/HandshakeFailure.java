@@ -32,6 +32,8 @@ public final class HandshakeFailure {
           text + ": " + NEEDS_CERTIFICATE;
       case Throwable misused when text.contains("not valid for clients") ->
           text + ", and issue it again with clientAuth";
+      case Throwable alert when text.contains("Received fatal alert: certificate_unknown") ->
+          text + ": the other side refuses this member's certificate, and its log has the reason";
       default ->
           text.startsWith("error:")
               ? text.substring(text.lastIndexOf(':') + 1).replace('_', ' ').toLowerCase(Locale.ROOT)

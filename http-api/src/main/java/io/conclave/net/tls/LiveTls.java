@@ -10,10 +10,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A TLS context that is reloaded when its files change. New connections use the new context, and
- * open ones keep theirs. Files are compared by content, so it does not matter whether they are
- * rewritten, renamed or switched by a symbolic link. Unusable files are ignored, such as a
- * certificate and a key that do not match halfway through a renewal; if the problem persists at the
- * next check, it is logged.
+ * open ones keep theirs, unless {@link Revocations} closes them. Files are compared by content, so
+ * it does not matter whether they are rewritten, renamed or switched by a symbolic link. Unusable
+ * files are ignored, such as a certificate and a key that do not match halfway through a renewal;
+ * if the problem persists at the next check, it is logged.
  *
  * @param <C> the kind of context: {@code SSLContext}, or Netty's {@code SslContext}
  */
@@ -34,6 +34,7 @@ public final class LiveTls<C> implements AutoCloseable {
 
   private final TlsFiles files;
   private final Function<TlsMaterial, C> contextFactory;
+  private final Revocations revocations = new Revocations();
   private final Thread checker;
   private List<PemFile> content;
   private TlsMaterial material;
@@ -71,6 +72,10 @@ public final class LiveTls<C> implements AutoCloseable {
     return context;
   }
 
+  public Revocations revocations() {
+    return revocations;
+  }
+
   /**
    * Returns the seconds until {@link TlsMaterial#expiry} of the current files; negative after that.
    */
@@ -89,6 +94,7 @@ public final class LiveTls<C> implements AutoCloseable {
     context = contextFactory.apply(next);
     material = next;
     expiry = next.expiry();
+    revocations.use(next);
   }
 
   private void checkPeriodically() {

@@ -146,6 +146,7 @@ public final class ServerTls implements AutoCloseable {
               }
             });
     HandshakeQueue.secure(connection, tls);
+    live.revocations().watch(connection);
     String name = connection.pipeline().context(tls).name();
     connection.pipeline().addBefore(name, null, new LingeringClose(tls.handshakeFuture()));
     if (demandsCertificate) {
@@ -200,13 +201,14 @@ public final class ServerTls implements AutoCloseable {
   }
 
   /**
-   * Records the client's common name after the handshake. Validity and names are checked again,
-   * because a resumed session does not pass through {@link Trust}.
+   * Records the client's common name after the handshake. Validity, revocation and names are
+   * checked again, because a resumed session does not pass through {@link Trust}.
    */
   private void verifyClient(Channel connection, SSLSession session) {
     try {
       X509Certificate certificate = (X509Certificate) session.getPeerCertificates()[0];
       certificate.checkValidity();
+      live.revocations().check(session);
       policy.allowedNames().check(certificate);
       connection.attr(COMMON_NAME).set(AllowedNames.commonName(certificate));
     } catch (SSLPeerUnverifiedException | CertificateException refusal) {
@@ -240,6 +242,11 @@ public final class ServerTls implements AutoCloseable {
           .addKeyValue("refused", refused())
           .log("refused a connection: TLS failed");
     }
+  }
+
+  /** Reloads the files now, instead of at the next periodic check. */
+  void checkFiles() {
+    live.checkFiles();
   }
 
   /** Returns the seconds until the certificates expire; see {@link LiveTls#secondsLeft}. */

@@ -14,7 +14,6 @@ import javax.net.ssl.KeyManager;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
-import javax.net.ssl.X509TrustManager;
 
 /**
  * The parsed and mutually consistent content of {@link TlsFiles}: the identity that this side
@@ -87,7 +86,7 @@ public record TlsMaterial(
   }
 
   /** Returns the trust manager that verifies the other side's certificates. */
-  X509TrustManager trust(AllowedNames names) {
+  Trust trust(AllowedNames names) {
     return new Trust(authorities.isEmpty() ? SystemAuthorities.all() : authorities, revoked, names);
   }
 

@@ -167,6 +167,17 @@ final class Trust extends X509ExtendedTrustManager {
     return "the certificate of " + certificate.getSubjectX500Principal();
   }
 
+  /** Whether the first certificate is revoked, or each of its chains has a revoked CA. */
+  boolean revokes(X509Certificate[] presented) {
+    if (Stream.concat(Stream.of(presented), authorities.stream()).noneMatch(this::isRevoked)) {
+      return false;
+    }
+    List<List<X509Certificate>> chains = chains(presented, authorities);
+    return isRevoked(presented[0])
+        || (!chains.isEmpty()
+            && chains.stream().allMatch(chain -> chain.stream().anyMatch(this::isRevoked)));
+  }
+
   private boolean isRevoked(X509Certificate certificate) {
     return revoked.stream().anyMatch(list -> list.isRevoked(certificate));
   }

@@ -378,6 +378,62 @@ final class ServerTlsTest {
   }
 
   @Test
+  void aReloadedListClosesOnlyTheConnectionsThatItRevokes() throws Exception {
+    Certificates own = new Certificates(Files.createTempDirectory(directory, "revoking"));
+    own.make("--member", "m1", "--client", "alice", "--client", "bob");
+    SSLSocketFactory bobs = socketsOf(own, "bob");
+    try (Served served = Served.by(true, own);
+        Socket alice = socketsOf(own, "alice").createSocket("127.0.0.1", served.port());
+        Socket bob = bobs.createSocket("127.0.0.1", served.port())) {
+      assertTrue(isServed(alice));
+      own.make("--revoke", "bob");
+      String list = own.text("revoked.crl");
+      own.write("revoked.crl", list.substring(0, list.length() / 2));
+      served.tls().checkFiles();
+      assertTrue(isServed(bob));
+
+      own.write("revoked.crl", list);
+      served.tls().checkFiles();
+      assertEquals(-1, bob.getInputStream().read());
+      assertTrue(isServed(alice));
+      try (Socket resumed = bobs.createSocket("127.0.0.1", served.port())) {
+        assertFalse(isServed(resumed));
+      }
+    }
+  }
+
+  private static SSLSocketFactory socketsOf(Certificates of, String name) throws UnusableFile {
+    return TlsFiles.of(of.file(name + ".crt"), of.file(name + ".key"), of.file("ca.crt"))
+        .read()
+        .context()
+        .getSocketFactory();
+  }
+
+  /** Sends a request, and reads the whole response, which has no body. */
+  private static boolean isServed(Socket socket) throws IOException {
+    socket.setSoTimeout(PATIENCE_MILLIS);
+    var head = new StringBuilder();
+    try {
+      socket
+          .getOutputStream()
+          .write("HEAD / HTTP/1.1\r\nHost: a\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+      var in = new DataInputStream(socket.getInputStream());
+      while (!head.toString().endsWith("\r\n\r\n")) {
+        head.append((char) in.readByte());
+      }
+      return true;
+    } catch (IOException closed) {
+      return false;
+    }
+  }
+
+  @Test
+  void aRefusedClientFindsItsRemedy() {
+    var refusal = new SSLException("(certificate_required) Empty client certificate chain");
+    assertTrue(HandshakeFailure.reason(refusal).contains("--conventions etcd2"));
+  }
+
+  @Test
   void aRevokedAuthorityIsNotBelieved() throws Exception {
     List<String> revoked = List.of(made.file("revoked.crl"));
     var both = new TlsFiles("", "", List.of(made.file("ca.crt"), made.file("carol.crt")), revoked);
@@ -404,10 +460,7 @@ final class ServerTlsTest {
   }
 
   private static SSLSocketFactory socketsOfAlice() throws UnusableFile {
-    return TlsFiles.of(made.file("alice.crt"), made.file("alice.key"), made.file("ca.crt"))
-        .read()
-        .context()
-        .getSocketFactory();
+    return socketsOf(made, "alice");
   }
 
   @ParameterizedTest

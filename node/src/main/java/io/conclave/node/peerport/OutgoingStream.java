@@ -155,8 +155,8 @@ final class OutgoingStream {
                     protected void initChannel(Channel channel) {
                       target
                           .tls()
-                          .flatMap(tls -> tls.clientHandler(target.address(), host, port))
-                          .ifPresent(channel.pipeline()::addLast);
+                          .ifPresent(
+                              tls -> tls.secureOutgoing(channel, target.address(), host, port));
                       channel.pipeline().addLast(new Connection(channel));
                     }
                   })

@@ -2,7 +2,6 @@ package io.conclave.node.peerport;
 
 import io.conclave.net.tls.HandshakeFailure;
 import io.conclave.net.transport.EventLoops;
-import io.conclave.net.transport.HandshakeQueue;
 import io.conclave.node.peerport.PeerPort.ResetReason;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -202,7 +201,7 @@ final class PeerConnection extends ChannelInboundHandlerAdapter
         tls = false;
         secured = true;
         addAddressGate(to);
-        HandshakeQueue.secure(channel, to.tls().serverHandler());
+        to.tls().secureIncoming(channel);
         deliverToHead();
       } else if (PeerTls.offersProtocol(PeerTls.PROTOCOL, hello)) {
         to.tls().expect(hello, this);
@@ -363,7 +362,8 @@ final class PeerConnection extends ChannelInboundHandlerAdapter
   }
 
   /** Resets the connection, so that the remote side notices at once. Any thread may call this. */
-  void reset() {
+  @Override
+  public void reset() {
     EventLoops.reset(channel);
   }
 

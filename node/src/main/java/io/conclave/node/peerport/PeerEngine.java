@@ -148,6 +148,7 @@ final class PeerEngine extends SSLEngine {
   private void verifyPeer() throws SSLException {
     if (!peerVerified) {
       PeerTls owner = server.orElseThrow().owner();
+      owner.watchIncoming(tls, connection);
       owner.checkMember(tls.getSession());
       owner.addressCheck().require(tls.getSession(), connection.map(PeerTls.Incoming::address));
       peerVerified = true;

@@ -9,7 +9,8 @@ import io.conclave.net.tls.TlsFiles;
 import io.conclave.net.tls.TlsMaterial;
 import io.conclave.net.tls.TlsPolicy;
 import io.conclave.net.tls.UnusableFile;
-import io.netty.channel.ChannelHandler;
+import io.conclave.net.transport.HandshakeQueue;
+import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslHandler;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -108,6 +109,8 @@ public final class PeerTls implements AutoCloseable {
 
     /** Reports why the connection is about to be closed. */
     void failed(PeerPort.ResetReason why, String reason);
+
+    void reset();
   }
 
   private PeerTls(
@@ -178,30 +181,53 @@ public final class PeerTls implements AutoCloseable {
     return new Engines(frames, routes);
   }
 
-  /**
-   * Returns the TLS handler for an outgoing message stream; empty if the peer's URL is {@code
-   * http}.
-   */
-  Optional<ChannelHandler> clientHandler(String address, String host, int port) {
-    return isPlain.test(address)
-        ? Optional.empty()
-        : Optional.of(new SslHandler(engine(host, port, true, MessageStreams.PROTOCOL)));
+  /** Adds TLS to an outgoing message stream, unless the peer's URL is {@code http}. */
+  void secureOutgoing(Channel stream, String address, String host, int port) {
+    if (!isPlain.test(address)) {
+      stream.pipeline().addLast(new SslHandler(engine(host, port, true, MessageStreams.PROTOCOL)));
+      connecting.revocations().watch(stream);
+    }
+  }
+
+  /** Adds TLS to an incoming message stream. {@link #checkMember} must follow the handshake. */
+  void secureIncoming(Channel stream) {
+    HandshakeQueue.secure(stream, new SslHandler(engine("", 0, false, MessageStreams.PROTOCOL)));
+    accepting.revocations().watch(stream);
   }
 
   /**
-   * Returns the TLS handler for an incoming message stream. {@link #checkMember} must follow the
-   * handshake.
+   * Closes an incoming connection of Artery when its certificate is revoked. {@link #checkMember}
+   * must follow.
+   *
+   * @param connection empty if the connection has not come through the peer port
    */
-  SslHandler serverHandler() {
-    return new SslHandler(engine("", 0, false, MessageStreams.PROTOCOL));
+  void watchIncoming(SSLEngine engine, Optional<Incoming> connection) {
+    accepting
+        .revocations()
+        .watch(
+            engine,
+            revoked -> {
+              shutDown(revoked);
+              connection.ifPresent(Incoming::reset);
+            });
+  }
+
+  /** Lets no more data through an engine. Artery closes the connection at its next use. */
+  private static void shutDown(SSLEngine engine) {
+    engine.closeOutbound();
+    try {
+      engine.closeInbound();
+    } catch (SSLException withoutCloseNotify) {
+      // The engine is closed nevertheless.
+    }
   }
 
   /**
-   * Rejects a certificate that is not currently valid, has no allowed name, or is meant only for
-   * clients. One CA often signs for both clients and members. Members also act as servers, so their
-   * certificates allow server authentication; a client certificate must not pass as a member's.
-   * That rule is dropped if members are identified by allowed names, or connect with separate
-   * client certificates.
+   * Rejects a certificate that is not currently valid, is revoked, has no allowed name, or is meant
+   * only for clients. One CA often signs for both clients and members. Members also act as servers,
+   * so their certificates allow server authentication; a client certificate must not pass as a
+   * member's. That rule is dropped if members are identified by allowed names, or connect with
+   * separate client certificates.
    *
    * @param session a session in which the peer has presented its certificate, if one is required
    */
@@ -209,6 +235,7 @@ public final class PeerTls implements AutoCloseable {
     try {
       X509Certificate certificate = (X509Certificate) session.getPeerCertificates()[0];
       certificate.checkValidity(); // a resumed session was verified only at its start
+      accepting.revocations().check(session);
       allowedNames.check(certificate);
       boolean needsServerAuth = connecting == accepting && !allowedNames.restricts();
       List<String> uses = certificate.getExtendedKeyUsage();
@@ -364,6 +391,7 @@ public final class PeerTls implements AutoCloseable {
       int port = route.getPort();
       String name = PeerAddress.hostName(host).replaceAll("[\\[\\]]", "");
       SSLEngine tls = engine(name, port, true, PROTOCOL);
+      connecting.revocations().watch(tls, PeerTls::shutDown);
       return PeerEngine.ofClient(tls, connectsInPlainText(host + ":" + port));
     }
 
@@ -379,7 +407,12 @@ public final class PeerTls implements AutoCloseable {
 
     @Override
     public Option<Throwable> verifyClientSession(String host, SSLSession session) {
-      return Option.empty();
+      try {
+        connecting.revocations().check(session);
+        return Option.empty();
+      } catch (CertificateException revoked) {
+        return Option.apply(revoked);
+      }
     }
 
     @Override

@@ -28,6 +28,7 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -207,7 +208,7 @@ final class MessageStreamsTest {
     PeerCertificates.make(directory, "hosts", "--member", "m1");
     PeerCertificates.makeFor(directory.resolve("hosts"), "far", "IP:127.0.0.99");
     PeerCertificates.makeFor(directory.resolve("hosts"), "named", "DNS:localhost");
-    PeerPort strict = port(Optional.of(tls("hosts/m1", true)));
+    PeerPort strict = port(Optional.of(tls("hosts/m1", true, "revoked.crl")));
     var far = new MessageStreams(new PeerRoutes(), loops, Optional.of(tls("hosts/far")), "");
     far.connect(address(strict), BOOT, traffic);
     await(
@@ -217,7 +218,23 @@ final class MessageStreamsTest {
         });
     assertArrive(
         new MessageStreams(new PeerRoutes(), loops, Optional.of(tls("hosts/named")), ""), strict);
-    assertArrive(far, port(Optional.of(tls("hosts/m1", false))));
+    assertArrive(far, port(Optional.of(tls("hosts/m1"))));
+  }
+
+  @Test
+  @Tag("gate")
+  void aRevocationAtEitherEndClosesAnIdleStream() throws Exception {
+    PeerCertificates.make(directory, "later", "--member", "m1", "--member", "gone");
+    Files.copy(directory.resolve("later/revoked.crl"), directory.resolve("later/empty.crl"));
+    Optional<PeerTls> own = Optional.of(tls("later/m1", false, "revoked.crl"));
+    Optional<PeerTls> gone = Optional.of(tls("later/gone", false, "empty.crl"));
+    PeerPort ownPort = port(own);
+    PeerPort gonePort = port(gone);
+    assertArrive(new MessageStreams(new PeerRoutes(), loops, gone, ""), ownPort);
+    assertArrive(new MessageStreams(new PeerRoutes(), loops, own, ""), gonePort);
+
+    PeerCertificates.make(directory, "later", "--revoke", "gone");
+    await(() -> ownPort.arteryConnections() == 0 && gonePort.arteryConnections() == 0);
   }
 
   private void assertArrive(MessageStreams streams, PeerPort port) throws Exception {
@@ -281,15 +298,16 @@ final class MessageStreamsTest {
   }
 
   private PeerTls tls(String certificate) throws Exception {
-    return tls(certificate, false);
+    return tls(certificate, false, "revoked.crl");
   }
 
-  private PeerTls tls(String certificate, boolean checksAddress) throws Exception {
+  private PeerTls tls(String certificate, boolean checksAddress, String list) throws Exception {
     Path own = directory.resolve(certificate);
     List<String> trusted = List.of(own.resolveSibling("ca.crt").toString());
     return keep(
         PeerTls.open(
-            new TlsFiles(own + ".crt", own + ".key", trusted, List.of()),
+            new TlsFiles(
+                own + ".crt", own + ".key", trusted, List.of(own.resolveSibling(list).toString())),
             Optional.empty(),
             TlsPolicy.DEFAULT,
             true,

@@ -153,6 +153,28 @@ final class PeerTlsTest {
   }
 
   @Test
+  @Tag("gate")
+  void aRevocationEndsTheConnectionsOfBothDirectionsUntilARenewal() throws Exception {
+    PeerCertificates.make(
+        directory, "later", "--member", "m1=127.0.0.2", "--member", "m2=127.0.0.2");
+    ArteryMember one = member("later/m1", true);
+    ArteryMember other = member("later/m2", true);
+    assertHears(one, other, "hello");
+    assertHears(other, one, "hello yourself");
+
+    PeerCertificates.make(directory, "later", "--revoke", "m2", "--member", "m2");
+    Deadline.after(Duration.ofSeconds(PATIENCE_SECONDS))
+        .await(
+            "new connections in both directions",
+            () -> {
+              boolean wereClosed = !one.closed().isEmpty() && !other.closed().isEmpty();
+              one.ref(other, "/user/member").tell(wereClosed, ActorRef.noSender());
+              other.ref(one, "/user/member").tell(wereClosed, ActorRef.noSender());
+              return one.received().contains(true) && other.received().contains(true);
+            });
+  }
+
+  @Test
   void aPeerWithAnotherCommonNameIsRefused() throws Exception {
     var names = new AllowedNames(List.of("m1"), List.of());
     PeerTls member = tls(Optional.empty(), TlsPolicy.DEFAULT.checking(names, true));
