@@ -328,6 +328,7 @@ final class StoredParts {
       case DELETE -> 5;
       case COMPARE_AND_DELETE -> 6;
       case EXPIRE -> 7;
+      case COMPACTED -> 8;
     };
   }
 
@@ -340,6 +341,7 @@ final class StoredParts {
       case 5 -> Action.DELETE;
       case 6 -> Action.COMPARE_AND_DELETE;
       case 7 -> Action.EXPIRE;
+      case 8 -> Action.COMPACTED;
       default -> throw new MalformedData("unknown action " + code);
     };
   }

@@ -22,7 +22,8 @@ public final class TreeOutline {
    * <p>The outline has the format of {@link CommandCodec#ROLLBACK_VERSION}, so that earlier
    * releases can restore a snapshot file.
    */
-  public static void write(KeySpace tree, Consumer<Bytes> chunks) {
+  public static void write(KeySpace whole, Consumer<Bytes> chunks) {
+    KeySpace tree = whole.exported();
     Iterator<StoredNode> all = tree.storedNodes();
     Iterator<StoredNode> needed =
         new Iterator<>() {

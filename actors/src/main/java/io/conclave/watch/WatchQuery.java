@@ -38,6 +38,7 @@ public record WatchQuery(
   private boolean showsFile(KeyEvent event) {
     return event.key().equals(key)
         && (event.node().hasValue()
+            || event.isCompacted()
             || event.prevNode().filter(before -> !before.dir()).isPresent());
   }
 }

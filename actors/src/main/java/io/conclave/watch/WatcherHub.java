@@ -11,6 +11,7 @@ import java.util.Collections;
 import java.util.Iterator;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.PostStop;
 import org.apache.pekko.actor.typed.PreRestart;
@@ -137,13 +138,7 @@ public final class WatcherHub extends AbstractMatchingBehavior<WatcherHub.Comman
         cursor.close();
         return new Reply.Refused(now.history().cleared(query.waitIndex()));
       }
-      replay =
-          replays
-              .candidates(now.history(), query.key(), query.waitIndex())
-              .filter(query::matches)
-              .limit(query.stream() ? Long.MAX_VALUE : 1)
-              .map(LiveEvent::event)
-              .iterator();
+      replay = replay(query, now.history()).map(LiveEvent::event).iterator();
     }
     boolean startsInFuture = Long.compareUnsigned(query.waitIndex(), now.index()) > 0;
     if (cursor.start(replay, startsInFuture ? query.waitIndex() : now.index() + 1)) {
@@ -152,16 +147,17 @@ public final class WatcherHub extends AbstractMatchingBehavior<WatcherHub.Comman
     return new Reply.Watching(now.index());
   }
 
-  /** Whether the replay of a watch would reach a bulk delete of its keys. */
-  private static boolean missesEvents(WatchQuery query, EventHistory history) {
-    return history.omittedFrom(query.waitIndex()).anyMatch(query::matches)
-        && (query.stream()
-            || history
-                .from(query.waitIndex())
-                .orElseThrow()
-                .filter(query::matches)
-                .limit(1)
-                .anyMatch(LiveEvent::isOmitted));
+  /** Whether the replay of a watch would reach a bulk delete or a compacted event of its keys. */
+  private boolean missesEvents(WatchQuery query, EventHistory history) {
+    return Long.compareUnsigned(query.waitIndex(), history.oldestCompleteIndex()) < 0
+        && replay(query, history).anyMatch(LiveEvent::isMissing);
+  }
+
+  private Stream<LiveEvent> replay(WatchQuery query, EventHistory history) {
+    return replays
+        .candidates(history, query.key(), query.waitIndex())
+        .filter(query::matches)
+        .limit(query.stream() ? Long.MAX_VALUE : 1);
   }
 
   private void dispatch() {

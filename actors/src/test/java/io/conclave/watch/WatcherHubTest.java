@@ -261,6 +261,32 @@ final class WatcherHubTest {
   }
 
   @Test
+  void aClientsCompactionRefusesOnlyTheWatchesThatWouldReplayAnOldValue() {
+    apply(new Command.RaiseVersion(CommandVersion.COMPACTED_EVENTS.number));
+    set("/quiet");
+    WatchReader running = subscribe("/", true, true, 0);
+    set("/d/_busy", 2);
+    set("/d/new");
+    set("/d/new");
+    apply(new Command.AutoCompact(3));
+    assertEquals(List.of(2L), subscribe("/d/_busy", false, false, 2).indexes());
+
+    apply(new Command.Compact(2));
+    assertInstanceOf(Reply.Refused.class, subscribe("/d/_busy", false, false, 2).reply);
+    assertInstanceOf(Reply.Refused.class, subscribe("/d/_busy", false, false, 3).reply);
+    assertEquals(new Reply.Watching(5), subscribe("/d/_busy", false, false, 4).reply);
+    assertEquals(List.of(1L, 4L, 5L), subscribe("/", true, true, 1).indexes());
+
+    apply(new Command.Compact(5));
+    assertInstanceOf(Reply.Refused.class, subscribe("/", true, true, 1).reply);
+    assertEquals(List.of(1L), subscribe("/", true, false, 1).indexes());
+    WatchReader quiet = subscribe("/quiet", false, false, 2);
+    set("/quiet");
+    assertEquals(List.of(6L), quiet.indexes());
+    assertEquals(List.of(4L, 5L, 6L), running.indexes());
+  }
+
+  @Test
   @Tag("gate")
   void aBulkDeleteEndsOnlyTheWatchesOfItsKeys() {
     KeySpaceBatch batch = tree.get().batch();

@@ -29,7 +29,9 @@ public record KeyEvent(
     COMPARE_AND_SWAP("compareAndSwap"),
     DELETE("delete"),
     COMPARE_AND_DELETE("compareAndDelete"),
-    EXPIRE("expire");
+    EXPIRE("expire"),
+    /** Marks the place of a write in the history; see {@link #compacted}. It is never sent. */
+    COMPACTED("compacted");
 
     private final String json;
 
@@ -56,6 +58,15 @@ public record KeyEvent(
    */
   public KeyEvent withoutValues() {
     return new KeyEvent(action, node.withoutValue(), null, index, refresh, created);
+  }
+
+  /** Returns what the history keeps of this event when a client compacts its values: the key. */
+  public KeyEvent compacted() {
+    return new KeyEvent(Action.COMPACTED, node.withoutValue(), null, index, false, false);
+  }
+
+  public boolean isCompacted() {
+    return action == Action.COMPACTED;
   }
 
   /** Returns this event with other views of its nodes. */

@@ -12,6 +12,7 @@ import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
@@ -19,7 +20,8 @@ import java.util.stream.Stream;
  * The latest v2 events of the whole store, for watches that start in the past. It is immutable and
  * has one slot for each store index, without gaps. Internal changes and refreshes occupy
  * <em>silent</em> slots, which no watcher sees. The slot of a bulk delete has no event either, but
- * the watches of its keys cannot continue across it.
+ * the watches of its keys cannot continue across it. The same holds for an event whose values a
+ * client has {@linkplain #compactedUpTo compacted}.
  */
 public final class EventHistory {
   private final BoundedLog<KeyEvent> events;
@@ -27,7 +29,12 @@ public final class EventHistory {
   /** The bulk deletes by their indexes; some may precede the oldest slot. Never changed. */
   private final NavigableMap<Long, DeletedPaths> omitted;
 
-  private EventHistory(BoundedLog<KeyEvent> events, NavigableMap<Long, DeletedPaths> omitted) {
+  /** The index of the newest compacted event, or 0. It may precede the oldest slot. */
+  private final long newestCompacted;
+
+  private EventHistory(
+      BoundedLog<KeyEvent> events, NavigableMap<Long, DeletedPaths> omitted, long newestCompacted) {
+    this.newestCompacted = newestCompacted;
     this.omitted = omitted;
     this.events = events;
   }
@@ -36,7 +43,8 @@ public final class EventHistory {
   public static EventHistory startingAfter(long newest, HistoryLimits limits) {
     return new EventHistory(
         BoundedLog.startingAfter(newest, limits, HistoryLimits::bytesOf),
-        Collections.emptyNavigableMap());
+        Collections.emptyNavigableMap(),
+        0);
   }
 
   public HistoryLimits limits() {
@@ -109,16 +117,10 @@ public final class EventHistory {
     return Optional.ofNullable(omitted.get(index));
   }
 
-  /** Returns the bulk deletes from index {@code first} on, oldest first. */
-  public Stream<LiveEvent> omittedFrom(long first) {
-    return keptOmitted().keySet().stream()
-        .filter(index -> Long.compareUnsigned(index, first) >= 0)
-        .map(this::pastOrNull);
-  }
-
   /** Returns the oldest index from which no event is missing. */
   public long oldestCompleteIndex() {
-    return Math.max(oldestIndex(), omitted.isEmpty() ? 0 : omitted.lastKey() + 1);
+    long newestMissing = Math.max(newestCompacted, omitted.isEmpty() ? 0 : omitted.lastKey());
+    return Math.max(oldestIndex(), newestMissing + 1);
   }
 
   private NavigableMap<Long, DeletedPaths> keptOmitted() {
@@ -129,7 +131,7 @@ public final class EventHistory {
   public EventHistory appendOmitted(DeletedPaths paths) {
     NavigableMap<Long, DeletedPaths> all = new TreeMap<>(keptOmitted());
     all.put(newestIndex() + 1, paths);
-    return new EventHistory(events.append(null), all);
+    return new EventHistory(events.append(null), all, newestCompacted);
   }
 
   /** Returns error 401 for a watch from index {@code first}, which the history no longer holds. */
@@ -153,17 +155,46 @@ public final class EventHistory {
           visibleOrNull.index(),
           newestIndex());
     }
-    return new EventHistory(events.append(visibleOrNull), omitted);
+    boolean isCompacted = visibleOrNull != null && visibleOrNull.isCompacted();
+    return new EventHistory(
+        events.append(visibleOrNull), omitted, isCompacted ? newestIndex() + 1 : newestCompacted);
+  }
+
+  /**
+   * Removes the replaced and deleted values from the events up to index {@code last}. An event that
+   * has such a value keeps only its key, so the watches of other keys can still pass it.
+   *
+   * @param isCurrent whether the key of an event still has the value that the event wrote
+   */
+  public EventHistory compactedUpTo(long last, Predicate<KeyEvent> isCurrent) {
+    var after = new EventHistory(startingAfter(oldestIndex() - 1, limits()).events, omitted, 0);
+    for (long index = oldestIndex(); index <= newestIndex(); index++) {
+      KeyEvent event = events.at(index);
+      boolean hasOldValue =
+          event != null
+              && index <= last
+              && (event.prevNode().filter(before -> before.content().length() > 0).isPresent()
+                  || (event.node().content().length() > 0 && !isCurrent.test(event)));
+      after = after.append(hasOldValue ? event.compacted() : event);
+    }
+    return after;
+  }
+
+  /** Drops the events up to the newest compacted one, which release 1.7.0 could not read. */
+  public EventHistory withoutCompacted() {
+    return discardedBefore(newestCompacted + 1);
   }
 
   /** Drops the events before {@code index}, which may be that of the next event at most. */
   public EventHistory discardedBefore(long index) {
-    return index > oldestIndex() ? new EventHistory(events.from(index), omitted) : this;
+    return index > oldestIndex()
+        ? new EventHistory(events.from(index), omitted, newestCompacted)
+        : this;
   }
 
   /** Returns the history with other limits. Events that were already dropped do not come back. */
   public EventHistory resized(HistoryLimits changed) {
-    return new EventHistory(events.resized(changed), omitted);
+    return new EventHistory(events.resized(changed), omitted, newestCompacted);
   }
 
   /** True if both hold the same events and have the same limit on their number. */

@@ -5,6 +5,7 @@ import static io.conclave.base.Require.require;
 import io.conclave.base.Bytes;
 import io.conclave.base.Value;
 import io.conclave.keyspace.key.HeapBytes;
+import io.conclave.keyspace.key.ValueKeeper;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
@@ -82,6 +83,11 @@ final class Page {
     return first + revisions.previousSetBit((int) (Math.min(revision - 1, last()) - first));
   }
 
+  /** Returns the first of its revisions after {@code revision}, which must be below the last. */
+  long firstAfter(long revision) {
+    return first + revisions.nextSetBit((int) Math.max(0, revision + 1 - first));
+  }
+
   /** Returns the number of its revisions up to and including {@code revision}. */
   int countUpTo(long revision) {
     return revision >= last()
@@ -117,6 +123,15 @@ final class Page {
 
   Page withRemovals(UnaryOperator<RevisionChanges.Removed> change) {
     return new Page(stored(), large, removals.stream().map(Removal::part).map(change).toList());
+  }
+
+  /** Returns the page without the changes before one of its revisions. It reads the blob. */
+  Page from(long revision) {
+    List<RevisionChanges> rest =
+        PageCodec.decode(this, blob.read()).stream()
+            .filter(changes -> changes.revision() >= revision)
+            .toList();
+    return PageCodec.pack(rest, blob.length(), ValueKeeper.IN_HEAP);
   }
 
   DeletedKeys deleted() {

@@ -9,6 +9,7 @@ import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.key.ValueKeeper;
 import io.conclave.keyspace.tree.KeyCount;
 import java.util.List;
+import java.util.OptionalLong;
 
 /**
  * The history from command version 7 on, which only a compaction shortens. New revisions collect in
@@ -327,6 +328,18 @@ public final class PagedHistory extends ChangeHistory {
     return number < pages.log().oldest() ? -1 : page(number).lastBefore(revision);
   }
 
+  /** Returns the revision of the first change after the last compaction. It reads no page. */
+  public OptionalLong firstUncompacted() {
+    long number = pageOf(compacted + 1);
+    if (number < openPage()) {
+      return OptionalLong.of(page(number).firstAfter(compacted));
+    }
+    long position = open.positionOf(compacted + 1);
+    return position > open.log().newest()
+        ? OptionalLong.empty()
+        : OptionalLong.of(open.log().at(position).revision());
+  }
+
   @Override
   public long revisionAt(long index) {
     return lastIndex() == index && newestRevision() >= first ? newestRevision() : index;
@@ -458,6 +471,24 @@ public final class PagedHistory extends ChangeHistory {
     Pages later = pages.compactedBefore(kept).releasedBefore(kept);
     return new PagedHistory(
         bytesMax, kept, compacted, later, rest, RetainedRange.of(kept, kept), directoryTtlsFrom);
+  }
+
+  /**
+   * Returns the history for a backup, in which the oldest page has lost its compacted changes. If
+   * the revision {@code byClient} of a client's compaction has replaced values, it is dropped too.
+   * This may block on the disk.
+   */
+  public PagedHistory withoutCompacted(long byClient) {
+    boolean hasReplaced =
+        from(byClient)
+            .filter(changes -> changes.revision() == byClient && changes.replacedHeapBytes() > 0)
+            .isPresent();
+    PagedHistory rest = discardedBefore(hasReplaced ? byClient + 1 : first);
+    Pages kept = Pages.none(0);
+    for (Page page : rest.pages.log().toList()) {
+      kept = kept.append(page.first() < rest.first ? page.from(rest.first) : page);
+    }
+    return rest.with(kept, rest.open);
   }
 
   @Override

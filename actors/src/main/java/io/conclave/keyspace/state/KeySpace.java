@@ -239,6 +239,25 @@ public final class KeySpace implements ClientView {
   }
 
   /**
+   * Returns what a backup may contain: no value that a client's compaction has removed, and nothing
+   * that release 1.7.0 cannot read. This may block on the disk.
+   */
+  public KeySpace exported() {
+    ChangeHistory kept =
+        changes instanceof PagedHistory paged
+            ? paged.withoutCompacted(clientCompaction())
+            : changes;
+    ClusterState readable = cluster.limitedTo(CommandVersion.SKIP_INDEXES.number);
+    return new KeySpace(
+        index, stamp, root, leases, history.withoutCompacted(), kept, stats, readable, auth);
+  }
+
+  /** Returns the revision of the last compaction by a client; 0 if there was none. */
+  public long clientCompaction() {
+    return storage().clientCompactionOr(changes.compacted());
+  }
+
+  /**
    * Returns a placeholder without keys and leases, which a member publishes while it needs their
    * memory to load a snapshot. Members, users and watches go on working with it.
    */

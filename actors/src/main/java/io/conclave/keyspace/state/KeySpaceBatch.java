@@ -265,11 +265,13 @@ public final class KeySpaceBatch {
     long compacted = writes.compacted();
     if (revision <= compacted && revision > storage.clientCompactionOr(compacted)) {
       cluster = cluster.withStorage(storage.withClientCompaction(revision));
+      writes.compactEvents();
       return new Outcome.Done(writes.revision());
     }
     Outcome outcome = writes.compact(revision);
     if (outcome instanceof Outcome.Done) {
       cluster = cluster.withStorage(storage.withClientCompaction(StorageState.NOT_OVERTAKEN));
+      writes.compactEvents();
     }
     return outcome;
   }

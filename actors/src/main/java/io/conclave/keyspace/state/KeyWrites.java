@@ -323,6 +323,23 @@ final class KeyWrites {
     return exceeded;
   }
 
+  /**
+   * Removes the old values of all compacted revisions from v2's events. A transaction takes several
+   * indexes, so only the next change shows where the events of a revision end.
+   */
+  void compactEvents() {
+    if (supports(CommandVersion.COMPACTED_EVENTS)) {
+      flushChanges();
+      long next = changes.paged(values).firstUncompacted().orElse(index + 1);
+      history =
+          history.compactedUpTo(
+              next - 1,
+              event ->
+                  tree.root().keyOrNull(event.key().bytes()) instanceof FileNode file
+                      && file.modifiedIndex() == event.index());
+    }
+  }
+
   Outcome compact(long to) {
     if (to > revision()) {
       return Outcome.Rejected.FUTURE_REVISION;

@@ -26,7 +26,8 @@ import java.util.List;
  *        6 lease; a tombstone has only the key
  * </pre>
  *
- * <p>The {@link BaseKeys} come first, then the changes of the history. etcd takes its current
+ * <p>The {@link BaseKeys} come first, then the changes of the history. As in etcd, a client's
+ * compaction also removes the values that its own revision has replaced. etcd takes its current
  * revision from the last record. Conclave's revision also rises without a change of a key, so the
  * bucket may end with a tombstone for the empty key, which no client can read or watch.
  */
@@ -86,10 +87,10 @@ final class KeyBucket implements BoltWriter.Bucket, Closeable {
         change -> {
           liveKeys += change.now().isPresent() ? 1 : 0;
           if (change.previous().isPresent()) {
-            if (precedesHistory(change.previous().get())) {
-              base.addReplaced(change.previous().get());
-            } else {
+            if (!precedesHistory(change.previous().get())) {
               liveKeys--;
+            } else if (change.revision() > tree.clientCompaction()) {
+              base.addReplaced(change.previous().get());
             }
           }
         });

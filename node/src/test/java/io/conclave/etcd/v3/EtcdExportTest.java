@@ -64,7 +64,7 @@ class EtcdExportTest {
     KeySpace back = roundTrip(tree);
     assertSameV3(tree, back);
     assertEquals(v2Nodes(tree), v2Nodes(back));
-    long first = Math.max(tree.changes().first(), back.changes().first());
+    long first = Math.max(tree.changes().first(), back.changes().compacted() + 1);
     for (long revision = first; revision <= tree.revision(); revision++) {
       assertEquals(
           tree.changes().from(revision).map(RevisionChanges::ttlBits),
@@ -288,8 +288,8 @@ class EtcdExportTest {
             keys(expected.at(revision).orElseThrow()), keys(actual.at(revision).orElseThrow()));
       }
     }
-    assertEquals(
-        events(expected, Math.max(compacted, first)), events(actual, Math.max(compacted, first)));
+    long from = Math.max(Math.max(compacted, first), expected.clientCompaction() + 1);
+    assertEquals(events(expected, from), events(actual, from));
   }
 
   private static List<KeyValue> keys(KeySpace tree) {

@@ -166,20 +166,20 @@ public record Backup(
    */
   static SnapshotHandle handle(
       KeySpace tree, LogPosition position, HardState state, long bootstrapHash) {
-    return handle(tree, position, new SnapshotOwner(0, state, true), bootstrapHash);
+    var meta = new SnapshotMeta(position, tree.membership(), bootstrapHash, tree.stamp());
+    return new SnapshotHandle(
+        meta, new SnapshotOwner(0, state, true), SnapshotHandle.Tree.of(tree));
   }
 
-  /** Wraps the tree of a backup, with all facts of its origin. */
+  /**
+   * Wraps what a backup {@linkplain KeySpace#exported may contain}, with all facts of its origin.
+   */
   static SnapshotHandle handle(
       KeySpace tree, LogPosition position, HardState state, ClusterOrigin origin) {
     var owner = new SnapshotOwner(origin.servedOnlyV3() ? ONLY_V3_CUT : 0, state, true);
-    return handle(tree, position, owner, origin.code());
-  }
-
-  private static SnapshotHandle handle(
-      KeySpace tree, LogPosition position, SnapshotOwner owner, long bootstrapHash) {
-    var meta = new SnapshotMeta(position, tree.membership(), bootstrapHash, tree.stamp());
-    return new SnapshotHandle(meta, owner, SnapshotHandle.Tree.of(tree));
+    var meta = new SnapshotMeta(position, tree.membership(), origin.code(), tree.stamp());
+    return new SnapshotHandle(
+        meta, owner, pieces -> SnapshotHandle.Tree.of(tree.exported()).writeTo(pieces));
   }
 
   static SnapshotWriter.SpaceCheck spaceCheck(Path directory, DiskReserve reserve) {
