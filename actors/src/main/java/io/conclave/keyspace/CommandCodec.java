@@ -79,6 +79,7 @@ public final class CommandCodec {
   private static final int SET_QUOTA = 26;
   private static final int REVOKE_UNUSED = 27;
   private static final int SKIP_INDEXES = 28;
+  private static final int SET_TOKEN_SECRET = 29;
 
   /** Flags of {@link #WITH_CALLER}. */
   private static final int SLASH = 1;
@@ -179,6 +180,10 @@ public final class CommandCodec {
           begin(CommandVersion.PREFIX_QUOTA, SET_QUOTA, prefix.length())
               .writeBytes(prefix)
               .writeVarint(limitBytes)
+              .finish();
+      case Command.SetTokenSecret(Bytes key) ->
+          begin(CommandVersion.TOKEN_SECRET, SET_TOKEN_SECRET, key.length())
+              .writeBytes(key)
               .finish();
       case Command.CheckState() -> begin(CommandVersion.AGREEMENT, CHECK_STATE, 0).finish();
       case Command.ReportState(MemberId member, long index, long hash) ->
@@ -416,6 +421,7 @@ public final class CommandCodec {
       case DISCARD_HISTORY -> new Command.DiscardHistory(in.readNatural());
       case SKIP_INDEXES -> new Command.SkipIndexes(in.readNatural());
       case SET_QUOTA -> new Command.SetQuota(in.readBytes(), in.readNatural());
+      case SET_TOKEN_SECRET -> new Command.SetTokenSecret(in.readBytes());
       case CHECK_STATE -> new Command.CheckState();
       case REPORT_STATE ->
           new Command.ReportState(new MemberId(in.readLong()), in.readNatural(), in.readLong());

@@ -2,6 +2,7 @@ package io.conclave.keyspace;
 
 import static io.conclave.base.Require.require;
 
+import io.conclave.auth.TokenSecret;
 import io.conclave.base.BinaryReader;
 import io.conclave.base.BinaryWriter;
 import io.conclave.base.Bytes;
@@ -139,6 +140,9 @@ public final class TreeCodec {
   /** Follows {@link #STORAGE}, and occurs only after a {@link Command.SkipIndexes}. */
   private static final int REVISION_GAP = 35;
 
+  /** Occurs only from {@link CommandVersion#TOKEN_SECRET} on, and never in a backup. */
+  private static final int TOKEN_SECRET = 36;
+
   private static final int LENGTH_BYTES = 4;
 
   private TreeCodec() {}
@@ -224,6 +228,11 @@ public final class TreeCodec {
       blocks.records.writeByte(AUTH);
       AuthCodec.write(blocks.records, tree.auth());
       blocks.closeIfFull();
+    }
+    TokenSecret secret = tree.storedHeader().cluster().tokenSecret();
+    if (!secret.equals(TokenSecret.NONE)) {
+      blocks.records.writeByte(TOKEN_SECRET);
+      blocks.records.writeBytes(secret.key()).writeVarint(secret.keylessUntil());
     }
     if (!tree.leaseClock().equals(LeaseClock.ZERO)) {
       StoredParts.write(blocks.records.writeByte(LEASE_CLOCK), tree.leaseClock());
@@ -541,6 +550,8 @@ public final class TreeCodec {
               restore.quota(StoredParts.readQuota(in).withMarginFrom(in.readNatural()));
           case LEASE_KEPT_ALIVE -> restore.leaseKeptAlive(in.readLong());
           case KEY_LEASE -> keyLease = in.readLong();
+          case TOKEN_SECRET ->
+              restore.tokenSecret(new TokenSecret(in.readBytes(), in.readNatural()));
           case AUTH -> restore.auth(AuthCodec.readState(in));
           default -> throw new MalformedData("unknown kind of record " + kind);
         }

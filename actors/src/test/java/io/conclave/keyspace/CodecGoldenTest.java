@@ -317,6 +317,18 @@ final class CodecGoldenTest {
   }
 
   @Test
+  void theSecretAndTheCompactedEventsOfVersion15HaveTheBytesOfTheGoldenFile() {
+    Command secret = new Command.SetTokenSecret(Bytes.utf8("random"));
+    KeySpace tree = KeySpace.initial(10);
+    Command set = new Command.Set(KeyPath.of("/k"), Bytes.utf8("v"), false, Ttl.PERMANENT, false);
+    for (Command command :
+        List.of(new Command.RaiseVersion(15), secret, set, set, new Command.Compact(2))) {
+      tree = tree.apply(command, Stamp.ZERO).after();
+    }
+    requireGolden("command-codec-v15.txt", Map.of("set-token-secret", secret), tree);
+  }
+
+  @Test
   void theJumpOfVersion14HasTheBytesOfTheGoldenFile() {
     Command jump = new Command.SkipIndexes(5_000_000_000L);
     KeySpace tree = KeySpace.initial(10).apply(jump, Stamp.ZERO).after();

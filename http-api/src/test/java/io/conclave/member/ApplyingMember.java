@@ -1,5 +1,6 @@
 package io.conclave.member;
 
+import io.conclave.base.Bytes;
 import io.conclave.keyspace.CommandCodec;
 import io.conclave.keyspace.Proposer;
 import io.conclave.keyspace.command.Command;
@@ -22,6 +23,7 @@ import io.conclave.watch.WatchFeed;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -181,6 +183,10 @@ public final class ApplyingMember {
     KeySpaceBatch batch = tree.batch(values);
     KeySpaceBatch.Applied applied = change.apply(batch);
     tree = batch.seal();
+    if (tree.wantsTokenSecret()) {
+      var secret = new Command.SetTokenSecret(Bytes.utf8(UUID.randomUUID().toString()));
+      tree = tree.apply(secret, now()).after();
+    }
     published.tree().set(tree);
     feed.publish(applied.events());
     return applied.outcome();

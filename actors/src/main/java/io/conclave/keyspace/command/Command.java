@@ -190,6 +190,12 @@ public sealed interface Command {
    */
   record RaiseVersion(int commandVersion) implements Command {}
 
+  /**
+   * Gives the cluster the key of its {@link io.conclave.auth.TokenSecret}, unless it has one. It
+   * takes no store index. Appended by the leader only.
+   */
+  record SetTokenSecret(Bytes key) implements Command {}
+
   /** The leader sets or raises the version that all members support, such as {@code 2.3.0}. */
   record SetClusterVersion(String version) implements Command {}
 

@@ -1,5 +1,6 @@
 package io.conclave.keyspace.state;
 
+import io.conclave.auth.TokenSecret;
 import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
@@ -18,13 +19,15 @@ import java.util.TreeMap;
  * @param commandVersion the latest command version that all members can read. It rises when all
  *     members have published theirs, or when the leader raises it without waiting for founders that
  *     never started. It never falls, because such commands may be in the log from then on
+ * @param tokenSecret {@link TokenSecret#NONE} before {@link CommandVersion#TOKEN_SECRET}
  */
 public record ClusterState(
     Membership membership,
     NavigableMap<MemberId, Attributes> published,
     String version,
     int commandVersion,
-    StorageState storage) {
+    StorageState storage,
+    TokenSecret tokenSecret) {
   /** Placeholder for the command version of a member of the first release, which published none. */
   public static final int FIRST_RELEASE = 0;
 
@@ -51,11 +54,24 @@ public record ClusterState(
       NavigableMap<MemberId, Attributes> published,
       String version,
       int commandVersion) {
-    this(membership, published, version, commandVersion, StorageState.NONE);
+    this(membership, published, version, commandVersion, StorageState.NONE, TokenSecret.NONE);
   }
 
   ClusterState withStorage(StorageState changed) {
-    return new ClusterState(membership, published, version, commandVersion, changed);
+    return new ClusterState(membership, published, version, commandVersion, changed, tokenSecret);
+  }
+
+  ClusterState withTokenSecret(TokenSecret changed) {
+    return new ClusterState(membership, published, version, commandVersion, storage, changed);
+  }
+
+  /**
+   * Returns the secret by which members sign and check simple tokens. Below the version that
+   * records it, they sign without a key, unless the cluster is new and about to reach that version.
+   */
+  TokenSecret tokenSecretInForce() {
+    int needed = CommandVersion.TOKEN_SECRET.number;
+    return commandVersion >= needed || isFounding(needed) ? tokenSecret : TokenSecret.KEYLESS;
   }
 
   /**
@@ -109,40 +125,42 @@ public record ClusterState(
 
   ClusterState withCommandVersion(int raised) {
     return new ClusterState(
-        membership, published, version, Math.max(commandVersion, raised), storage);
+        membership, published, version, Math.max(commandVersion, raised), storage, tokenSecret);
   }
 
-  /** Returns this state without any command version above {@code max}. */
+  /** Returns this state for a backup: without the secret, and with no version above {@code max}. */
   ClusterState limitedTo(int max) {
     NavigableMap<MemberId, Attributes> limited = new TreeMap<>(published);
     limited.replaceAll(
         (id, own) ->
             new Attributes(own.name(), own.clientUrls(), Math.min(own.commandVersion(), max)));
-    return new ClusterState(membership, limited, version, Math.min(commandVersion, max), storage);
+    return new ClusterState(
+        membership, limited, version, Math.min(commandVersion, max), storage, TokenSecret.NONE);
   }
 
   ClusterState withMembership(Membership changed) {
     NavigableMap<MemberId, Attributes> remaining = new TreeMap<>(published);
     remaining.keySet().retainAll(changed.members().keySet());
-    return new ClusterState(changed, remaining, version, commandVersion, storage);
+    return new ClusterState(changed, remaining, version, commandVersion, storage, tokenSecret);
   }
 
   ClusterState withAttributes(MemberId member, Attributes attributes) {
     NavigableMap<MemberId, Attributes> changed = new TreeMap<>(published);
     changed.put(member, attributes);
-    return new ClusterState(membership, changed, version, commandVersion, storage);
+    return new ClusterState(membership, changed, version, commandVersion, storage, tokenSecret);
   }
 
   /**
-   * Returns the state for a restored cluster: no member has published anything yet, but the
-   * versions are kept.
+   * Returns the state for a restored cluster: no member has published anything yet, and it needs
+   * its own secret. The versions are kept.
    */
   ClusterState restoredFor(Membership founders) {
-    return new ClusterState(founders, new TreeMap<>(), version, commandVersion, storage);
+    return new ClusterState(
+        founders, new TreeMap<>(), version, commandVersion, storage, TokenSecret.NONE);
   }
 
   ClusterState withVersion(String changed) {
-    return new ClusterState(membership, published, changed, commandVersion, storage);
+    return new ClusterState(membership, published, changed, commandVersion, storage, tokenSecret);
   }
 
   /** Returns all members, ordered by id. */

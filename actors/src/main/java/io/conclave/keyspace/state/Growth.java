@@ -88,6 +88,7 @@ final class Growth {
       case Command.AutoCompact compact -> 0;
       case Command.Sync() -> 0;
       case Command.RaiseVersion raise -> 0;
+      case Command.SetTokenSecret secret -> 0;
       case Command.ExpireLeases expiry -> 0;
       case Command.Publish publish -> 0;
       case Command.SetClusterVersion version -> 0;

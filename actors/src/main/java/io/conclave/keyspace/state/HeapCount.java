@@ -1,6 +1,7 @@
 package io.conclave.keyspace.state;
 
 import io.conclave.auth.AuthState;
+import io.conclave.auth.TokenSecret;
 import io.conclave.base.Bytes;
 import io.conclave.base.Value;
 import io.conclave.keyspace.command.KeyEvent;
@@ -105,6 +106,9 @@ public final class HeapCount implements StoredKeySpace, ValueKeeper {
 
   @Override
   public void gap(RevisionGap stored) {}
+
+  @Override
+  public void tokenSecret(TokenSecret stored) {}
 
   @Override
   public void quota(PrefixQuota stored) {}

@@ -5,6 +5,7 @@ import static io.conclave.base.Require.require;
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.auth.AuthState;
 import io.conclave.auth.PathRights;
+import io.conclave.auth.TokenSecret;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.HistoryLimits;
@@ -239,8 +240,8 @@ public final class KeySpace implements ClientView {
   }
 
   /**
-   * Returns what a backup may contain: no value that a client's compaction has removed, and nothing
-   * that release 1.7.0 cannot read. This may block on the disk.
+   * Returns what a backup may contain: no value that a client's compaction has removed, no secret
+   * of tokens, and nothing that release 1.7.0 cannot read. This may block on the disk.
    */
   public KeySpace exported() {
     ChangeHistory kept =
@@ -625,6 +626,18 @@ public final class KeySpace implements ClientView {
   @Override
   public AuthState auth() {
     return auth;
+  }
+
+  /** Returns the secret by which members sign and check simple tokens. No client may see it. */
+  public TokenSecret tokenSecret() {
+    return cluster.tokenSecretInForce();
+  }
+
+  /** Whether the leader has to append a {@link Command.SetTokenSecret}. Only users need one. */
+  public boolean wantsTokenSecret() {
+    return supports(CommandVersion.TOKEN_SECRET)
+        && cluster.tokenSecret().key().isEmpty()
+        && !auth.users().isEmpty();
   }
 
   @Override

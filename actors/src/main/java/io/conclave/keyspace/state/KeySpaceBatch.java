@@ -5,6 +5,7 @@ import static io.conclave.base.Require.require;
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.auth.AuthChange;
 import io.conclave.auth.AuthState;
+import io.conclave.auth.TokenSecret;
 import io.conclave.base.Bytes;
 import io.conclave.base.ShortLists;
 import io.conclave.keyspace.command.Command;
@@ -45,6 +46,7 @@ public final class KeySpaceBatch {
   private int versionBefore;
 
   private long indexBefore;
+  private TokenSecret secretBefore = TokenSecret.NONE;
 
   KeySpaceBatch(KeySpace before, ValueKeeper values) {
     this.writes = new KeyWrites(before, values);
@@ -178,6 +180,7 @@ public final class KeySpaceBatch {
       case Command.OfAgreement step -> new Outcome.Done(writes.index());
       case Command.Publish publish -> publish(publish);
       case Command.RaiseVersion(int version) -> raiseVersion(version);
+      case Command.SetTokenSecret(Bytes key) -> setTokenSecret(key);
       case Command.SetClusterVersion(String version) -> setClusterVersion(version);
       case Command.ChangeAuth(AuthChange change) -> changeAuth(change);
       case Command.WithCaller twice -> new Outcome.Forbidden();
@@ -236,6 +239,7 @@ public final class KeySpaceBatch {
     writes.begin(stampOfEntry, cluster.commandVersion());
     versionBefore = cluster.commandVersion();
     indexBefore = writes.index();
+    secretBefore = cluster.tokenSecretInForce();
     if (versionBefore >= CommandVersion.VALUE_FILES.number
         && RevisionTimes.isSampledBetween(stamp.clusterTime(), stampOfEntry.clusterTime())) {
       cluster =
@@ -252,6 +256,11 @@ public final class KeySpaceBatch {
         && writes.root().keys() > 0) {
       long bytes = writes.root().dataBytes() + writes.leases().heapBytes();
       cluster = cluster.withStorage(cluster.storage().withInheritedBytes(bytes));
+    }
+    if (versionBefore < CommandVersion.TOKEN_SECRET.number
+        && cluster.commandVersion() >= CommandVersion.TOKEN_SECRET.number
+        && !auth.users().isEmpty()) {
+      cluster = cluster.withTokenSecret(secretBefore); // The tokens of an upgrade stay valid.
     }
     if (writes.index() != indexBefore) {
       writes.recordClock();
@@ -327,6 +336,11 @@ public final class KeySpaceBatch {
 
   private Outcome raiseVersion(int version) {
     cluster = cluster.withCommandVersion(version);
+    return new Outcome.Done(writes.index());
+  }
+
+  private Outcome setTokenSecret(Bytes key) {
+    cluster = cluster.withTokenSecret(cluster.tokenSecret().withKey(key, stamp.wallTime()));
     return new Outcome.Done(writes.index());
   }
 

@@ -3,6 +3,7 @@ package io.conclave.keyspace.state;
 import static io.conclave.base.Require.require;
 
 import io.conclave.auth.AuthState;
+import io.conclave.auth.TokenSecret;
 import io.conclave.base.Bytes;
 import io.conclave.base.Value;
 import io.conclave.keyspace.command.HistoryLimits;
@@ -47,6 +48,7 @@ public final class KeySpaceRestore implements StoredKeySpace {
   private final List<PackedKeys> packed = new ArrayList<>();
   private final List<Value> pageValues = new ArrayList<>();
   private AuthState auth = AuthState.NONE;
+  private TokenSecret tokenSecret = TokenSecret.NONE;
   private Leases leases = Leases.NONE;
   private StorageState storage = StorageState.NONE;
   private Origin origin = Origin.UNKNOWN;
@@ -62,6 +64,11 @@ public final class KeySpaceRestore implements StoredKeySpace {
   @Override
   public void auth(AuthState stored) {
     auth = stored;
+  }
+
+  @Override
+  public void tokenSecret(TokenSecret stored) {
+    tokenSecret = stored;
   }
 
   @Override
@@ -211,7 +218,7 @@ public final class KeySpaceRestore implements StoredKeySpace {
         history,
         changes.orElseGet(() -> ChangeHistory.notKept(history, root)),
         header.stats(),
-        header.cluster().withStorage(storage),
+        header.cluster().withStorage(storage).withTokenSecret(tokenSecret),
         auth);
   }
 }

@@ -59,6 +59,7 @@ record Rights(AuthState auth, Leases leases, Directory root, int commandVersion)
           case Command.SkipIndexes skip -> true;
           case Command.Sync sync -> true;
           case Command.RaiseVersion raise -> true;
+          case Command.SetTokenSecret secret -> true;
           case Command.ExpireLeases expiry -> true;
           case Command.Publish publish -> true;
           case Command.SetClusterVersion version -> true;

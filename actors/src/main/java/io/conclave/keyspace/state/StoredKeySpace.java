@@ -1,6 +1,7 @@
 package io.conclave.keyspace.state;
 
 import io.conclave.auth.AuthState;
+import io.conclave.auth.TokenSecret;
 import io.conclave.keyspace.command.KeyEvent;
 import io.conclave.keyspace.history.StoredChanges;
 import io.conclave.keyspace.key.DeletedPaths;
@@ -12,6 +13,9 @@ import java.util.Optional;
 public interface StoredKeySpace extends StoredChanges {
   /** Sets the users and roles. It is not called if there never were any. */
   void auth(AuthState stored);
+
+  /** Sets the secret of tokens. It is not called for {@link TokenSecret#NONE}. */
+  void tokenSecret(TokenSecret stored);
 
   /**
    * Adds a lease. All leases come before the nodes.

@@ -1,5 +1,7 @@
 package io.conclave.member.loop;
 
+import io.conclave.auth.TokenSecret;
+import io.conclave.base.Bytes;
 import io.conclave.keyspace.CommandCodec;
 import io.conclave.keyspace.VersionPolicy;
 import io.conclave.keyspace.command.Command;
@@ -12,6 +14,7 @@ import io.conclave.raft.core.RaftCore;
 import io.conclave.raft.core.RequestId;
 import io.conclave.raft.core.Role;
 import java.util.function.Consumer;
+import java.util.random.RandomGenerator;
 
 /**
  * The decisions of a leader that are only valid in its own term. Unlike proposals, their commands
@@ -23,6 +26,7 @@ final class LeaderTerm implements LeaseKeeper.Leader {
   private final Consumer<Request.Reader> reads;
   private final long term;
   private final VersionPolicy versions;
+  private final RandomGenerator random;
   private final LeaseKeeper leases;
   private LogPosition applied = LogPosition.ORIGIN;
   private long appendedIndex;
@@ -31,13 +35,16 @@ final class LeaderTerm implements LeaseKeeper.Leader {
    * @param core the core, which must be the leader now
    * @param step passes an input to {@code core}
    * @param reads starts a linearizable read
+   * @param random the source of the secret of tokens
    */
   LeaderTerm(
       RaftCore core,
       Consumer<Input> step,
       Consumer<Request.Reader> reads,
       LeaseTiming timing,
-      VersionPolicy versions) {
+      VersionPolicy versions,
+      RandomGenerator random) {
+    this.random = random;
     this.versions = versions;
     this.core = core;
     this.step = step;
@@ -60,6 +67,11 @@ final class LeaderTerm implements LeaseKeeper.Leader {
     applied = now.position();
     if (hasAppliedOwnEntries()) {
       versions.dueRaise(now.tree()).ifPresent(version -> append(new Command.RaiseVersion(version)));
+      if (now.tree().wantsTokenSecret()) {
+        byte[] key = new byte[TokenSecret.KEY_BYTES];
+        random.nextBytes(key);
+        append(new Command.SetTokenSecret(Bytes.adopt(key)));
+      }
     }
     leases.advance(now.tree());
   }

@@ -70,6 +70,7 @@ public final class MemberLoop {
   private final RaftCore core;
   private final Requests requests;
   private final OwnProposals own;
+  private final RandomGenerator random;
   private final int electionTicks;
   private final long transferNanos;
   private final LeaseTiming leaseTiming;
@@ -165,7 +166,8 @@ public final class MemberLoop {
   /**
    * @param directory the peer directory of this boot; only this loop changes it
    * @param handshakeEffects does the I/O of the handshakes
-   * @param random the source of randomized election timeouts
+   * @param random the source of randomized election timeouts and of the secret of tokens, so a real
+   *     member needs a secure one
    */
   public MemberLoop(
       Settings settings,
@@ -178,6 +180,7 @@ public final class MemberLoop {
     Intervals intervals = settings.intervals();
     this.directory = directory;
     this.port = port;
+    this.random = random;
     this.clock = new MemberClock(clocks, intervals.tick());
     this.core = new RaftCore(settings.identity().self(), settings.core(), start.log(), random);
     this.applied = new Applied(start.tree(), start.log().covered());
@@ -310,7 +313,7 @@ public final class MemberLoop {
       leaderTerm =
           Optional.of(
               new LeaderTerm(
-                  core, this::stepCore, this::readAsLeader, leaseTiming, own.versions()));
+                  core, this::stepCore, this::readAsLeader, leaseTiming, own.versions(), random));
     }
     return leaderTerm;
   }

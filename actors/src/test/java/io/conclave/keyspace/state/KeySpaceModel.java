@@ -45,6 +45,7 @@ final class KeySpaceModel {
       case Command.Sync() -> sync(now);
       case Command.Publish c -> throw new AssertionError(c);
       case Command.SetClusterVersion c -> throw new AssertionError(c);
+      case Command.SetTokenSecret c -> throw new AssertionError(c);
       case Command.ChangeAuth c -> throw new AssertionError(c);
       case Command.WithCaller c -> throw new AssertionError(c);
       case Command.Operate c -> throw new AssertionError(c);

@@ -2,6 +2,7 @@ package io.conclave.api.auth;
 
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.auth.AuthState;
+import io.conclave.auth.TokenSecret;
 import io.conclave.auth.User;
 import io.conclave.base.Bytes;
 import java.net.InetAddress;
@@ -15,14 +16,19 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
  * The tokens of {@code --auth-token simple}, which expire when they are not used. A token consists
- * of an expiry time, a signature and the user's name. The signing key is the user's salted password
- * hash, so any member can verify a token, and a password change invalidates all tokens of that
- * user. Disabling authentication invalidates the tokens of all users.
+ * of an expiry time, a signature and the user's name. The signing key consists of the cluster's
+ * {@link TokenSecret} and the user's salted password hash. So any member can verify a token, no
+ * other cluster can, and a password change invalidates all tokens of that user. Disabling
+ * authentication invalidates the tokens of all users.
  */
 public final class SimpleTokens implements Tokens {
   /**
@@ -34,6 +40,15 @@ public final class SimpleTokens implements Tokens {
   private static final int SIGNATURE_BYTES = 32;
   private static final Caller STRANGER = new Caller.InvalidCredentials();
 
+  /** A login waits for the secret of a new or restored cluster in this many steps. */
+  private static final int WAITS_MAX = 500;
+
+  private static final Executor AFTER_WAIT =
+      CompletableFuture.delayedExecutor(10, TimeUnit.MILLISECONDS);
+
+  private final Supplier<TokenSecret> newestSecret;
+  private final LongSupplier wallTime;
+
   /** Lifetime of a token in cluster time, which is the same on all members. */
   private final long ttlMillis;
 
@@ -42,24 +57,44 @@ public final class SimpleTokens implements Tokens {
 
   private volatile Map<Bytes, Long> old = Map.of();
 
-  public SimpleTokens(Duration ttl) {
+  /**
+   * @param wallTime supplies the Unix time in milliseconds, as the leader has it
+   */
+  public SimpleTokens(Duration ttl, Supplier<TokenSecret> newestSecret, LongSupplier wallTime) {
+    this.wallTime = wallTime;
+    this.newestSecret = newestSecret;
     this.ttlMillis = ttl.toMillis();
   }
 
   @Override
   public CompletionStage<Optional<String>> issue(
       Caller.Known user, AuthState auth, long revision, long clusterTime) {
-    return CompletableFuture.completedFuture(Optional.of(issue(user, auth, clusterTime)));
+    return issueWithin(WAITS_MAX, () -> issue(user, auth, clusterTime));
   }
 
-  public String issue(Caller.Known user, AuthState auth, long clusterTime) {
+  private static CompletionStage<Optional<String>> issueWithin(
+      int waits, Supplier<Optional<String>> attempt) {
+    Optional<String> token = attempt.get();
+    return token.isPresent() || waits == 0
+        ? CompletableFuture.completedFuture(token)
+        : CompletableFuture.completedFuture(waits - 1)
+            .thenComposeAsync(rest -> issueWithin(rest, attempt), AFTER_WAIT);
+  }
+
+  /** Returns a token, or empty if the cluster has no secret yet. */
+  public Optional<String> issue(Caller.Known user, AuthState auth, long clusterTime) {
+    TokenSecret secret = newestSecret.get();
+    if (secret.equals(TokenSecret.NONE)) {
+      return Optional.empty();
+    }
     long end = clusterTime + ttlMillis;
+    Bytes key = wallTime.getAsLong() < secret.keylessUntil() ? Bytes.EMPTY : secret.key();
     ByteBuffer token =
         ByteBuffer.allocate(Long.BYTES + SIGNATURE_BYTES + user.name().length())
             .putLong(end)
-            .put(signature(auth, end, user.name(), user.passwordHash()))
+            .put(signature(auth, end, user, key))
             .put(user.name().asBuffer());
-    return Base64.getUrlEncoder().withoutPadding().encodeToString(token.array());
+    return Optional.of(Base64.getUrlEncoder().withoutPadding().encodeToString(token.array()));
   }
 
   @Override
@@ -77,14 +112,24 @@ public final class SimpleTokens implements Tokens {
     byte[] given = new byte[SIGNATURE_BYTES];
     read.get(given);
     Optional<User> user = auth.user(Bytes.copyOf(read));
-    if (user.isEmpty()
-        || user.get().passwordHash().isEmpty()
-        || !MessageDigest.isEqual(
-            given, signature(auth, end, user.get().name(), user.get().passwordHash()))
-        || !isInUse(Bytes.adopt(given), end, clusterTime)) {
+    if (user.isEmpty() || user.get().passwordHash().isEmpty()) {
       return STRANGER;
     }
-    return new Caller.Known(user.get().name(), user.get().passwordHash());
+    var known = new Caller.Known(user.get().name(), user.get().passwordHash());
+    TokenSecret secret = newestSecret.get();
+    long validUntil;
+    if (!secret.key().isEmpty()
+        && MessageDigest.isEqual(given, signature(auth, end, known, secret.key()))) {
+      validUntil = end;
+    } else if (secret.keylessUntil() > 0
+        && MessageDigest.isEqual(given, signature(auth, end, known, Bytes.EMPTY))) {
+      // The holder of a backup can sign any end in this way.
+      long keyAge = wallTime.getAsLong() - secret.keylessUntil();
+      validUntil = keyAge < 0 ? end : Math.min(end, clusterTime - keyAge + ttlMillis);
+    } else {
+      return STRANGER;
+    }
+    return isInUse(Bytes.adopt(given), validUntil, clusterTime) ? known : STRANGER;
   }
 
   private boolean isInUse(Bytes token, long end, long clusterTime) {
@@ -111,15 +156,15 @@ public final class SimpleTokens implements Tokens {
     return auth.switches() > 1 && auth.marks().isUsed();
   }
 
-  private static byte[] signature(AuthState auth, long end, Bytes name, Bytes key) {
+  private static byte[] signature(AuthState auth, long end, Caller.Known user, Bytes key) {
     try {
       Mac mac = Mac.getInstance(ALGORITHM);
-      mac.init(new SecretKeySpec(key.toArray(), ALGORITHM));
+      mac.init(new SecretKeySpec(key.concat(user.passwordHash()).toArray(), ALGORITHM));
       if (signsSwitches(auth)) {
         mac.update(ByteBuffer.allocate(Long.BYTES).putLong(0, auth.switches()));
       }
       mac.update(ByteBuffer.allocate(Long.BYTES).putLong(0, end));
-      return mac.doFinal(name.toArray());
+      return mac.doFinal(user.name().toArray());
     } catch (GeneralSecurityException impossible) {
       throw new IllegalStateException(impossible);
     }

@@ -53,6 +53,7 @@ import io.conclave.cluster.StatusBoard;
 import io.conclave.diagnosis.ClientFindings;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.lease.Lease;
+import io.conclave.member.Publications;
 import io.conclave.metrics.Metrics;
 import io.conclave.metrics.RecentRates;
 import io.conclave.net.access.AccessLog;
@@ -150,7 +151,7 @@ public final class Apis {
     var bodies = new RequestBodies(settings, queueRoom);
     this.responseBudget =
         new ResponseBudget(settings.responsesBytesMax(), settings.idleTimeout(), queueRoom);
-    Tokens tokens = tokens(settings);
+    Tokens tokens = tokens(settings, gateways.published());
     this.access =
         new AccessControl(
             gateways,
@@ -321,11 +322,16 @@ public final class Apis {
     return log;
   }
 
-  private static Tokens tokens(HttpSettings settings) {
+  private static Tokens tokens(HttpSettings settings, Publications published) {
     try {
       Optional<Tokens> signed =
           TokenOptions.parse(settings.access().authToken()).jwt().map(Tokens.class::cast);
-      return signed.orElseGet(() -> new SimpleTokens(settings.v3Api().tokenTtl()));
+      return signed.orElseGet(
+          () ->
+              new SimpleTokens(
+                  settings.v3Api().tokenTtl(),
+                  () -> published.tree().get().tokenSecret(),
+                  () -> published.now().get().at(System.nanoTime()).wallTime()));
     } catch (TokenOptions.Invalid invalid) {
       throw new InvalidSettings(List.of("conclave.http.auth-token: " + invalid.getMessage()));
     }

@@ -15,6 +15,7 @@ import io.conclave.auth.Role;
 import io.conclave.auth.Role.Names;
 import io.conclave.auth.Role.Permissions;
 import io.conclave.auth.Scope;
+import io.conclave.auth.TokenSecret;
 import io.conclave.auth.User;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.CommandCodec;
@@ -150,6 +151,10 @@ public final class AuthCalls implements Calls {
   }
 
   private Reply loggedIn(Optional<String> token, KeySpace tree) {
+    if (token.isEmpty() && tree.tokenSecret().equals(TokenSecret.NONE)) {
+      return EtcdError.UNAVAILABLE_PLAIN.reply(
+          "the leader has not yet stored the cluster's secret for tokens; log in again");
+    }
     return token.isEmpty()
         ? EtcdError.CANNOT_SIGN_TOKENS.reply()
         : Reply.of(

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.conclave.api.auth.AccessControl;
 import io.conclave.api.auth.SimpleTokens;
 import io.conclave.api.routes.TestServer;
+import io.conclave.auth.TokenSecret;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.MemberView;
@@ -110,7 +111,7 @@ final class AuthRouteTest {
     var on =
         new AccessControl(
             server.gateways(),
-            new SimpleTokens(Duration.ofMinutes(1)),
+            new SimpleTokens(Duration.ofMinutes(1), () -> TokenSecret.NONE, () -> 0),
             true,
             Duration.ofMinutes(1),
             true,
@@ -119,7 +120,7 @@ final class AuthRouteTest {
     var off =
         new AccessControl(
             server.gateways(),
-            new SimpleTokens(Duration.ofMinutes(1)),
+            new SimpleTokens(Duration.ofMinutes(1), () -> TokenSecret.NONE, () -> 0),
             true,
             Duration.ofMinutes(1),
             false,

@@ -10,6 +10,7 @@ import io.conclave.api.auth.SimpleTokens;
 import io.conclave.api.routes.TestServer;
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.auth.AuthState;
+import io.conclave.auth.TokenSecret;
 import io.conclave.base.Bytes;
 import io.conclave.member.ApplyingMember;
 import io.conclave.net.grpc.WatchCreateRequest;
@@ -266,7 +267,10 @@ final class AuthCallsTest {
     String hash = bcrypt(Version.VERSION_2A, "pw");
     expect(200, "header", token("root", "pw"), "user/add", hashed("ida", hash));
     var user = new Caller.Known(Bytes.utf8("ida"), Bytes.utf8(hash));
-    String forged = new SimpleTokens(Duration.ofHours(1)).issue(user, AuthState.NONE, 0);
+    String forged =
+        new SimpleTokens(Duration.ofHours(1), () -> TokenSecret.KEYLESS, () -> 0)
+            .issue(user, AuthState.NONE, 0)
+            .orElseThrow();
     expect(401, "invalid auth token", forged, "user/get", "{'name':'ida'}");
     expect(200, "header", token("ida", "pw"), "user/get", "{'name':'ida'}");
   }
