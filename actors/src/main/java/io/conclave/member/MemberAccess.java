@@ -85,12 +85,13 @@ public final class MemberAccess {
   /** Proposes a configuration change; see {@link Request.Propose}. */
   public CompletionStage<MemberReply<Outcome>> change(
       Membership.Change change, long deadlineNanos) {
-    return change(new Proposal.Change(change), deadlineNanos);
+    return change(new Proposal.Change(change), deadlineNanos, Requester.PATIENT);
   }
 
   /** Proposes a configuration change that may ask the leader for the strict check. */
-  public CompletionStage<MemberReply<Outcome>> change(Proposal.Change change, long deadlineNanos) {
-    return propose(change, deadlineNanos, Requester.PATIENT);
+  public CompletionStage<MemberReply<Outcome>> change(
+      Proposal.Change change, long deadlineNanos, Requester from) {
+    return propose(change, deadlineNanos, from);
   }
 
   private CompletionStage<MemberReply<Outcome>> propose(

@@ -7,6 +7,7 @@ import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.MemberReply;
+import io.conclave.member.Requester;
 import io.conclave.member.StrictReconfiguration;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.raft.core.MemberId;
@@ -23,7 +24,10 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** Proposes the changes of members, for both v2 and v3. */
+/**
+ * Proposes the changes of members, for both v2 and v3. A change is proposed only while its client
+ * waits, so one that has failed can take effect later only if it was already sent to a leader.
+ */
 public final class MemberChanges {
   private final MemberGateways gateways;
 
@@ -55,8 +59,15 @@ public final class MemberChanges {
 
     record Refused(Refusal why) implements Result {}
 
-    /** The outcome is unknown, or the change cannot be made now. */
-    record Undecided(Failure why) implements Result {}
+    /** The change was not made, and will not be. */
+    record NotMade(Failure why) implements Result {}
+
+    /** The change was sent to a leader, so it may have been made, or may still be. */
+    record Unknown(Failure why) implements Result {
+      public String text() {
+        return why.cause() + "; " + Failure.CHANGE_UNKNOWN;
+      }
+    }
   }
 
   /**
@@ -73,25 +84,29 @@ public final class MemberChanges {
     return new Change.Add(Membership.Member.standby(adding(peerUrls).id(), peerUrls));
   }
 
-  public CompletionStage<Result> make(Change change) {
-    return make(new Proposal.Change(change));
+  public CompletionStage<Result> make(Change change, Requester from) {
+    return make(new Proposal.Change(change), from);
   }
 
   /**
    * Removes a member unless too few of the remaining voters respond to the leader. Older leaders
    * cannot be asked for this check, so during an upgrade only the leader's own flag enables it.
    */
-  public CompletionStage<Result> removeStrictly(Change.Remove removal) {
+  public CompletionStage<Result> removeStrictly(Change.Remove removal, Requester from) {
     boolean supported = gateways.commandVersion() >= CommandVersion.STANDBY.number;
-    return make(new Proposal.Change(removal, supported));
+    return make(new Proposal.Change(removal, supported), from);
   }
 
   /** Adds the successor of a standby that was just removed, whatever the limit on learners is. */
   public CompletionStage<Result> replaceStandby(Change.Add addition) {
-    return make(new Proposal.Change(addition, true));
+    return make(new Proposal.Change(addition, true), Requester.PATIENT);
   }
 
-  private CompletionStage<Result> make(Proposal.Change proposal) {
+  private CompletionStage<Result> make(Proposal.Change proposal, Requester from) {
+    if (from.hasGone().getAsBoolean()) {
+      return CompletableFuture.completedFuture(
+          new Result.NotMade(new Failure.NotYet("the client has closed its connection")));
+    }
     Change change = proposal.change();
     if (change instanceof Change.Add
         && gateways.published().tree().get().members().stream()
@@ -108,7 +123,7 @@ public final class MemberChanges {
         ? CompletableFuture.completedFuture(refusal.get())
         : gateways
             .member()
-            .change(proposal, gateways.deadlineNanos())
+            .change(proposal, gateways.deadlineNanos(), from)
             .thenApply(reply -> result(change, reply));
   }
 
@@ -171,7 +186,10 @@ public final class MemberChanges {
             ? new Result.Unhealthy(tooFew.get())
             : new Result.TooFew(tooFew.get());
       }
-      case MemberReply.Failed(Failure why) -> new Result.Undecided(why);
+      case MemberReply.Failed(Failure why) ->
+          why instanceof Failure.Unknown || why instanceof Failure.Stopped
+              ? new Result.Unknown(why)
+              : new Result.NotMade(why);
     };
   }
 

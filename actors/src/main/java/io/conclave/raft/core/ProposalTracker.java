@@ -29,6 +29,10 @@ public final class ProposalTracker<R> {
     /** The cause while a member is starting. */
     String NOT_STARTED = "etcdserver: not started";
 
+    /** The end of an error after which the outcome of a change of the members is unknown. */
+    String CHANGE_UNKNOWN =
+        "the change may still take effect, so check the member list when the cluster has a leader";
+
     /** The error text, in etcd's words where etcd has them (spec v2-keys §19). */
     String cause();
 

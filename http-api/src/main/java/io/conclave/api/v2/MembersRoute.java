@@ -7,10 +7,11 @@ import io.conclave.api.MemberGateways;
 import io.conclave.api.auth.AccessControl;
 import io.conclave.api.auth.AccessControl.Access;
 import io.conclave.api.auth.AccessControl.Verdict;
-import io.conclave.api.v2.UndecidedChanges.Attempt;
 import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.member.MemberAccess;
+import io.conclave.member.Requester;
 import io.conclave.member.StrictReconfiguration;
+import io.conclave.net.http.ClientGone;
 import io.conclave.net.http.MessageErrors;
 import io.conclave.net.http.RequestBodies;
 import io.conclave.net.http.RequestBody;
@@ -22,7 +23,6 @@ import io.conclave.raft.core.Membership.Change;
 import io.conclave.raft.core.ProposalTracker.Failure;
 import io.conclave.raft.core.Refusal;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
@@ -43,7 +43,6 @@ public final class MembersRoute {
   private final EtcdHeaders headers;
   private final RequestBodies bodies;
   private final MemberChanges changes;
-  private final UndecidedChanges undecided = new UndecidedChanges();
 
   public MembersRoute(
       MemberGateways gateways, AccessControl access, EtcdHeaders headers, RequestBodies bodies) {
@@ -114,85 +113,63 @@ public final class MembersRoute {
   }
 
   /**
-   * Makes a change. One that cannot be decided for lack of a quorum is retried in the background,
-   * as it would stay pending in etcd's log.
+   * Makes a change. It is not authorized again when it is applied, so the current permissions are
+   * confirmed first. That also keeps it from a leader that has lost its quorum unnoticed.
    */
   private CompletionStage<HttpResponse> change(
       MemberRequest change, HttpRequest request, Access allowed) {
     if (change instanceof MemberRequest.Invalid(int status, String message)) {
       return access.recheck(request, allowed, () -> Responses.now(error(status, message)));
     }
-    undecided.forgetOlderThan(change);
-    return attempt(change, request, allowed)
-        .thenApply(
-            attempt ->
-                switch (attempt) {
-                  case Attempt.Decided(HttpResponse response) -> response;
-                  case Attempt.Undecided(Failure why) -> {
-                    undecided.add(
-                        new UndecidedChanges.RequestedChange(change, allowed.caller()),
-                        why.cause(),
-                        () -> attempt(change, request, allowed));
-                    yield failed();
-                  }
-                });
-  }
-
-  /**
-   * Tries a change once. It is not authorized again when it is applied, so the current permissions
-   * are confirmed first.
-   */
-  private CompletionStage<Attempt> attempt(
-      MemberRequest change, HttpRequest request, Access allowed) {
     return access
         .confirm(request, allowed)
         .thenCompose(
             verdict ->
                 switch (verdict) {
-                  case Verdict.Allowed let -> propose(change);
-                  case Verdict.Denied() -> decided(error(401, AccessControl.DENIED_TEXT));
-                  case Verdict.Unknown(Failure why) ->
-                      CompletableFuture.completedFuture(new Attempt.Undecided(why));
+                  case Verdict.Allowed let -> propose(change, Requester.of(ClientGone.of(request)));
+                  case Verdict.Denied() -> Responses.now(error(401, AccessControl.DENIED_TEXT));
+                  case Verdict.Unknown(Failure why) -> Responses.now(notMade(why));
                 });
   }
 
-  private CompletionStage<Attempt> propose(MemberRequest request) {
+  private CompletionStage<HttpResponse> propose(MemberRequest request, Requester from) {
     HttpResponse done = Responses.empty(204).addHeaders(headers.cluster());
     return switch (request) {
-      case MemberRequest.Invalid(int status, String message) -> decided(error(status, message));
-      case MemberRequest.Add(List<String> peerUrls) -> proposeAdding(peerUrls);
+      case MemberRequest.Invalid(int status, String message) ->
+          Responses.now(error(status, message));
+      case MemberRequest.Add(List<String> peerUrls) -> proposeAdding(peerUrls, from);
       case MemberRequest.Update(MemberId id, List<String> peerUrls) ->
-          propose(new Change.UpdatePeerUrls(id, peerUrls), done);
-      case MemberRequest.Remove(MemberId id) -> propose(new Change.Remove(id), done);
+          propose(new Change.UpdatePeerUrls(id, peerUrls), from, done);
+      case MemberRequest.Remove(MemberId id) -> propose(new Change.Remove(id), from, done);
     };
   }
 
-  private CompletionStage<Attempt> proposeAdding(List<String> peerUrls) {
+  private CompletionStage<HttpResponse> proposeAdding(List<String> peerUrls, Requester from) {
     Change.Add change = MemberChanges.adding(peerUrls);
     ClusterMember added = new ClusterMember(change.id(), "", peerUrls, List.of());
     return propose(
-        change, Responses.of(201, Responses.JSON, MembersJson.one(added), headers.cluster()));
+        change, from, Responses.of(201, Responses.JSON, MembersJson.one(added), headers.cluster()));
   }
 
-  private CompletionStage<Attempt> propose(Change change, HttpResponse done) {
+  private CompletionStage<HttpResponse> propose(Change change, Requester from, HttpResponse done) {
     return changes
-        .make(change)
+        .make(change, from)
         .thenApply(
             result ->
                 switch (result) {
-                  case Result.Done() -> new Attempt.Decided(done);
-                  case Result.Unreachable(String problem) ->
-                      new Attempt.Decided(error(409, problem));
-                  case Result.TooFew(String problem) -> new Attempt.Decided(error(500, problem));
+                  case Result.Done() -> done;
+                  case Result.Unreachable(String problem) -> error(409, problem);
+                  case Result.TooFew(String problem) -> error(500, problem);
                   case Result.Unhealthy(String problem) ->
-                      new Attempt.Decided(error(500, StrictReconfiguration.errorText(problem)));
-                  case Result.Refused(Refusal why) -> new Attempt.Decided(refused(change, why));
-                  case Result.Undecided(Failure why) -> new Attempt.Undecided(why);
+                      error(500, StrictReconfiguration.errorText(problem));
+                  case Result.Refused(Refusal why) -> refused(change, why);
+                  case Result.NotMade(Failure why) -> notMade(why);
+                  case Result.Unknown unknown -> error(500, unknown.text());
                 });
   }
 
-  private static CompletionStage<Attempt> decided(HttpResponse response) {
-    return CompletableFuture.completedFuture(new Attempt.Decided(response));
+  private HttpResponse notMade(Failure why) {
+    return error(500, why.cause() + "; the change was not made");
   }
 
   private HttpResponse refused(Change change, Refusal why) {

@@ -97,7 +97,7 @@ public final class ClusterCalls implements Calls {
           }
           return request.checkOnly()
               ? Reply.now(Reply.of(changed(change)))
-              : make(change).thenApply(result -> reply(change, result));
+              : make(change, from).thenApply(result -> reply(change, result));
         });
   }
 
@@ -143,13 +143,13 @@ public final class ClusterCalls implements Calls {
   }
 
   private CompletionStage<Reply> change(Change change, Credentials from) {
-    return asRoot(from, tree -> make(change).thenApply(result -> reply(change, result)));
+    return asRoot(from, tree -> make(change, from).thenApply(result -> reply(change, result)));
   }
 
-  private CompletionStage<Result> make(Change change) {
+  private CompletionStage<Result> make(Change change, Credentials from) {
     return strictRemoval && change instanceof Change.Remove removal
-        ? changes.removeStrictly(removal)
-        : changes.make(change);
+        ? changes.removeStrictly(removal, from.requester())
+        : changes.make(change, from.requester());
   }
 
   /**
@@ -190,7 +190,8 @@ public final class ClusterCalls implements Calls {
           logged(change, problem, EtcdError.REFUSED.reply(StrictReconfiguration.NOT_ENOUGH));
       case Result.Unhealthy(String problem) -> logged(change, problem, EtcdError.UNHEALTHY.reply());
       case Result.Refused(Refusal why) -> refused(why);
-      case Result.Undecided(Failure why) -> EtcdError.UNAVAILABLE_PLAIN.reply(why.cause());
+      case Result.NotMade(Failure why) -> EtcdError.UNAVAILABLE_PLAIN.reply(why.cause());
+      case Result.Unknown unknown -> EtcdError.UNAVAILABLE_PLAIN.reply(unknown.text());
     };
   }
 

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.api.MemberChanges;
 import io.conclave.member.MemberView;
+import io.conclave.member.Requester;
 import io.conclave.net.grpc.ClusterService;
 import io.conclave.net.grpc.MemberAddRequest;
 import io.conclave.net.grpc.MemberListRequest;
@@ -65,7 +66,7 @@ final class ClusterCallsTest {
     var self = gateways.published().tree().get().members().getFirst();
     var changes = new MemberChanges(gateways);
     changes
-        .make(new Change.UpdatePeerUrls(self.id(), List.of("unix://peer:0")))
+        .make(new Change.UpdatePeerUrls(self.id(), List.of("unix://peer:0")), Requester.PATIENT)
         .toCompletableFuture()
         .get();
     try {
@@ -75,7 +76,7 @@ final class ClusterCallsTest {
       assertTrue(refusal.getMessage().contains("only over TCP"), refusal::getMessage);
     } finally {
       changes
-          .make(new Change.UpdatePeerUrls(self.id(), self.peerUrls()))
+          .make(new Change.UpdatePeerUrls(self.id(), self.peerUrls()), Requester.PATIENT)
           .toCompletableFuture()
           .get();
     }

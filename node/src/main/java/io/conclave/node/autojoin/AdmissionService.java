@@ -8,6 +8,7 @@ import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.MemberAccess;
 import io.conclave.member.MemberView;
 import io.conclave.member.Publications;
+import io.conclave.member.Requester;
 import io.conclave.member.peer.PeerAddress;
 import io.conclave.member.recovery.Admissions;
 import io.conclave.member.recovery.Admissions.Candidate;
@@ -230,10 +231,10 @@ public final class AdmissionService implements Admissions.Port {
   public void propose(Change change) {
     MemberChanges.Result result =
         (switch (change) {
-              case Change.Remove removal -> changes.removeStrictly(removal);
+              case Change.Remove removal -> changes.removeStrictly(removal, Requester.PATIENT);
               case Change.Add addition when addition.member().standby() ->
                   changes.replaceStandby(addition);
-              default -> changes.make(change);
+              default -> changes.make(change, Requester.PATIENT);
             })
             .toCompletableFuture()
             .join();

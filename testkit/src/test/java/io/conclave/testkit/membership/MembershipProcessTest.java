@@ -230,7 +230,7 @@ class MembershipProcessTest {
   private static void assertRefused(String arithmetic, Members members, String id)
       throws IOException {
     WireResponse answer = members.tryRemove(id);
-    while (answer.body().utf8().contains("Internal Server Error")) {
+    while (answer.body().utf8().contains("request timed out")) {
       answer = members.tryRemove(id);
     }
     assertEquals("{\"message\":\"" + NOT_ENOUGH + arithmetic + "\"}", answer.body().utf8());

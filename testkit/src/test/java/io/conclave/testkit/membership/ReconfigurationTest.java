@@ -1,18 +1,22 @@
 package io.conclave.testkit.membership;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.conclave.testkit.process.Keys;
 import io.conclave.testkit.process.LaunchCommand;
 import io.conclave.testkit.process.MemberProcess;
 import io.conclave.testkit.process.Members;
 import io.conclave.testkit.process.ProcessCluster;
+import io.conclave.testkit.wire.V3Requests;
+import io.conclave.testkit.wire.WireConnection;
+import io.conclave.testkit.wire.WireRequest;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -44,26 +48,49 @@ class ReconfigurationTest {
     }
   }
 
-  /** As in etcd's TestIssue2904, but the quorum is lost for longer than a leader leads alone. */
+  /** Unlike in etcd's TestIssue2904, the removal reaches no leader's log (divergence 45). */
   @Test
-  void aRemovalWithoutAQuorumIsMadeOnceThereIsOne() throws Exception {
+  void aChangeThatFailedWithoutALeaderIsNotMadeLater() throws Exception {
     try (ProcessCluster cluster = ProcessCluster.prepare(LaunchCommand.member(), 2, home)) {
       cluster.form();
-      MemberProcess dead = cluster.member(2);
-      Members members = Members.of(cluster.member(1));
-      String id = members.id(dead);
-      dead.kill();
-      cluster.awaitFact("the quorum to be lost", () -> cluster.leader().isEmpty());
-      assertEquals(500, members.tryRemove(id).head().status());
-      cluster.start(dead);
-      assertEquals(OptionalInt.of(0), dead.awaitExit(ProcessCluster.PATIENCE), dead::logTail);
-      cluster.awaitFact("the other one to be alone", () -> isGone(members, id));
+      MemberProcess own = cluster.member(1);
+      MemberProcess away = cluster.member(2);
+      Members members = Members.of(own);
+      String id = members.id(away);
+      String before = ProcessCluster.ask(own, "/v2/members");
+      away.pause();
+      cluster.awaitFact(
+          "the quorum to be lost",
+          () -> ProcessCluster.ask(own, "/v2/members/leader").contains("During election"));
+      assertEquals(
+          "{\"message\":\"etcdserver: request timed out; the change was not made\"}",
+          members.tryRemove(id).body().utf8());
+      // These clients give up while the member still waits for a leader.
+      for (WireRequest request :
+          List.of(
+              new WireRequest("DELETE", "/v2/members/" + id, List.of(), Optional.empty()),
+              V3Requests.post("cluster/member/add", "{\"peerURLs\":[\"http://127.0.0.1:1\"]}"))) {
+        assertThrows(
+            IOException.class,
+            () -> WireConnection.exchange(own.clientUrl(), request, Duration.ofMillis(200)));
+      }
+      away.resume();
+      // The key expires later than a waiting change would be made.
+      cluster.awaitFact("the quorum to be back", () -> writesExpiring(own));
+      cluster.awaitFact(
+          "the key to expire",
+          () -> ProcessCluster.ask(own, "/v2/keys/ttl").contains("Key not found"));
+      assertEquals(before, ProcessCluster.ask(own, "/v2/members"));
     }
   }
 
-  private static boolean isGone(Members members, String id) {
+  private static boolean writesExpiring(MemberProcess member) {
+    var put = new WireRequest("PUT", "/v2/keys/ttl?value=x&ttl=2", List.of(), Optional.empty());
     try {
-      return members.tryRemove(id).head().status() == 410;
+      return WireConnection.exchange(member.clientUrl(), put, ProcessCluster.PATIENCE)
+              .head()
+              .status()
+          < 300;
     } catch (IOException notNow) {
       return false;
     }
