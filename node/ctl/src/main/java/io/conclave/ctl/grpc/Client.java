@@ -9,6 +9,7 @@ import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.process.Words;
 import io.conclave.net.grpc.AuthService;
 import io.conclave.net.grpc.AuthenticateRequest;
+import io.conclave.net.grpc.ClusterService;
 import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.KvService;
 import io.conclave.net.grpc.MaintenanceService;
@@ -16,6 +17,7 @@ import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.RangeRequest;
 import io.conclave.net.grpc.Rpc;
 import io.conclave.net.grpc.Status.Code;
+import io.conclave.net.grpc.VotersService;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -48,6 +50,14 @@ public final class Client implements AutoCloseable {
   /** The calls other than reads that have the same effect if they are sent twice. */
   private static final Set<Rpc<?, ?>> REPEATABLE =
       Set.of(AuthService.AUTHENTICATE, MaintenanceService.HASH_KV);
+
+  private static final Set<Rpc<?, ?>> MEMBER_CHANGES =
+      Set.of(
+          ClusterService.MEMBER_ADD,
+          ClusterService.MEMBER_REMOVE,
+          ClusterService.MEMBER_UPDATE,
+          ClusterService.MEMBER_PROMOTE,
+          VotersService.MEMBER_DEMOTE);
 
   /**
    * With this header, a member that cannot serve hands a call back instead of holding it. The
@@ -425,11 +435,12 @@ public final class Client implements AutoCloseable {
               connection.address(), addresses.get(index).text() + ": " + failure.description());
         } else {
           current = failure.isTemporary() ? (index + 1) % addresses.size() : index;
+          CallFailure last = failure;
           if (wasHandedBack && failure.code() == Code.DEADLINE_EXCEEDED) {
             problems.putIfAbsent(connection.address(), failure.detail());
-            throw timedOut(problems);
+            last = timedOut(problems);
           }
-          throw failure;
+          throw sent && MEMBER_CHANGES.contains(call) ? last.ofMemberChange() : last;
         }
       } finally {
         timer.complete(false);

@@ -27,6 +27,7 @@ final class Attempts {
 
   private final Transport transport;
   private final int endpointCount;
+  private final boolean repeatable;
   private final Failover<Endpoint> failover;
   private final List<Endpoint> unable = new ArrayList<>();
 
@@ -36,6 +37,7 @@ final class Attempts {
   Attempts(Transport transport, List<Endpoint> endpoints, boolean repeatable) {
     this.transport = transport;
     this.endpointCount = endpoints.size();
+    this.repeatable = repeatable;
     this.failover = new Failover<>(endpoints, repeatable);
   }
 
@@ -49,8 +51,12 @@ final class Attempts {
           try {
             return attempt.at(endpoint);
           } catch (NoResponse why) {
-            if (isTimeout(why)) {
-              transport.nextTimeout(); // throws if the total timeout has expired
+            try {
+              if (isTimeout(why)) {
+                transport.nextTimeout(); // throws if the total timeout has expired
+              }
+            } catch (Failure expired) {
+              throw new Failure(expired.status(), expired.getMessage() + doubt(why));
             }
             throw why;
           }
@@ -65,11 +71,21 @@ final class Attempts {
   private Failure failure() {
     boolean says = !reason.isEmpty() && !reason.equals("Internal Server Error");
     String why = unreadiness();
-    String text = says ? reason : UNAVAILABLE;
+    List<Failed<Endpoint>> failed = failover.failed();
+    String text =
+        says ? reason : UNAVAILABLE + (failed.isEmpty() ? "" : doubt(failed.getLast().why()));
     return transport.errorFormat.failure(
         transport.errorFormat != ErrorFormat.IN_SHORT
             ? detailed() + (why.isEmpty() ? "" : why + '\n')
             : text + (why.isEmpty() ? "" : "; " + why));
+  }
+
+  /** Returns the words that a short error needs if a change was sent, but got no response. */
+  private String doubt(NoResponse why) {
+    boolean isUnanswered = why.maybeDone() && why.getCause() != null;
+    return !repeatable && isUnanswered && transport.errorFormat == ErrorFormat.IN_SHORT
+        ? "; the change may still take effect"
+        : "";
   }
 
   /**

@@ -71,7 +71,7 @@ public final class MemberCommands {
     Cluster cluster = connect();
     String name = arguments.positional().getFirst();
     Request request = withUrls("POST", MEMBERS, List.of(arguments.positional().getLast()));
-    String id = change(cluster, request, false).at("id").text();
+    String id = change(cluster, request).at("id").text();
     out.println("Added member named " + name + " with ID " + id + " to cluster\n");
     List<String> initial = new ArrayList<>();
     for (Json member : members(cluster)) {
@@ -128,7 +128,7 @@ public final class MemberCommands {
     }
     Request request = new Request("DELETE", at(id), Map.of(), Bytes.EMPTY);
     try {
-      change(cluster, request, false);
+      change(cluster, request);
     } catch (Failure refused) {
       String text = "Received an error trying to remove member " + id + ": ";
       throw new Failure(refused.status(), text + refused.getMessage());
@@ -153,7 +153,7 @@ public final class MemberCommands {
     Cluster cluster = connect();
     String id = arguments.positional().getFirst();
     List<String> urls = List.of(arguments.positional().getLast().split(",", -1));
-    change(cluster, withUrls("PUT", at(id), urls), true);
+    change(cluster, withUrls("PUT", at(id), urls));
     out.println("Updated member with ID " + id + " in cluster");
   }
 
@@ -269,8 +269,8 @@ public final class MemberCommands {
    * Sends a membership change. A 401, which means that root is required, is reported without the
    * server's message.
    */
-  private static Json change(Cluster cluster, Request request, boolean repeatable) throws Failure {
-    Response response = cluster.send(request, repeatable);
+  private static Json change(Cluster cluster, Request request) throws Failure {
+    Response response = cluster.send(request, false);
     if (response.status() == 401) {
       throw new Failure(Failure.REFUSED, "unexpected status code 401");
     }

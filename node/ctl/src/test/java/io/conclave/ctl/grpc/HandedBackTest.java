@@ -9,10 +9,12 @@ import io.conclave.ctl.connection.CallOptions;
 import io.conclave.ctl.connection.ConnectionSettings;
 import io.conclave.ctl.members.ScriptedMember;
 import io.conclave.ctl.process.Failure;
+import io.conclave.net.grpc.ClusterService;
 import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.KvService;
 import io.conclave.net.grpc.LeaseKeepAliveRequest;
 import io.conclave.net.grpc.LeaseService;
+import io.conclave.net.grpc.MemberRemoveRequest;
 import io.conclave.net.grpc.PutRequest;
 import io.conclave.net.grpc.ResponseHeader;
 import io.conclave.net.grpc.WatchCreateRequest;
@@ -22,6 +24,7 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -77,6 +80,21 @@ final class HandedBackTest {
       assertThrows(CallFailure.class, () -> client.call(KvService.PUT, PUT));
     }
     assertEquals(0, second.callCount());
+  }
+
+  @Test
+  void aChangeOfTheMembersSaysWhetherItMayStillTakeEffect() throws Failure {
+    var removal = new MemberRemoveRequest().id(1);
+    try (Client client = client(first)) {
+      for (EtcdError error : List.of(EtcdError.WRITE_TIMED_OUT, EtcdError.UNHEALTHY)) {
+        first.thenFail(error.status());
+        var failure =
+            assertThrows(
+                CallFailure.class, () -> client.call(ClusterService.MEMBER_REMOVE, removal));
+        assertEquals(
+            error == EtcdError.WRITE_TIMED_OUT, failure.detail().contains("may still take effect"));
+      }
+    }
   }
 
   @Test

@@ -1,14 +1,46 @@
 package io.conclave.ctl.http;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import com.sun.net.httpserver.HttpServer;
 import io.conclave.ctl.CtlOutput;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 class ClusterTest {
+  @Test
+  void aChangeWithoutAResponseIsNotRepeatedAndMayStillTakeEffect() throws IOException {
+    var requests = new AtomicInteger();
+    var member = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    member.createContext(
+        "/v2/members",
+        exchange -> {
+          requests.incrementAndGet();
+          exchange.close();
+        });
+    member.start();
+    try {
+      String url = "http://127.0.0.1:" + member.getAddress().getPort();
+      var variables =
+          Map.of(
+              "ETCDCTL_API",
+              "2",
+              "ETCDCTL_ENDPOINTS",
+              url + "," + url.replace("127.0.0.1", "localhost"));
+      List<String> words = List.of("--no-sync", "member", "update", "1", "http://127.0.0.1:1");
+      CtlOutput.assertContains(CtlOutput.run(1, variables, words), "may still take effect");
+      assertEquals(1, requests.get());
+    } finally {
+      member.stop(0);
+    }
+  }
+
   /** The total timeout applies to a watch only until it has the member list. */
   @Test
   void theTotalTimeoutEndsACommandThatStillAsksForTheMembers() throws IOException {
