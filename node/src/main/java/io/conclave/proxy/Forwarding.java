@@ -80,6 +80,10 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
           "/v3(?:beta|alpha)?/(?:(?<silent>lock/lock|election/campaign)"
               + "|watch|election/observe|lease/keepalive)");
 
+  /** The paths of the changes of members, which a member drops if their client has gone. */
+  private static final Pattern MEMBER_CHANGE =
+      Pattern.compile("/(?:v2|admin)/members.*|/v3(?:beta|alpha)?/cluster/member/(?!list).*");
+
   private static final String INDEX = "X-Etcd-Index";
   private static final String FORWARDED_FOR = "X-Forwarded-For";
 
@@ -193,7 +197,7 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
       connection.release();
       return;
     }
-    if (clientClosed && openCall().isPresent()) {
+    if (clientClosed && (openCall().isPresent() || changesMembers())) {
       connection.release();
       exchange.cut();
       return;
@@ -505,6 +509,13 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
     return isSilentWatch() || openCall().filter(call -> call.group("silent") != null).isPresent();
   }
 
+  private boolean changesMembers() {
+    return !ClusterClient.Request.isSafe(request.method())
+        && RequestTarget.parse(request.target())
+            .filter(target -> MEMBER_CHANGE.matcher(target.pathText()).matches())
+            .isPresent();
+  }
+
   private Optional<Matcher> openCall() {
     return RequestTarget.parse(request.target())
         .map(target -> OPEN_CALL.matcher(target.pathText()))
@@ -540,7 +551,7 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
       if (bodyRead && isLate && !waitsSilently()) {
         endpoints.failed(member.get().endpoint());
       }
-      if (staysOpen()) {
+      if (staysOpen() || changesMembers()) {
         exchange.cut();
       }
     }

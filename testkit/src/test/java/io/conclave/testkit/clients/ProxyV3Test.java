@@ -112,6 +112,8 @@ final class ProxyV3Test {
     "/v3beta/election/campaign, false",
     "/v3alpha/election/observe, false",
     "/v3/election/observe, true",
+    "/v2/members, false",
+    "/v3/cluster/member/remove, false",
     "/v3/watch?x=1, true",
     "/v3/%77atch, false",
     "/v3/lease/keepalive, true"
