@@ -3,6 +3,7 @@ package io.conclave.node;
 import com.typesafe.config.Config;
 import io.conclave.metrics.Metrics;
 import io.conclave.net.clients.ClientTracking;
+import io.conclave.net.http.HostWhitelist;
 import io.conclave.net.http.HttpServer;
 import io.conclave.net.http.HttpSettings;
 import io.conclave.net.http.MemberUrl;
@@ -128,8 +129,8 @@ final class Listeners {
     // No member connects to a Unix socket, so it serves only the HTTP paths of a peer URL.
     List<URI> sockets =
         MemberUrl.bindable(settings.listenPeerUrls().stream().filter(MemberUrl::isUnix).toList());
-    return HttpServer.start(
-            system, http, sockets, certificates.peers(), handlers.peers(), Optional.empty())
+    RequestHandler forPeers = forOwnHosts(http, settings.listenPeerUrls(), handlers.peers());
+    return HttpServer.start(system, http, sockets, certificates.peers(), forPeers, Optional.empty())
         .thenComposeAsync(
             peers -> {
               PeerPort port =
@@ -141,7 +142,7 @@ final class Listeners {
                           wanted.within(monitoringDescriptors),
                           MemberUrl.bindable(settings.listenMetricsUrls()),
                           certificates.clients(),
-                          handlers.monitoring(),
+                          forOwnHosts(http, settings.listenMetricsUrls(), handlers.monitoring()),
                           Optional.empty())
                       .toCompletableFuture();
               return monitoring
@@ -173,6 +174,16 @@ final class Listeners {
                       });
             },
             system.executionContext());
+  }
+
+  /**
+   * Extends the default list of hosts to other URLs on loopback. As in etcd, {@code
+   * --host-whitelist} applies only to the client URLs.
+   */
+  private static RequestHandler forOwnHosts(
+      HttpSettings http, List<MemberUrl> urls, RequestHandler handler) {
+    HostWhitelist hosts = http.access().hosts();
+    return hosts.isDefault() && OwnHosts.areOnLoopback(urls) ? hosts.guard(handler) : handler;
   }
 
   /** As in etcd, URLs for HTTP leave the client URLs only gRPC. */

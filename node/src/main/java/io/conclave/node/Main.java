@@ -230,7 +230,7 @@ public final class Main {
                 settings.peerTls(),
                 values.text(Flag.PROXY).equals("readonly"),
                 settings.corsOrigins(),
-                HostWhitelist.of(values.list(Flag.HOST_WHITELIST)),
+                HostWhitelist.of(values.list(Flag.HOST_WHITELIST), OwnHosts.of(settings)),
                 Duration.ofMillis(values.number(Flag.PROXY_REFRESH_INTERVAL)),
                 Duration.ofMillis(values.number(Flag.PROXY_DIAL_TIMEOUT)),
                 Duration.ofMillis(values.number(Flag.PROXY_WRITE_TIMEOUT)),

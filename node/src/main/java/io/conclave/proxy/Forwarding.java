@@ -9,6 +9,7 @@ import static io.netty.handler.codec.http.HttpHeaderNames.TRANSFER_ENCODING;
 import static io.netty.handler.codec.http.HttpHeaderNames.VIA;
 
 import io.conclave.client.ClusterClient;
+import io.conclave.net.http.ClientAddress;
 import io.conclave.net.http.RequestTarget;
 import io.conclave.net.wire.Exchange;
 import io.conclave.net.wire.Exchanges;
@@ -32,7 +33,6 @@ import io.netty.handler.codec.http.HttpStatusClass;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
-import io.netty.handler.ssl.SslHandler;
 import io.netty.util.ReferenceCountUtil;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -166,8 +166,7 @@ final class Forwarding implements Exchanges, Exchange.BodyReader {
     tried = 0;
     responseBody = Optional.empty();
     watchedFrom = Optional.empty();
-    boolean isTls = client.pipeline().get(SslHandler.class) != null;
-    Optional<ProxyResponse> own = localResponses.responseTo(head, isTls);
+    Optional<ProxyResponse> own = localResponses.responseTo(head, ClientAddress.of(client));
     if (own.isPresent()) {
       respond(own.get());
     } else {

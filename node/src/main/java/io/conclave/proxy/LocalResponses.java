@@ -2,6 +2,7 @@ package io.conclave.proxy;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.conclave.net.http.ClientAddress;
 import io.conclave.net.http.HostWhitelist;
 import io.conclave.net.wire.Head;
 import io.conclave.net.wire.Header;
@@ -72,10 +73,11 @@ final class LocalResponses {
   }
 
   /** Returns the proxy's own response to a request, or empty if the request must be forwarded. */
-  Optional<ProxyResponse> responseTo(Head request, boolean isTls) {
+  Optional<ProxyResponse> responseTo(Head request, ClientAddress client) {
     count("etcd_proxy_requests_total", request.method(), "");
-    if (!isTls && !hosts.allows(request.host())) {
-      return Optional.of(error(HttpResponseStatus.MISDIRECTED_REQUEST, HostWhitelist.REFUSAL));
+    Optional<String> refusal = hosts.refusal(request.host(), client);
+    if (refusal.isPresent()) {
+      return Optional.of(error(HttpResponseStatus.MISDIRECTED_REQUEST, refusal.get()));
     }
     boolean isGet = request.method().equals("GET");
     if (readOnly && !isGet) {

@@ -154,7 +154,7 @@ public final class UiRoute {
     boolean hasToken =
         request.getHeader("Authorization").filter(token -> !token.value().isEmpty()).isPresent();
     return !(hasToken && checksUsers())
-        && settings.access().hosts().allowsAll()
+        && !settings.access().hosts().isExplicit()
         && !ClientAddress.from(request).isTls()
         && !Cors.hasAddressAsHost(request);
   }

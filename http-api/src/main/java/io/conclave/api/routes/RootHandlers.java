@@ -12,7 +12,6 @@ import io.conclave.net.http.Cors;
 import io.conclave.net.http.HostWhitelist;
 import io.conclave.net.http.HostedHandler;
 import io.conclave.net.http.HttpSettings;
-import io.conclave.net.http.MessageErrors;
 import io.conclave.net.http.RequestHandler;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.http.Responses;
@@ -22,7 +21,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.http.javadsl.model.AttributeKey;
-import org.apache.pekko.http.javadsl.model.HttpHeader;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
@@ -106,12 +104,13 @@ public final class RootHandlers {
   private RequestHandler forClients(RequestHandler route) {
     RequestHandler guarded =
         apis.authGate.map(gate -> gate.guardHttp(route, system.executionContext())).orElse(route);
+    HostWhitelist hosts = settings.access().hosts();
     RequestHandler handler =
-        forListedHosts(
+        hosts.guard(
             new Cors(
                 settings.corsOrigins(),
                 settings.ui(),
-                settings.access().hosts(),
+                hosts,
                 new CleanPaths(unlessDiffering(guarded))));
     return (request, target) -> apis.responseBudget.counted(handler.handle(request, target));
   }
@@ -142,19 +141,6 @@ public final class RootHandlers {
                 && DATA_PATHS.stream().anyMatch(target.pathText()::startsWith)
             ? Responses.now(Responses.plainError(503, Agreement.REFUSAL + "\n"))
             : handler.handle(request, target);
-  }
-
-  private RequestHandler forListedHosts(RequestHandler handler) {
-    HostWhitelist hosts = settings.access().hosts();
-    if (hosts.allowsAll()) {
-      return handler;
-    }
-    return (request, target) ->
-        ClientAddress.from(request).isTls()
-                || hosts.allows(request.getHeader("Host").map(HttpHeader::value).orElse(""))
-            ? handler.handle(request, target)
-            : Responses.now(
-                MessageErrors.of(HostWhitelist.STATUS, HostWhitelist.REFUSAL, List.of()));
   }
 
   private RequestHandler afterRecovery(RequestHandler handler) {

@@ -28,7 +28,9 @@ public record AccessSettings(
   static AccessSettings from(SettingsReader http) {
     return new AccessSettings(
         http.flag("v2"),
-        HostWhitelist.of(List.of(http.text("host-whitelist").split(","))),
+        HostWhitelist.of(
+            List.of(http.text("host-whitelist").split(",")),
+            List.of(http.text("own-hosts").split(","))),
         http.text("auth-token"),
         http.integer("bcrypt-cost", BCRYPT_COST_MIN, BCRYPT_COST_MAX),
         http.text("initial-root-password-file"));

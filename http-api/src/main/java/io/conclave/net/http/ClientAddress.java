@@ -16,8 +16,11 @@ import org.apache.pekko.http.javadsl.model.HttpRequest;
  * @param address the remote address of the connection
  * @param commonName the common name of the verified client certificate, or "" if there is none
  * @param isTls whether the connection uses TLS
+ * @param isHttp1OverTcp whether the connection is to our own server, and of the only kind that a
+ *     browser opens without TLS
  */
-public record ClientAddress(InetAddress address, String commonName, boolean isTls) {
+public record ClientAddress(
+    InetAddress address, String commonName, boolean isTls, boolean isHttp1OverTcp) {
   private static final AttributeKey<ClientAddress> KEY =
       AttributeKey.create("client", ClientAddress.class);
 
@@ -26,7 +29,7 @@ public record ClientAddress(InetAddress address, String commonName, boolean isTl
 
   /** Creates a client that has a certificate if, and only if, its connection uses TLS. */
   public ClientAddress(InetAddress address, String commonName) {
-    this(address, commonName, !commonName.isEmpty());
+    this(address, commonName, !commonName.isEmpty(), false);
   }
 
   /**
@@ -37,7 +40,8 @@ public record ClientAddress(InetAddress address, String commonName, boolean isTl
     return new ClientAddress(
         addressOf(connection),
         ServerTls.commonName(connection),
-        connection.pipeline().get(SslHandler.class) != null);
+        connection.pipeline().get(SslHandler.class) != null,
+        connection.remoteAddress() instanceof InetSocketAddress && !isHttp2(connection));
   }
 
   /** Returns the remote address of a connection, or the loopback address for a Unix socket. */
@@ -53,14 +57,19 @@ public record ClientAddress(InetAddress address, String commonName, boolean isTl
    * unmarked and with its own certificate.
    */
   static ClientAddress ofHttp(Channel connection) {
-    boolean isHttp2 = connection.pipeline().get(Http2ServerConnection.class) != null;
     ClientAddress client = of(connection);
-    return isHttp2 && !ServerTls.hasOfferedHttp1(connection) ? client.withoutName() : client;
+    return isHttp2(connection) && !ServerTls.hasOfferedHttp1(connection)
+        ? client.withoutName()
+        : client;
+  }
+
+  private static boolean isHttp2(Channel connection) {
+    return connection.pipeline().get(Http2ServerConnection.class) != null;
   }
 
   /** Returns this client without the name from its certificate. */
   public ClientAddress withoutName() {
-    return new ClientAddress(address, "", isTls);
+    return new ClientAddress(address, "", isTls, isHttp1OverTcp);
   }
 
   /** Returns {@code request} with this client attached. */

@@ -137,7 +137,9 @@ public final class Cors implements RequestHandler {
 
   /** With a list of hosts, a request for another host does not get here. */
   private boolean mayBeRebound(HttpRequest request) {
-    return hosts.allowsAll() && !ClientAddress.from(request).isTls() && !hasAddressAsHost(request);
+    return !hosts.isExplicit()
+        && !ClientAddress.from(request).isTls()
+        && !hasAddressAsHost(request);
   }
 
   /** Whether the request names this member in a way that DNS rebinding cannot produce. */

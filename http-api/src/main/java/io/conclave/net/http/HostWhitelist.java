@@ -1,24 +1,38 @@
 package io.conclave.net.http;
 
+import io.conclave.net.transport.IpLiteral;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.apache.pekko.http.javadsl.model.HttpHeader;
 
 /**
- * The host names that an HTTP request without TLS may address ({@code --host-whitelist}). The list
- * defeats DNS rebinding, in which a web page points its own host name at a member: the browser
- * still sends that name in the Host header. Over TLS, the server's certificate has the same effect.
+ * The host names that an HTTP request without TLS may address. The list defeats DNS rebinding, in
+ * which a web page points its own host name at a member: the browser still sends that name in the
+ * Host header. Over TLS, the server's certificate has the same effect.
+ *
+ * <p>A list from {@code --host-whitelist} is exact, as in etcd. Without it, a member on loopback
+ * has a default list of its own names, which refuses only what a foreign page could send.
  *
  * @param names the names in lower case and without brackets; if there are none, all are allowed
+ * @param isDefault whether the names are the member's own, and not those of the flag
  */
-public record HostWhitelist(Set<String> names) {
+public record HostWhitelist(Set<String> names, boolean isDefault) {
   /** The status of a refused request: Misdirected Request. */
   public static final int STATUS = 421;
 
-  public static final String REFUSAL =
+  private static final int DNS_NAME_CHARS_MAX = 253;
+
+  private static final String UNLISTED =
       "the Host header of this request is not in --host-whitelist: use a listed name, add this one"
           + " to the list, or connect with TLS";
+
+  private static final String FOREIGN =
+      "this server listens on loopback and refuses a foreign name in the Host header, because a web"
+          + " page could send it: use localhost or an IP address, or list all names and addresses"
+          + " that clients use in --host-whitelist";
 
   public HostWhitelist {
     names = Set.copyOf(names);
@@ -26,17 +40,45 @@ public record HostWhitelist(Set<String> names) {
 
   /** Creates the list from the items of the flag. The item {@code *} allows all names. */
   public static HostWhitelist of(List<String> items) {
-    Set<String> names =
-        items.stream()
-            .map(String::strip)
-            .filter(item -> !item.isEmpty())
-            .map(HostWhitelist::normalized)
-            .collect(Collectors.toSet());
-    return new HostWhitelist(names.contains("*") ? Set.of() : names);
+    return of(items, List.of());
   }
 
-  public boolean allowsAll() {
-    return names.isEmpty();
+  /**
+   * Creates the list from the items of the flag, or the default list if the flag has none.
+   *
+   * @param own the names of a server on loopback; empty for any other server
+   */
+  public static HostWhitelist of(List<String> items, List<String> own) {
+    Set<String> listed = normalized(items);
+    return listed.isEmpty()
+        ? new HostWhitelist(normalized(own), true)
+        : new HostWhitelist(listed.contains("*") ? Set.of() : listed, false);
+  }
+
+  /** Whether the operator has listed all names that requests may address. */
+  public boolean isExplicit() {
+    return !isDefault && !names.isEmpty();
+  }
+
+  /** Returns a handler that passes only the allowed requests to {@code handler}. */
+  public RequestHandler guard(RequestHandler handler) {
+    if (names.isEmpty()) {
+      return handler;
+    }
+    return (request, target) -> {
+      String host = request.getHeader("Host").map(HttpHeader::value).orElse("");
+      Optional<String> refusal = refusal(host, ClientAddress.from(request));
+      return refusal.isPresent()
+          ? Responses.now(MessageErrors.of(STATUS, refusal.get(), List.of()))
+          : handler.handle(request, target);
+    };
+  }
+
+  /** Returns why this client may not address {@code host}, or empty if it may. */
+  public Optional<String> refusal(String host, ClientAddress client) {
+    return client.isTls() || (isDefault && !client.isHttp1OverTcp()) || allows(host)
+        ? Optional.empty()
+        : Optional.of(isDefault ? FOREIGN : UNLISTED);
   }
 
   /**
@@ -45,16 +87,35 @@ public record HostWhitelist(Set<String> names) {
    * @param host the value of the Host header, whose port is ignored
    */
   public boolean allows(String host) {
-    if (allowsAll()) {
+    if (names.isEmpty()) {
       return true;
     }
     int colon = host.lastIndexOf(':');
-    return names.contains(
-        normalized(colon > host.lastIndexOf(']') ? host.substring(0, colon) : host));
+    String name = normalized(colon > host.lastIndexOf(']') ? host.substring(0, colon) : host);
+    return names.contains(name) || (isDefault && isBeyondDns(name));
+  }
+
+  /**
+   * Whether no DNS server can give a page this name. Browsers always send a name, and resolve those
+   * below {@code localhost} themselves (RFC 6761, 6.3). A longer name may have been truncated.
+   */
+  private static boolean isBeyondDns(String name) {
+    return name.isEmpty()
+        || (name.endsWith(".localhost") && name.length() <= DNS_NAME_CHARS_MAX)
+        || IpLiteral.parse(name).isPresent();
+  }
+
+  private static Set<String> normalized(List<String> items) {
+    return items.stream()
+        .map(String::strip)
+        .filter(item -> !item.isEmpty())
+        .map(HostWhitelist::normalized)
+        .collect(Collectors.toSet());
   }
 
   private static String normalized(String name) {
     boolean inBrackets = name.startsWith("[") && name.endsWith("]");
-    return (inBrackets ? name.substring(1, name.length() - 1) : name).toLowerCase(Locale.ROOT);
+    int end = name.length() - (inBrackets || name.endsWith(".") ? 1 : 0);
+    return name.substring(inBrackets ? 1 : 0, end).toLowerCase(Locale.ROOT);
   }
 }

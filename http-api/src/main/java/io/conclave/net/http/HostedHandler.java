@@ -130,7 +130,7 @@ public final class HostedHandler {
             .getAttribute(AttributeKeys.remoteAddress)
             .flatMap(RemoteAddress::getAddress)
             .orElse(ClientAddress.NONE.address());
-    return new ClientAddress(address, "", hosted.getUri().getScheme().equals("https"))
+    return new ClientAddress(address, "", hosted.getUri().getScheme().equals("https"), false)
         .attachTo(request);
   }
 

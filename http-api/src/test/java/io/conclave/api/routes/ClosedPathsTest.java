@@ -1,6 +1,7 @@
 package io.conclave.api.routes;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -29,7 +30,8 @@ final class ClosedPathsTest {
   static void start() {
     server =
         TestServer.start(
-            "conclave.http { v2 = off, v3 = on, host-whitelist = \"test,127.0.0.1\" }");
+            "conclave.http { v2 = off, v3 = on, host-whitelist = \"test,test.localhost,127.0.0.1\""
+                + " }");
   }
 
   @AfterAll
@@ -124,6 +126,29 @@ final class ClosedPathsTest {
           200,
           wire.send("GET /livez HTTP/1.1\r\nHost: other\r\n\r\n").readResponse("GET").status());
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "LocalHost.:2379, true",
+    "app.localhost, true",
+    "OWN.example:1, true",
+    "10.0.0.1:1, true",
+    "[fd00::1]:1, true",
+    "[::ffff:127.0.0.1], true",
+    "'', true",
+    "other.example, false",
+    "sub.own.example, false",
+    "localhost.example, false",
+    "notlocalhost, false",
+    "127.0.0.1.example:1, false",
+    "[other.example], false"
+  })
+  void theDefaultListRefusesOnlyWhatAForeignPageCanSend(String host, boolean allowed) {
+    List<String> own = List.of("localhost", "own.example");
+    assertEquals(allowed, HostWhitelist.of(List.of(""), own).allows(host));
+    assertTrue(HostWhitelist.of(List.of("*"), own).allows(host));
+    assertFalse(HostWhitelist.of(List.of("listed"), own).allows(host));
   }
 
   @ParameterizedTest

@@ -106,7 +106,8 @@ public final class CommandLine {
     Path ofEtcd = dataDirectory(inFile);
     given.forEach(
         (flag, text) -> {
-          if (flag.restrictsAccess() && flag.isDefault(inFile.getOrDefault(flag, ""))) {
+          String ofFile = inFile.getOrDefault(flag, "");
+          if (flag.restrictsAccess() && (flag.isDefault(ofFile) || ofFile.equals("*"))) {
             inFile.put(flag, text);
           } else if (flag.appliesBesideFile()) {
             inFile.putIfAbsent(flag, text);

@@ -404,8 +404,10 @@ public enum Flag {
       Section.SECURITY,
       OBEYED,
       TEXT,
-      "*",
-      "The host names that requests without TLS may name, separated by commas."),
+      "",
+      "The host names that requests without TLS may name, separated by commas, or * for all. By"
+          + " default, a member on loopback accepts its own names and IP addresses, and any other"
+          + " member accepts all."),
   AUTH_TOKEN(
       Section.SECURITY,
       OBEYED,
@@ -982,8 +984,8 @@ public enum Flag {
   }
 
   /**
-   * Whether any value but the default keeps some clients or peers out. Flags whose default is empty
-   * are not listed, because a file cannot set an empty value.
+   * Whether any value but the default keeps some clients or peers out. Most flags whose default is
+   * empty are not listed, because a file cannot set an empty value.
    */
   boolean restrictsAccess() {
     return switch (this) {

@@ -138,7 +138,7 @@ final class Canary {
       }
       String form = "value=" + value(acknowledged + 1);
       String head =
-          "PUT %s HTTP/1.1\r\nHost: x\r\nContent-Type: application/x-www-form-urlencoded\r\nContent-Length: %d\r\n\r\n"
+          "PUT %s HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/x-www-form-urlencoded\r\nContent-Length: %d\r\n\r\n"
               .formatted(KEY, form.length());
       connection.offer(Bytes.utf8(head), READ_MAX);
       connection.offer(Bytes.utf8(form), READ_MAX);

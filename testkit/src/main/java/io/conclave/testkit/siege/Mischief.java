@@ -125,7 +125,7 @@ enum Mischief {
         for (int i = visit.number(1, 20); i > 0; i--) {
           WireConnection client = visit.connect();
           clients.add(client);
-          String begin = visit.any(List.of("GET /", "GET / HTTP/1.1\r\nHost: x\r\nX-A: "));
+          String begin = visit.any(List.of("GET /", "GET / HTTP/1.1\r\nHost: localhost\r\nX-A: "));
           visit.send(client, begin + "a".repeat(visit.number(1, 900_000)));
         }
         for (int i = visit.number(10, 300); i > 0; i--) {
@@ -140,7 +140,7 @@ enum Mischief {
         String header = "X-%d: " + "h".repeat(visit.number(1, 50_000)) + "\r\n";
         for (int i = visit.number(1, 20); i > 0; i--) {
           WireConnection client = visit.connect();
-          boolean taken = visit.send(client, "GET / HTTP/1.1\r\nHost: x\r\n");
+          boolean taken = visit.send(client, "GET / HTTP/1.1\r\nHost: localhost\r\n");
           for (int sent = 0; taken && sent < 4_000_000; sent += header.length()) {
             taken = visit.send(client, header.formatted(sent));
           }
@@ -203,7 +203,7 @@ enum Mischief {
                 "POST /nowhere",
                 "PUT /version",
                 "HEAD /health")) {
-          String head = line + " HTTP/1.1\r\nHost: x\r\nContent-Length: " + length + "\r\n";
+          String head = line + " HTTP/1.1\r\nHost: localhost\r\nContent-Length: " + length + "\r\n";
           visit.send(visit.connect(), head + "\r\n" + body);
           visit.send(visit.connect(), head + "Expect: 100-continue\r\n\r\n");
         }
@@ -480,6 +480,6 @@ enum Mischief {
 
   /** Returns the complete head of a request. */
   static String request(String method, String target, String headers) {
-    return method + " " + target + " HTTP/1.1\r\nHost: x\r\n" + headers + "\r\n";
+    return method + " " + target + " HTTP/1.1\r\nHost: localhost\r\n" + headers + "\r\n";
   }
 }

@@ -158,11 +158,13 @@ public final class WireConnection implements AutoCloseable {
   }
 
   /**
-   * Sends the head of a request as raw text. It adds only {@code Host: test} to the header lines.
+   * Sends the head of a request as raw text. It adds only {@code Host: test.localhost} to the
+   * header lines.
    */
   public WireConnection request(String method, String target, String... headers)
       throws IOException {
-    StringBuilder head = new StringBuilder(method + " " + target + " HTTP/1.1\r\nHost: test\r\n");
+    StringBuilder head =
+        new StringBuilder(method + " " + target + " HTTP/1.1\r\nHost: test.localhost\r\n");
     for (String header : headers) {
       head.append(header).append("\r\n");
     }

@@ -290,7 +290,7 @@ final class ProxyTest {
     Bytes endless = Bytes.utf8("GET /" + "x".repeat(1_000_000));
     Bytes trailers =
         Bytes.utf8(
-            "OPTIONS / HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n"
+            "OPTIONS / HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n"
                 + "a:\r\n".repeat(30_000));
     List<WireConnection> watches = new ArrayList<>();
     MemberProcess narrow =

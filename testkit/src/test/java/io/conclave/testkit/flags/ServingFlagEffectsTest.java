@@ -67,6 +67,20 @@ final class ServingFlagEffectsTest {
   }
 
   @Test
+  void aMemberOnLoopbackRefusesForeignHosts() throws Exception {
+    try (var member = new FlaggedMember(home).start("--advertise-client-urls=http://own.test:1")) {
+      for (URI url : List.of(member.client, member.peer)) {
+        try (var connection = WireConnection.open(url, PATIENCE)) {
+          connection.send("GET /version HTTP/1.1\r\nHost: own.test\r\n\r\n");
+          assertEquals(200, connection.readResponse("GET").status());
+          connection.send("GET /version HTTP/1.1\r\nHost: foreign.test\r\n\r\n");
+          assertContains("--host-whitelist", connection.readResponse("GET").text());
+        }
+      }
+    }
+  }
+
+  @Test
   void anUnusedTokenExpires() throws Exception {
     try (var member = new FlaggedMember(home).start("--auth-token-ttl=20", "--bcrypt-cost=4")) {
       var token = new WireHeader("Authorization", logIn(member));

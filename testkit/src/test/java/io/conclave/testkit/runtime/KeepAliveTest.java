@@ -62,7 +62,7 @@ class KeepAliveTest {
   @ValueSource(booleans = {false, true})
   void connectionsOfClientsAndPeersAreProbedAfterHalfAMinute(boolean noNative) throws Exception {
     start("-Dio.netty.transport.noNative=" + noNative);
-    String watch = "GET /v2/keys/a?wait=true HTTP/1.1\r\nHost: a\r\n\r\n";
+    String watch = "GET /v2/keys/a?wait=true HTTP/1.1\r\nHost: localhost\r\n\r\n";
     assertProbed(member.clientUrl(), watch.getBytes(US_ASCII));
     assertProbed(member.peerUrl(), "GET /version".getBytes(US_ASCII));
     assertProbed(member.peerUrl(), new byte[] {1, 'c', 'v', '1', 2});
