@@ -45,7 +45,7 @@ final class ServingFlagEffectsTest {
             .start(
                 "--enable-v2=false",
                 "--ui=off",
-                "--host-whitelist=127.0.0.1,test",
+                "--host-whitelist=127.0.0.1,test.localhost",
                 "--cors=http://a.test")) {
       assertEquals(404, member.get("/v2/keys").status());
       assertEquals(404, member.get("/ui/").status());
