@@ -125,6 +125,8 @@ public record MemberStatus(
     NEW_FORMATS("newFormats"),
     /** The command version of that earlier release. Members up to 1.3.0 do not report it. */
     PREVIOUS_FORMAT("previousFormat"),
+    /** The latest command version that the member reads. Members up to 1.7.0 do not report it. */
+    LATEST_FORMAT("latestFormat"),
     // For each kind of repair that has occurred: its count, and the seconds since the last one.
     RESTARTED_ACTORS("restartedActors"),
     RESTARTED_ACTOR_AGE("restartedActorAge"),

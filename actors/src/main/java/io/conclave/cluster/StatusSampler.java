@@ -112,6 +112,7 @@ public final class StatusSampler implements Supplier<MemberStatus> {
         .forEach(one -> figures.merge(Figure.IGNORED_FLAGS, one, Long::sum));
     figures.put(Figure.HOLDS_VERSION, versions.isHeld() ? 1L : 0L);
     figures.put(Figure.PREVIOUS_FORMAT, (long) versions.previous());
+    figures.put(Figure.LATEST_FORMAT, (long) versions.latest());
     if (view.ready()) {
       figures.put(Figure.NEW_FORMATS, versions.usesNewFormats(raft.tree().get()) ? 1L : 0L);
     }

@@ -131,8 +131,11 @@ public final class Doctor {
       notes.addAll(Reports.conventions(members, cluster));
       Reports.differentApis(members, cluster).ifPresent(notes::add);
       notes.addAll(
-          UpgradeCheck.notes(
-              members, BuildVersion.conclave(), member -> Reports.etcdVersion(member, cluster)));
+          new UpgradeCheck(
+                  BuildVersion.conclave(),
+                  listed,
+                  (member, path) -> Reports.jsonAt(member, path, cluster))
+              .notes(members));
     }
     print(verdict, findings, notes);
     if (!findings.isEmpty()) {

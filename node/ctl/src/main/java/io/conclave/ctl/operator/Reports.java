@@ -210,10 +210,7 @@ final class Reports {
   static List<String> conventions(List<MemberReport> members, Cluster cluster) {
     Map<String, List<String>> names = new TreeMap<>();
     for (MemberReport member : members) {
-      String text =
-          member.contact().responded()
-              ? jsonAt(member.contact().url(), Diagnosis.PATH, cluster).at("conventions").text()
-              : "";
+      String text = jsonAt(member, Diagnosis.PATH, cluster).at("conventions").text();
       if (!text.isEmpty()) {
         names.computeIfAbsent(text, first -> new ArrayList<>()).add(member.title());
       }
@@ -241,7 +238,7 @@ final class Reports {
     }
     Map<String, List<String>> names = new TreeMap<>();
     for (MemberReport member : members) {
-      String version = etcdVersion(member, cluster);
+      String version = jsonAt(member, "/version", cluster).at("etcdserver").text();
       if (!version.isEmpty()) {
         names.computeIfAbsent(version, first -> new ArrayList<>()).add(member.title());
       }
@@ -257,11 +254,9 @@ final class Reports {
             .formatted(String.join("; ", groups)));
   }
 
-  /** Returns the version of etcd that the member reports; empty if it does not respond. */
-  static String etcdVersion(MemberReport member, Cluster cluster) {
-    return member.contact().responded()
-        ? jsonAt(member.contact().url(), "/version", cluster).at("etcdserver").text()
-        : "";
+  /** Returns a member's response to a GET; {@link Json#NONE} if there is none. */
+  static Json jsonAt(MemberReport member, String path, Cluster cluster) {
+    return member.contact().responded() ? jsonAt(member.contact().url(), path, cluster) : Json.NONE;
   }
 
   private static Json jsonAt(String url, String path, Cluster cluster) {

@@ -1,13 +1,16 @@
 package io.conclave.ctl.operator;
 
 import io.conclave.cluster.MemberStatus.Figure;
+import io.conclave.ctl.connection.Json;
+import io.conclave.diagnosis.Diagnosis;
 import io.conclave.diagnosis.MemberReport;
 import io.conclave.diagnosis.RollingRestart;
+import io.conclave.net.http.MemberUrl;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -20,9 +23,9 @@ final class UpgradeCheck {
    * @param advice a sentence with a placeholder for the names of the affected members
    */
   private record Step(String since, Predicate<MemberReport> affects, String advice) {
-    Optional<String> note(List<MemberReport> members) {
+    Optional<String> note(List<MemberReport> outdated) {
       String names =
-          members.stream()
+          outdated.stream()
               .filter(member -> isOlder(member.version(), since) && affects.test(member))
               .map(MemberReport::title)
               .sorted()
@@ -31,22 +34,36 @@ final class UpgradeCheck {
     }
   }
 
-  private UpgradeCheck() {}
+  /** Later than every release, for the steps of each upgrade. */
+  private static final String ALWAYS = "999999999.0.0";
+
+  private final String target;
+  private final List<Json> listed;
+  private final BiFunction<MemberReport, String, Json> fetch;
 
   /**
-   * Returns the notes for an upgrade. There are none if no member is older than {@code target} or
-   * holds its version.
-   *
-   * @param etcdVersion gives the version of etcd that a member reports, or an empty text
+   * @param target the version of this program
+   * @param listed the entries of the member list
+   * @param fetch gives a member's response at a path, or {@link Json#NONE}
    */
-  static List<String> notes(
-      List<MemberReport> members, String target, Function<MemberReport, String> etcdVersion) {
-    if (members.stream().noneMatch(one -> isOlder(one.version(), target) || isHeld(one))) {
+  UpgradeCheck(String target, List<Json> listed, BiFunction<MemberReport, String, Json> fetch) {
+    this.target = target;
+    this.listed = listed;
+    this.fetch = fetch;
+  }
+
+  /**
+   * Returns the notes for an upgrade. There are none if no member is older than this program or
+   * holds its version.
+   */
+  List<String> notes(List<MemberReport> members) {
+    List<MemberReport> outdated = members.stream().filter(this::isOutdated).toList();
+    if (outdated.isEmpty() && members.stream().noneMatch(UpgradeCheck::isHeld)) {
       return List.of();
     }
     List<String> notes = new ArrayList<>();
-    steps(target, etcdVersion).forEach(step -> step.note(members).ifPresent(notes::add));
-    if (members.stream().allMatch(member -> member.version().equals(target))) {
+    steps().forEach(step -> step.note(outdated).ifPresent(notes::add));
+    if (outdated.isEmpty() && members.stream().allMatch(one -> one.version().equals(target))) {
       notes.add(
           "all members run %s: when you trust it, restart each without its hold, and take a backup."
               .formatted(target));
@@ -55,19 +72,60 @@ final class UpgradeCheck {
     return notes;
   }
 
-  private static List<Step> steps(String target, Function<MemberReport, String> etcdVersion) {
+  /**
+   * A build keeps the number of the previous release until it is released itself, so a figure tells
+   * it from 1.7.0. Only the member's own response counts, because 1.7.0 does not pass that figure
+   * on.
+   */
+  private boolean isOutdated(MemberReport member) {
+    return isOlder(member.version(), target)
+        || (member.version().equals("1.7.0")
+            && member.contact().responded()
+            && member.lastKnown(Figure.LATEST_FORMAT).isEmpty());
+  }
+
+  private List<Step> steps() {
     return List.of(
         new Step(
-            target,
+            ALWAYS,
             member -> true,
             "to upgrade to "
                 + target
                 + ", restart %s with that version, one member at a time (docs/upgrade.md)."),
         new Step(
-            "1.5.0",
-            member -> isOlder(member.version(), target),
+            "2.0.0",
+            member -> true,
             "to keep the way back, restart %s with ETCD_HOLD_VERSION=true as well"
-                + " (docs/reference/older-upgrades.md)."),
+                + " (docs/upgrade.md)."),
+        new Step(
+            "2.0.0",
+            member -> ignoresCa(member, Figure.CLIENT_CA_UNENFORCED),
+            "the upgrade enforces the trusted CA of %s for clients, and refuses those without a"
+                + " certificate: give them certificates, remove --trusted-ca-file, or set"
+                + " --conventions etcd2."),
+        new Step(
+            "2.0.0",
+            member -> hasTlsPeerUrl(member) && ignoresCa(member, Figure.PEER_CA_UNENFORCED),
+            "the upgrade enforces the trusted CA of %s for peers: check that all members and"
+                + " proxies have certificates that allow clientAuth, or set --conventions etcd2."),
+        new Step(
+            "2.0.0",
+            member -> hasTlsPeerUrl(member) && getsNewTlsRules(member),
+            "after the upgrade, a peer that needs a certificate at %s is refused unless that"
+                + " certificate names the address from which it connects: check each"
+                + " subjectAltName, or set --peer-skip-client-san-verification"
+                + " (docs/operate/tls.md)."),
+        new Step(
+            "2.0.0",
+            this::seemsToBeOnLoopback,
+            "clients reach %s without TLS only on loopback, where the upgrade refuses HTTP requests"
+                + " for foreign host names: if a proxy or an alias gives clients another name, list"
+                + " all their names and addresses in --host-whitelist."),
+        new Step(
+            "2.0.0",
+            this::hasClientsOfV2,
+            "clients use v2 at %s, and after the upgrade a client's compaction also ends v2's"
+                + " earlier events: check that watchers read their keys again after error 401."),
         new Step(
             "1.2.0",
             member -> true,
@@ -75,7 +133,7 @@ final class UpgradeCheck {
                 + " volumes after a reboot, and stop such a member yourself."),
         new Step(
             "1.2.0",
-            member -> isAtLeast(etcdVersion.apply(member), "3.7.0"),
+            member -> isAtLeast(etcdVersion(member), "3.7.0"),
             "the upgrade gives %s more of the responses of etcd 3.7: check your clients against"
                 + " \"From 1.1.0\" in docs/reference/older-upgrades.md."),
         new Step(
@@ -85,16 +143,51 @@ final class UpgradeCheck {
                 + " clients: first go through \"From 1.0.0\" in docs/reference/older-upgrades.md."),
         new Step(
             "1.1.0",
-            member ->
-                isSet(member, Figure.CLIENT_CA_UNENFORCED)
-                    || isSet(member, Figure.PEER_CA_UNENFORCED),
-            "the upgrade may enforce the trusted CA of %s: give the clients certificates or remove"
-                + " --trusted-ca-file, and check that the members' certificates allow clientAuth."),
-        new Step(
-            "1.1.0",
             UpgradeCheck::lacksRoomForSnapshots,
             "after the upgrade, %s would refuse puts, because the disk reserve grows by twice the"
                 + " size of the keys in memory: free some disk space first."));
+  }
+
+  private boolean ignoresCa(MemberReport member, Figure unenforced) {
+    return isSet(member, unenforced)
+        && member.current(Figure.CERTIFICATE_SECONDS).isPresent()
+        && getsNewTlsRules(member);
+  }
+
+  /** Whether the member has etcd 2's TLS rules without asking for them, or does not say. */
+  private boolean getsNewTlsRules(MemberReport member) {
+    String conventions = fetch.apply(member, Diagnosis.PATH).at("conventions").text();
+    return conventions.isEmpty()
+        || conventions.startsWith(
+            "etcd 2's conventions and TLS rules, because they are the default");
+  }
+
+  private boolean hasTlsPeerUrl(MemberReport member) {
+    return urls(member, "peerURLs").anyMatch(MemberUrl::isHttps);
+  }
+
+  /** A member reports only the URLs that it advertises, and may listen on others. */
+  private boolean seemsToBeOnLoopback(MemberReport member) {
+    List<MemberUrl> plain =
+        urls(member, "clientURLs").filter(url -> url.scheme().equals("http")).toList();
+    return !plain.isEmpty() && plain.stream().allMatch(MemberUrl::isLocal);
+  }
+
+  private Stream<MemberUrl> urls(MemberReport member, String field) {
+    return listed.stream()
+        .filter(entry -> entry.at("id").text().equals(member.id()))
+        .flatMap(entry -> MemberUrl.parseStored(entry.at(field).texts()).stream());
+  }
+
+  /** A member without v2 has no statistics of the store, and reports etcd 3.7. */
+  private boolean hasClientsOfV2(MemberReport member) {
+    return fetch.apply(member, "/v2/stats/store").at("watchers").number() > 0
+        || (fetch.apply(member, Diagnosis.PATH).at("v2Directories").isTrue()
+            && isOlder(etcdVersion(member), "3.7.0"));
+  }
+
+  private String etcdVersion(MemberReport member) {
+    return fetch.apply(member, "/version").at("etcdserver").text();
   }
 
   private static boolean lacksRoomForSnapshots(MemberReport member) {

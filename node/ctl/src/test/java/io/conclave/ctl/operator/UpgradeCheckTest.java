@@ -25,6 +25,7 @@ final class UpgradeCheckTest {
         {"id": "a", "role": "leader", "version": "1.1.0",
          "status": {"role": "leader", "appliedIndex": 9, "peerLag": {"b": 1000}}},
         {"id": "b", "role": "follower", "version": "1.1.0", "isLearner": false,
+         "peerURLs": ["https://b:2380"], "clientURLs": ["http://localhost:2379"],
          "status": {"appliedIndex": 9, "diskFree": 84, "diskReserve": 64, "keyBytes": 10,
                     "syncs": 1, "certificateSeconds": 77}},
         {"id": "c", "role": "follower", "version": "1.2.0",
@@ -42,7 +43,12 @@ final class UpgradeCheckTest {
             new Reports.Reply("a", "a", RESPONDED, cluster),
             new Reports.Reply("b", "b", RESPONDED, cluster),
             new Reports.Reply("c", "c", contactOfC, cluster));
-    return UpgradeCheck.notes(Reports.merge(replies), target, member -> etcdVersion);
+    Json version = Json.parse(Bytes.utf8("{\"etcdserver\": \"" + etcdVersion + "\"}"));
+    return new UpgradeCheck(
+            target,
+            cluster.at("members").items(),
+            (member, path) -> path.equals("/version") ? version : cluster)
+        .notes(Reports.merge(replies));
   }
 
   private boolean says(String cluster, String part) throws IOException {
@@ -58,11 +64,48 @@ final class UpgradeCheckTest {
   }
 
   @Test
-  void aReleaseWithTodaysFormatsNeedsNoHold() throws IOException {
+  void aBuildIsToldFromTheReleaseWhoseNumberItHas() throws IOException {
     target = "1.7.0";
-    String recent = CLUSTER.replace("1.1.0", "1.5.0").replace("1.2.0", "1.6.0");
-    assertTrue(says(recent, "to upgrade to 1.7.0, restart a, b, c with"));
-    assertFalse(says(recent, "ETCD_HOLD_VERSION"));
+    String release = CLUSTER.replaceAll("1\\.[12]\\.0", "1.7.0");
+    assertTrue(says(release, "restart a, b, c with ETCD_HOLD_VERSION=true"));
+    assertFalse(says(release, "all members run"));
+    String build = release.replace("\"appliedIndex\"", "\"latestFormat\": 15, \"appliedIndex\"");
+    assertEquals(List.of(), notes(build.replace("holdsVersion", "other")));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      textBlock =
+          """
+          they are the default | syncs | clientCaUnenforced | CA of b for clients | true
+          they are the default | syncs | syncs | for clients | false
+          --conventions is etcd2 | syncs | clientCaUnenforced | for clients | false
+          they are the default | syncs | peerCaUnenforced | CA of b for peers | true
+          they are the default | syncs | syncs | needs a certificate at b is | true
+          they are the default | https://b | http://b | subjectAltName | false
+          --conventions is etcd2 | syncs | syncs | subjectAltName | false
+          they are the default | syncs | syncs | clients reach b without TLS | true
+          they are the default | localhost | 10.0.0.2 | --host-whitelist | false
+          they are the default | http://localhost | https://localhost | --host-whitelist | false
+          they are the default | syncs | syncs | compaction | false
+          they are the default | "watchers": 0 | "watchers": 1 | use v2 at a, b, c | true
+          they are the default | "watchers": 0 | "v2Directories": true | compaction | true
+          """)
+  void aChangedDefaultNamesOnlyTheMembersThatItCanAffect(
+      String reason, String before, String after, String advice, boolean isGiven)
+      throws IOException {
+    target = "2.0.0";
+    String facts =
+        """
+        {"conventions": "etcd 2's conventions and TLS rules, because %s", "watchers": 0, "members"\
+        """;
+    String release =
+        CLUSTER
+            .replaceAll("1\\.[12]\\.0", "1.7.0")
+            .replace("{\"members\"", facts.formatted(reason));
+    assertEquals(isGiven, says(release.replace(before, after), advice));
   }
 
   @Test
@@ -116,18 +159,12 @@ final class UpgradeCheckTest {
     assertTrue(says(CLUSTER, "gives a, b more of the responses of etcd 3.7"));
   }
 
-  @ParameterizedTest
-  @CsvSource({
-    "84, 83, b would refuse puts",
-    "syncs, clientCaUnenforced, the trusted CA of b",
-    "syncs, peerCaUnenforced, the trusted CA of b",
-  })
-  void stepsFrom100NeedThatVersionAndTheirCondition(String good, String bad, String advice)
-      throws IOException {
+  @Test
+  void aStepFrom100NeedsThatVersionAndItsCondition() throws IOException {
     String old = CLUSTER.replace("1.1.0", "1.0.0");
-    assertTrue(says(old.replace(good, bad), advice));
-    assertFalse(says(old, advice));
-    assertFalse(says(CLUSTER.replace(good, bad), advice));
+    assertTrue(says(old.replace("84", "83"), "b would refuse puts"));
+    assertFalse(says(old, "b would refuse puts"));
+    assertFalse(says(CLUSTER.replace("84", "83"), "b would refuse puts"));
   }
 
   @Test
