@@ -102,13 +102,13 @@ final class UpgradeFromReleaseTest {
   @Test
   @Tag("nightly")
   void bothWaysBackAlsoLeadToRelease150() throws Exception {
-    upgradeAndGoBack(ReleasedBuild.launcherOf(ReleasedBuild.COMMIT_1_5_0), false);
+    upgradeAndGoBack(ReleasedBuild.launcherOf(ReleasedBuild.COMMIT_1_5_0), true);
   }
 
   @Test
   @Tag("nightly")
   void bothWaysBackAlsoLeadToRelease160() throws Exception {
-    upgradeAndGoBack(ReleasedBuild.launcherOf(ReleasedBuild.COMMIT_1_6_0), false);
+    upgradeAndGoBack(ReleasedBuild.launcherOf(ReleasedBuild.COMMIT_1_6_0), true);
   }
 
   /**
@@ -134,10 +134,12 @@ final class UpgradeFromReleaseTest {
           awaitWritesOnEachMember();
         }
         requireData(acknowledged());
+        String token = call(members.getFirst(), "auth/authenticate", ROOT).path("token").asText();
         for (int i = 0; i < members.size(); i++) {
           restart(i, current, Map.of());
         }
         awaitWritesOnEachMember();
+        requireValid(token);
         requireCountedRefusals();
         saved = acknowledged();
         ctl("snapshot", "save", file.toString());
@@ -171,6 +173,15 @@ final class UpgradeFromReleaseTest {
     requireData(saved);
     requireKeysEndWithTheirLease();
     requireQuota(members.getFirst());
+  }
+
+  private void requireValid(String token) throws IOException {
+    for (MemberProcess member : members) {
+      try (var connection = WireConnection.open(member.clientUrl(), REQUEST_TIMEOUT)) {
+        var read = v3("kv/range", "{'key':'AA==','serializable':true}");
+        assertEquals(200, send(connection, read, token).status(), member.name());
+      }
+    }
   }
 
   private int requireQuota(MemberProcess one) throws Exception {
