@@ -32,11 +32,11 @@ public record VersionPolicy(int latest, int previous, int oldest, boolean isHeld
   }
 
   /**
-   * Whether a new cluster still waits for its version. The result is the same with and without a
-   * hold, because any other founder may be held.
+   * Whether a new cluster still waits for its version or its jump. The result is the same with and
+   * without a hold, because any other founder may be held.
    */
   public boolean isFounding(KeySpace tree) {
-    return tree.isFounding(latest) || tree.isFounding(oldest);
+    return tree.isFounding(latest) || tree.isFounding(oldest) || tree.storage().isJumpDue();
   }
 
   /** Returns the version to which this member, as the leader, must raise a new cluster now. */

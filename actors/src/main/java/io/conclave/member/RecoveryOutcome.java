@@ -1,5 +1,8 @@
 package io.conclave.member;
 
+import static java.util.function.Predicate.not;
+
+import io.conclave.keyspace.state.Jump;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.recovery.ForcedStart;
 import io.conclave.raft.core.BootstrapEntry;
@@ -12,7 +15,6 @@ import io.conclave.raft.core.RecoveredState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -117,11 +119,11 @@ sealed interface RecoveryOutcome {
       log.atWarn()
           .addKeyValue("distance", plan.distance())
           .log("the revision jumps beyond those of the lost members, so their clients list again");
-    } else if (plan.mayRepeat() || options.alwaysJumps()) {
+    } else if (plan.mayRepeat() || options.jump().filter(not(Jump.NONE::equals)).isPresent()) {
       log.warn(
           "the revision does not jump, because of {}. If clients have seen writes that this member"
               + " lacks, their watches silently miss changes: restart all clients",
-          options.distance().equals(OptionalLong.of(0)) ? "--bump-revision=0" : "--hold-version");
+          options.jump().equals(Optional.of(Jump.NONE)) ? "--bump-revision=0" : "--hold-version");
     }
     if (!plan.expected().isEmpty()) {
       log.atWarn()
@@ -131,7 +133,10 @@ sealed interface RecoveryOutcome {
                   ? "the former learners will join as voters, and the former voters as learners"
                   : "the learners will join again as learners");
     }
-    if (plan.distance() > 0 || plan.mayRepeat()) {
+    if (plan.endsSessions()) {
+      log.warn(
+          "the leases of locks and elections are revoked, so their clients acquire them again");
+    } else if (plan.distance() > 0 || plan.mayRepeat()) {
       log.warn(
           "leases stay valid, but a lost write may have taken or released a lock, so a lock or an"
               + " election can have two holders: end their sessions with 'conclavectl lease"

@@ -11,6 +11,7 @@ import io.conclave.keyspace.TreeLimit.Pending;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.key.KeyPath;
+import io.conclave.keyspace.state.Jump;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.raft.core.Membership;
 import java.time.Duration;
@@ -67,7 +68,7 @@ final class QuotaTest {
     store.apply(put("/more", MIB));
     store.restart();
     assertEquals(2 * size, limit.quotaBytes(store.tree));
-    assertEquals(2 * size, limit.quotaBytes(store.tree.restoredFor(Membership.EMPTY)));
+    assertEquals(2 * size, limit.quotaBytes(store.tree.restoredFor(Membership.EMPTY, Jump.NONE)));
     assertEquals(MIB, new TreeLimit(MIB, MIB).quotaBytes(store.tree));
   }
 

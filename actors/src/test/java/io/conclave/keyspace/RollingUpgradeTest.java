@@ -13,6 +13,7 @@ import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.key.Ttl;
+import io.conclave.keyspace.state.Jump;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.raft.core.BootstrapEntry;
@@ -213,7 +214,7 @@ final class RollingUpgradeTest {
   void aRestoredClusterNeedsOnlyAQuorumOfItsFounders() {
     int version = CommandCodec.VERSION;
     found();
-    KeySpaceBatch restored = treeOf(version - 1).restoredFor(membership).batch();
+    KeySpaceBatch restored = treeOf(version - 1).restoredFor(membership, Jump.NONE).batch();
     for (int id = 1; id <= 2; id++) {
       restored.apply(new Command.Publish(new MemberId(id), "", List.of(), version), Stamp.ZERO);
     }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.state.Jump;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.raft.core.MemberId;
@@ -60,7 +61,8 @@ final class VersionPolicyTest {
 
   @Test
   void aQuorumWithAHeldFounderStartsAtThePreviousVersion() {
-    for (KeySpace first : List.of(empty(), start(empty(), RELEASED, RELEASED).restoredFor(THREE))) {
+    for (KeySpace first :
+        List.of(empty(), start(empty(), RELEASED, RELEASED).restoredFor(THREE, Jump.NONE))) {
       for (KeySpace tree :
           List.of(start(first, HELD, HELD), start(first, HELD, FREE), start(first, FREE, HELD))) {
         assertEquals(OLD, tree.commandVersion());
@@ -77,7 +79,7 @@ final class VersionPolicyTest {
     assertFalse(FREE.isHeldTooLate(raised));
     assertTrue(HELD.isHeldTooLate(start(raised, FREE, FREE, HELD)));
     assertTrue(HELD.isHeldTooLate(start(raised, HELD, HELD, HELD)));
-    assertTrue(HELD.isHeldTooLate(start(raised.restoredFor(THREE), HELD, HELD)));
+    assertTrue(HELD.isHeldTooLate(start(raised.restoredFor(THREE, Jump.NONE), HELD, HELD)));
   }
 
   @Test

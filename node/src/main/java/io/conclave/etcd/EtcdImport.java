@@ -85,8 +85,7 @@ public record EtcdImport(EtcdData data, ImportOptions options) {
   }
 
   /**
-   * Returns the data as a backup. With v3 data it continues at its revision whatever its age, as
-   * etcd's own restore does.
+   * Returns the data as a backup.
    *
    * @param ended whether all members of the etcd cluster have stopped, so that its id is kept
    */

@@ -74,14 +74,16 @@ public final class EtcdShutdownCheck {
   }
 
   /**
-   * Returns whether a new cluster continues at a backup's index. The backup must keep etcd's
-   * revisions, or be the final state of a cluster and recent enough to assume that no other cluster
-   * has continued from it.
+   * Returns whether a backup is the final state of its cluster, so that a new one continues at its
+   * index. That is never known of a snapshot. Data of v2 alone must also be recent enough to assume
+   * that no other cluster has continued from it.
    */
   public static boolean continues(Backup backup) {
+    if (backup.keepsRevisions()) {
+      return backup.endedCluster().orElse(0L) != 0 && !LogStart.followsSnapshot(backup);
+    }
     long age = System.currentTimeMillis() - backup.tree().stamp().wallTime();
-    return backup.keepsRevisions()
-        || backup.endedCluster().isPresent() && Math.abs(age) < AGE_MAX.toMillis();
+    return backup.endedCluster().isPresent() && Math.abs(age) < AGE_MAX.toMillis();
   }
 
   /**

@@ -12,6 +12,7 @@ import io.conclave.etcd.v3.EtcdExport;
 import io.conclave.etcd.v3.RestoredDatabase;
 import io.conclave.etcd.v3.V3Replay;
 import io.conclave.keyspace.state.ClusterMember;
+import io.conclave.keyspace.state.Jump;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.persistence.backup.ClusterOrigin;
 import io.conclave.persistence.backup.Progress;
@@ -126,9 +127,10 @@ public final class EtcdWriter {
       boolean jumps,
       Consumer<String> progress) {
     this.tree = tree;
-    this.v2Tree = jumps ? tree.restoredFor(tree.membership()) : tree;
+    this.v2Tree =
+        jumps ? tree.restoredFor(tree.membership(), new Jump.By(Jump.FIXED_DISTANCE)) : tree;
     this.term = Math.max(1, position.term());
-    long jump = jumps ? KeySpace.RESTORED_INDEX_JUMP : 0;
+    long jump = jumps ? Jump.FIXED_DISTANCE : 0;
     this.position = new LogPosition(term, Math.max(1, position.index()) + jump);
     this.version = version;
     // A member that has never started has no name, which etcd's flags need.
@@ -166,11 +168,11 @@ public final class EtcdWriter {
    *
    * @param source a file of {@code snapshot save}, or a copy of {@code member/snap/db}
    * @param logDirectory the member's {@code --wal-dir}, which must hold no other log
-   * @param bump see {@link RestoredDatabase#buckets}
+   * @param jump a distance is applied to the copy. Any other jump is left to the member
    */
   public static void restore(
       Path source,
-      long bump,
+      Jump jump,
       ClusterMember self,
       List<ClusterMember> members,
       Path directory,
@@ -181,11 +183,19 @@ public final class EtcdWriter {
       var position = new LogPosition(1, Math.max(1, V3Replay.consistentIndex(database)));
       var writer =
           new EtcdWriter(position, ConclaveBucket.newestTerm(database), self, members, progress);
+      long bump = jump instanceof Jump.By(long distance) ? distance : 0;
       Map<String, Bucket> copy =
           RestoredDatabase.buckets(
               database, writer.membersBucket(), position.index(), writer.raftState(), bump);
       writer.write(
-          directory, logDirectory, file -> writer.copyDatabase(copy, database.sizeBytes(), file));
+          directory,
+          logDirectory,
+          file -> {
+            if (jump.equals(Jump.NONE)) {
+              DurableFiles.open(file.resolveSibling(RestoredDatabase.NO_JUMP)).close();
+            }
+            return writer.copyDatabase(copy, database.sizeBytes(), file);
+          });
     } catch (MalformedData malformed) {
       throw new IOException(source + " is damaged: " + malformed.getMessage(), malformed);
     }

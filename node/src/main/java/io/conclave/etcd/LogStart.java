@@ -20,6 +20,11 @@ public record LogStart(long index) {
     return EtcdImport.isFreshRestore(end) ? FIRST : new LogStart((end.index() / STEP + 1) * STEP);
   }
 
+  /** Whether an import is of a snapshot, on which no etcd has run since its restore. */
+  static boolean followsSnapshot(Backup imported) {
+    return imported.position().equals(FIRST.position());
+  }
+
   /**
    * Returns an import with the start and the mark that releases up to 1.3.0 give it, so that a
    * member can complete a move that they have begun.

@@ -1,6 +1,7 @@
 package io.conclave.node;
 
 import io.conclave.keyspace.DiskLimit;
+import io.conclave.keyspace.state.Jump;
 import io.conclave.member.loop.Clocks;
 import io.conclave.member.recovery.ForcedStart;
 import io.conclave.net.http.MemberUrl;
@@ -206,8 +207,10 @@ final class MemberStart {
                   bootstrap,
                   prepareForce(directory, settings) || leavesVoters,
                   new ForcedStart.Options(
-                      settings.importFlags().distance(),
-                      settings.importFlags().bumpRevision() || leavesVoters,
+                      settings
+                          .importFlags()
+                          .jump()
+                          .or(() -> leavesVoters ? Optional.of(Jump.TO_CLOCK) : Optional.empty()),
                       settings.autoJoin().isPresent())),
               origin,
               peerTls(settings, log),

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.keyspace.state.Jump;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.persistence.backup.Backup;
 import io.conclave.raft.core.Membership;
@@ -17,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class EtcdShutdownCheckTest {
-  private static final long JUMP = KeySpace.RESTORED_INDEX_JUMP;
+  private static final long JUMP = Jump.FIXED_DISTANCE;
 
   @TempDir Path scratch;
   private EtcdData data;
@@ -45,10 +46,10 @@ class EtcdShutdownCheckTest {
 
   @Test
   void aContinuedTreeKeepsItsIndexAndEventsAndARestoredOneJumps() {
-    KeySpace continued = data.tree().continuedFor(Membership.EMPTY);
+    KeySpace continued = data.tree().restoredFor(Membership.EMPTY, Jump.NONE);
     assertEquals(data.tree().index(), continued.index());
     assertEquals(data.tree().history(), continued.history());
-    KeySpace restored = data.tree().restoredFor(Membership.EMPTY);
+    KeySpace restored = data.tree().restoredFor(Membership.EMPTY, new Jump.By(JUMP));
     assertEquals(data.tree().index() + JUMP, restored.index());
     assertEquals(0, restored.history().size());
   }

@@ -22,6 +22,7 @@ import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.key.Revisions;
 import io.conclave.keyspace.key.ValueKeeper;
 import io.conclave.keyspace.state.ClusterMember;
+import io.conclave.keyspace.state.Jump;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.keyspace.state.KeySpaceImport;
@@ -59,7 +60,7 @@ class EtcdWriterTest {
     KeySpace tree =
         KeySpace.initial(EtcdStore.HISTORY).apply(new Command.ChangeAuth(add), Stamp.ZERO).after();
     Path directory = scratch.resolve("written");
-    write(tree.continuedFor(Membership.of(List.of(SELF))), version, POSITION, directory);
+    write(tree.restoredFor(Membership.of(List.of(SELF)), Jump.NONE), version, POSITION, directory);
     KeySpace back = read(directory).tree();
     assertEquals(List.of(Bytes.utf8("guest-v3")), List.copyOf(back.auth().rolesByName().keySet()));
     assertEquals(version == Version.THREE, back.commandVersion() >= CommandVersion.V3_MARKS.number);
@@ -70,7 +71,7 @@ class EtcdWriterTest {
   void writesWhatItsReaderFinds(String sample) throws Exception {
     Samples.unpack(sample, scratch);
     EtcdData before = read(scratch.resolve("m1"));
-    KeySpace tree = before.tree().continuedFor(Membership.of(List.of(SELF)));
+    KeySpace tree = before.tree().restoredFor(Membership.of(List.of(SELF)), Jump.NONE);
     for (Version version : List.of(Version.TWO, Version.THREE)) {
       Path directory = scratch.resolve(version.name());
       ClusterMember self = write(tree, version, before.position(), directory).self();
@@ -96,7 +97,7 @@ class EtcdWriterTest {
 
   @Test
   void theTermOutlastsASnapshotFileAndItsRestore() throws Exception {
-    KeySpace tree = KeySpace.initial(10).continuedFor(Membership.of(List.of(SELF)));
+    KeySpace tree = KeySpace.initial(10).restoredFor(Membership.of(List.of(SELF)), Jump.NONE);
     Path file = scratch.resolve("saved.db");
     try (var export = EtcdExport.of(tree, new LogPosition(17, 90), ClusterOrigin.NEW, scratch);
         var out = Files.newOutputStream(file)) {
@@ -112,7 +113,7 @@ class EtcdWriterTest {
     Path directory = scratch.resolve("restored");
     EtcdWriter.restore(
         file,
-        0,
+        Jump.TO_CLOCK,
         tree.members().getFirst(),
         tree.members(),
         directory,
@@ -126,7 +127,8 @@ class EtcdWriterTest {
   @Test
   void theDirectoryBelongsToAMemberWithAName() throws Exception {
     var added = new Membership.Member(new MemberId(1), "", List.of("http://127.0.0.1:2390"), true);
-    KeySpace tree = KeySpace.initial(10).continuedFor(Membership.of(List.of(added, SELF)));
+    KeySpace tree =
+        KeySpace.initial(10).restoredFor(Membership.of(List.of(added, SELF)), Jump.NONE);
     assertEquals("m1", write(tree, Version.THREE, POSITION, scratch.resolve("back")).self().name());
   }
 
@@ -134,7 +136,8 @@ class EtcdWriterTest {
   void leavesOutWhatOnlyV3CanName() throws Exception {
     Samples.unpack("v2.3-snapshots", scratch);
     EtcdData before = read(scratch.resolve("m1"));
-    KeySpaceBatch batch = before.tree().continuedFor(Membership.of(List.of(SELF))).batch();
+    KeySpaceBatch batch =
+        before.tree().restoredFor(Membership.of(List.of(SELF)), Jump.NONE).batch();
     for (String key : List.of("/zz", "/zz/below", "/zz/", "/zz//deep/er", "bare", "/..")) {
       var put = new KeyOperation.Put(Bytes.utf8(key), Bytes.utf8("x"), false, false, false);
       batch.apply(new Command.Operate(put), before.tree().stamp());
@@ -175,7 +178,8 @@ class EtcdWriterTest {
   @Test
   void v3DataIsNeverReportedAsOfEtcd2() throws Exception {
     Samples.unpack("v2.3-snapshots", scratch);
-    KeySpace tree = read(scratch.resolve("m1")).tree().continuedFor(Membership.of(List.of(SELF)));
+    KeySpace tree =
+        read(scratch.resolve("m1")).tree().restoredFor(Membership.of(List.of(SELF)), Jump.NONE);
     write(tree, Version.TWO, POSITION, scratch.resolve("two"));
     write(tree, Version.THREE, POSITION, scratch.resolve("three"));
     Files.move(scratch.resolve("three/member/snap/db"), scratch.resolve("two/member/snap/db"));
@@ -188,7 +192,7 @@ class EtcdWriterTest {
     Path directory = scratch.resolve("back");
     new EtcdWriter(tree, POSITION, Version.THREE, true, unused -> {}).write(directory);
     KeySpace back = read(directory).tree();
-    assertEquals(tree.index() + KeySpace.RESTORED_INDEX_JUMP, back.revision());
+    assertEquals(tree.index() + Jump.FIXED_DISTANCE, back.revision());
     assertEquals(tree.changes().from(0), back.changes().from(0));
   }
 
@@ -202,7 +206,7 @@ class EtcdWriterTest {
             });
     KeySpaceImport store = new KeySpaceImport(0, ValueKeeper.IN_HEAP);
     store.put(Bytes.utf8("k"), damaged, Revisions.first(2), 0);
-    KeySpace tree = store.finish(0).continuedFor(Membership.of(List.of(SELF)));
+    KeySpace tree = store.finish(0).restoredFor(Membership.of(List.of(SELF)), Jump.NONE);
     IOException failed =
         assertThrows(IOException.class, () -> write(tree, Version.THREE, POSITION, scratch));
     assertEquals("a value is damaged", failed.getMessage());
@@ -210,7 +214,8 @@ class EtcdWriterTest {
   }
 
   private static KeySpace v3Keys() {
-    KeySpaceBatch batch = KeySpace.initial(1000).continuedFor(Membership.of(List.of(SELF))).batch();
+    KeySpaceBatch batch =
+        KeySpace.initial(1000).restoredFor(Membership.of(List.of(SELF)), Jump.NONE).batch();
     batch.apply(new Command.RaiseVersion(CommandVersion.VALUE_FILES.number), Stamp.ZERO);
     batch.apply(new Command.Grant(5, 60), Stamp.ZERO);
     batch.apply(put("/text", Bytes.utf8("\uFFFD is text too"), 0), Stamp.ZERO);

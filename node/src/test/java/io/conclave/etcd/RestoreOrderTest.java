@@ -7,6 +7,7 @@ import io.conclave.base.Bytes;
 import io.conclave.etcd.v3.EtcdExport;
 import io.conclave.keyspace.key.Revisions;
 import io.conclave.keyspace.key.ValueKeeper;
+import io.conclave.keyspace.state.Jump;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.KeySpaceImport;
 import io.conclave.persistence.backup.Backup;
@@ -44,7 +45,7 @@ final class RestoreOrderTest {
           new Revisions(2 + (i % KEYS), 2 + i, 1 + (i / KEYS)),
           0);
     }
-    KeySpace tree = store.finish(0).continuedFor(FOUNDERS);
+    KeySpace tree = store.finish(0).restoredFor(FOUNDERS, Jump.NONE);
     Path file = home.resolve("saved.db");
     try (var export = EtcdExport.of(tree, new LogPosition(1, 9), ClusterOrigin.NEW, home);
         var out = Files.newOutputStream(file)) {
@@ -55,7 +56,7 @@ final class RestoreOrderTest {
     Files.createDirectories(DataFile.SNAPSHOTS.in(member));
     EtcdImport.ofFile(file, EtcdImport.options(false, Optional.empty(), home, line -> {}))
         .continuing(0)
-        .restore(FOUNDERS, 0, member, journal, line -> {});
+        .restore(FOUNDERS, Jump.TO_CLOCK, member, journal, line -> {});
 
     KeySpace restored = Backup.ofMember(member, journal).tree();
     assertEquals(tree.keysHash(), restored.keysHash());

@@ -9,6 +9,7 @@ import io.conclave.auth.EtcdTokens;
 import io.conclave.etcd.v3.EtcdExport;
 import io.conclave.etcd.v3.ImportOptions;
 import io.conclave.keyspace.state.ClusterMember;
+import io.conclave.keyspace.state.Jump;
 import io.conclave.persistence.backup.ClusterOrigin;
 import io.conclave.persistence.disk.DurableFiles;
 import io.conclave.raft.core.LogPosition;
@@ -193,7 +194,7 @@ final class V3RecoveryTest {
     var self = new ClusterMember(new MemberId(1), "a", List.of("http://127.0.0.1:2380"), List.of());
     EtcdWriter.restore(
         database("keys"),
-        0,
+        Jump.TO_CLOCK,
         self,
         List.of(self),
         samples.resolve("restored"),

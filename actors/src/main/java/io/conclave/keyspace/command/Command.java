@@ -171,9 +171,10 @@ public sealed interface Command {
   record DiscardHistory(long index) implements Command {}
 
   /**
-   * Raises the store index by {@code distance}, past the indexes that lost members may have issued.
-   * A forced start removes those members with it, so it needs nobody's upgrade, and raises the
-   * command version itself. A leader proposes it when a forced side yields, if that version allows.
+   * Raises the store index by {@code distance}, past the indexes of lost writes. From {@link
+   * CommandVersion#ENDED_SESSIONS} on, it then revokes the leases of locks and elections. A forced
+   * start removes the other members with it, so it needs nobody's upgrade, and raises the command
+   * version itself. A leader proposes it after a restore, and when a forced side yields.
    */
   record SkipIndexes(long distance) implements Command {}
 
@@ -186,7 +187,8 @@ public sealed interface Command {
   /**
    * Lets a new cluster use commands up to {@code commandVersion} although some founders have never
    * started; takes no index. It is itself a command of that version, so a founder that comes later
-   * with an older program stops here, before its tree could differ. Appended by the leader only.
+   * with an older program stops here, before its tree could differ. Only a leader and a forced
+   * start append it.
    */
   record RaiseVersion(int commandVersion) implements Command {}
 

@@ -31,15 +31,17 @@ public final class LockNames {
   public static Optional<Bytes> lockOf(Bytes key, long lease) {
     String name = name(key);
     int parentLength = key.length() - name.length();
-    boolean isInQueue =
-        lease == 0
-            ? IN_ORDER.matcher(name).matches()
-            : parentLength > 0 && name.equals(Long.toString(lease, 16));
-    if (isInQueue) {
+    if (lease == 0 ? IN_ORDER.matcher(name).matches() : isOfSession(key, lease)) {
       return Optional.of(key.slice(0, parentLength));
     }
     boolean isLock = isNamedAsLock(key) || HOLDER_NAME.matcher(name).matches();
     return isLock ? Optional.of(key) : Optional.empty();
+  }
+
+  /** Whether a key is {@code NAME/LEASE}. Jumps act on this rule, so it must never change. */
+  public static boolean isOfSession(Bytes key, long lease) {
+    String name = name(key);
+    return key.length() > name.length() && name.equals(Long.toString(lease, 16));
   }
 
   /** Whether the name alone marks a lock. Numbers, masters and owners are also common as data. */

@@ -80,12 +80,6 @@ public final class KeySpace implements ClientView {
   /** The number of events in etcd's v2 history. */
   public static final int HISTORY_MAX_DEFAULT = 1000;
 
-  /**
-   * The default amount by which a restore raises the index: about three hours of 10,000 writes a
-   * second. Twenty such jumps fit into a 32-bit number.
-   */
-  public static final long RESTORED_INDEX_JUMP = 100_000_000;
-
   /** The result of a range is copied up to this size, and lazy above it. */
   private static final long COPIED_BYTES_MAX = 64 << 10;
 
@@ -204,39 +198,20 @@ public final class KeySpace implements ClientView {
             auth);
   }
 
-  /** Restores with a jump of {@value #RESTORED_INDEX_JUMP}. */
-  public KeySpace restoredFor(Membership founders) {
-    return restoredFor(founders, RESTORED_INDEX_JUMP);
-  }
-
   /**
-   * Returns the initial state of a new cluster that is restored from this one. The histories are
-   * cleared, so a watch from an index of the old cluster gets an error.
-   *
-   * @param jump the amount by which the index rises. It should pass any index that clients can have
-   *     seen since this state was saved
+   * Returns the initial state of a new cluster that continues from this one, with its history. The
+   * result is the same on all founders, so a jump by the clock is left to the first leader.
    */
-  public KeySpace restoredFor(Membership founders, long jump) {
-    long jumped = index + jump;
-    return new KeySpace(
-        jumped,
-        stamp,
-        root,
-        leases,
-        EventHistory.startingAfter(jumped, history.limits()),
-        ChangeHistory.restored(jumped + 1, 0, history.limits()),
-        stats,
-        cluster.restoredFor(founders),
-        cluster.hasMemberWithoutV3Marks() ? auth.withInferredMarks() : auth);
-  }
-
-  /**
-   * Returns the initial state of a new cluster that replaces one that stopped in exactly this
-   * state. No client can have seen a later index, so the index and the histories are kept.
-   */
-  public KeySpace continuedFor(Membership founders) {
+  public KeySpace restoredFor(Membership founders, Jump jump) {
     ClusterState own = cluster.restoredFor(founders);
-    return new KeySpace(index, stamp, root, leases, history, changes, stats, own, auth);
+    AuthState users = cluster.hasMemberWithoutV3Marks() ? auth.withInferredMarks() : auth;
+    var restored = new KeySpace(index, stamp, root, leases, history, changes, stats, own, users);
+    if (jump instanceof Jump.None) {
+      return restored;
+    }
+    KeySpaceBatch batch = restored.batch();
+    batch.applyRestore(jump);
+    return batch.seal();
   }
 
   /**
@@ -548,6 +523,9 @@ public final class KeySpace implements ClientView {
    * knows only the time in the log, so any unrecorded time prolongs the life of keys.
    */
   public boolean wantsSync(long clusterTime) {
+    if (storage().isJumpDue()) {
+      return false; // An expiry would take a revision that clients may have seen.
+    }
     boolean endsLeases = !supports(CommandVersion.LEASE_CLOCK);
     long next = endsLeases ? nextExpiry().orElse(Deadline.NEVER) : root.earliestDeadline();
     return next != Deadline.NEVER

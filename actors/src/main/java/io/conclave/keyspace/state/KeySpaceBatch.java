@@ -139,6 +139,7 @@ public final class KeySpaceBatch {
       case Command.Sync sync -> Origin.Cause.TTL_EXPIRY;
       case Command.ExpireLeases expire -> Origin.Cause.LEASE_EXPIRY;
       case Command.Revoke revoke -> Origin.Cause.LEASE_REVOCATION;
+      case Command.SkipIndexes jump -> Origin.Cause.LEASE_REVOCATION;
       case Command.Set set when set.refresh() -> Origin.Cause.REFRESH;
       case Command.Update update when update.refresh() -> Origin.Cause.REFRESH;
       case Command.CompareAndSwap swap when swap.refresh() -> Origin.Cause.REFRESH;
@@ -175,7 +176,7 @@ public final class KeySpaceBatch {
       case Command.Compact(long revision) -> compact(revision);
       case Command.AutoCompact(long revision) -> autoCompact(revision);
       case Command.DiscardHistory(long index) -> discardHistory(index);
-      case Command.SkipIndexes(long distance) -> skipIndexes(distance);
+      case Command.SkipIndexes(long distance) -> jump(distance);
       case Command.Sync() -> writes.expireDue(cluster.isOfFirstRelease());
       case Command.OfAgreement step -> new Outcome.Done(writes.index());
       case Command.Publish publish -> publish(publish);
@@ -220,6 +221,21 @@ public final class KeySpaceBatch {
       case Membership.Change.Demote(MemberId id) -> {}
     }
     return applied(new Outcome.Done(writes.index()));
+  }
+
+  /** Begins a restored cluster with the part of its jump that needs no leader. */
+  void applyRestore(Jump jump) {
+    apply(new Command.RaiseVersion(CommandVersion.SKIP_INDEXES.number), stamp);
+    begin(stamp);
+    writes.attribute(Bytes.EMPTY, Origin.Cause.LEASE_REVOCATION);
+    if (jump instanceof Jump.By(long distance)) {
+      skipIndexes(distance);
+    }
+    if (!(jump instanceof Jump.ToClock)) {
+      writes.endSessions();
+    } else if (!cluster.storage().isJumpDue()) {
+      cluster = cluster.withStorage(cluster.storage().withGap(RevisionGap.emptyAt(writes.index())));
+    }
   }
 
   /** The store index after what was applied so far. */
@@ -299,7 +315,15 @@ public final class KeySpaceBatch {
     return writes.discardHistory(index);
   }
 
-  private Outcome skipIndexes(long distance) {
+  private Outcome jump(long distance) {
+    skipIndexes(distance);
+    if (writes.supports(CommandVersion.ENDED_SESSIONS)) {
+      writes.endSessions();
+    }
+    return new Outcome.Done(writes.index());
+  }
+
+  private void skipIndexes(long distance) {
     changeMembers(
         cluster
             .withCommandVersion(CommandVersion.SKIP_INDEXES.number)
@@ -308,7 +332,6 @@ public final class KeySpaceBatch {
                     .storage()
                     .withGap(new RevisionGap(writes.index(), writes.index() + distance))));
     writes.skipIndexes(distance);
-    return new Outcome.Done(writes.index());
   }
 
   /** Stores a member's attributes, unless the member has been removed meanwhile. */
@@ -335,7 +358,7 @@ public final class KeySpaceBatch {
   }
 
   private Outcome raiseVersion(int version) {
-    cluster = cluster.withCommandVersion(version);
+    changeMembers(cluster.withCommandVersion(version));
     return new Outcome.Done(writes.index());
   }
 

@@ -24,6 +24,7 @@ import io.conclave.keyspace.key.DeletedPaths;
 import io.conclave.keyspace.key.FlatKey;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.key.KeyRange;
+import io.conclave.keyspace.key.LockNames;
 import io.conclave.keyspace.key.PrefixQuota;
 import io.conclave.keyspace.key.PrefixQuotas;
 import io.conclave.keyspace.key.Revisions;
@@ -457,6 +458,21 @@ final class KeyWrites {
       }
     }
     return new Outcome.Pruned(before - leases.size(), revision());
+  }
+
+  /**
+   * Revokes the leases of locks and elections, because a lost write may have taken or released one.
+   * A lease without keys counts, since the lost write may be the one that gave it its key.
+   */
+  void endSessions() {
+    List<Lease> sessions = new ArrayList<>();
+    for (Lease lease : leases) {
+      if (lease.span().isEmpty()
+          || lease.lazyKeys().stream().anyMatch(key -> LockNames.isOfSession(key, lease.id()))) {
+        sessions.add(lease);
+      }
+    }
+    sessions.forEach(this::end);
   }
 
   private void end(Lease lease) {

@@ -34,6 +34,7 @@ final class LongCommands {
       }
       case Command.ExpireLeases(LeaseClock clock) ->
           leases.earliestCheck() <= clock.confirmedAt() && leases.heapBytes() > LEASE_BYTES_MAX;
+      case Command.SkipIndexes jump -> leases.heapBytes() > LEASE_BYTES_MAX;
       default -> false;
     };
   }

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
  * @param clientCompaction the revision of the last {@link Command.Compact} if a {@link
  *     Command.AutoCompact} has gone beyond it, and otherwise {@link #NOT_OVERTAKEN}
  * @param quotas the quotas of prefixes, from {@link CommandVersion#PREFIX_QUOTA} on
- * @param gaps the jumps of forced starts, the oldest first
+ * @param gaps the jumps, the oldest first
  */
 public record StorageState(
     long inheritedBytes,
@@ -46,7 +46,17 @@ public record StorageState(
     return new StorageState(inheritedBytes, clientCompaction, times, quotas, all);
   }
 
-  /** Returns the gap in which a revision lies, if a forced start has skipped it. */
+  /** Whether the cluster was restored, and its leader has yet to make the {@link Jump.ToClock}. */
+  public boolean isJumpDue() {
+    return !gaps.isEmpty() && gaps.getLast().isEmpty();
+  }
+
+  /** Returns the index at which the latest jump has ended, or 0. */
+  public long jumpedTo() {
+    return gaps.isEmpty() ? 0 : gaps.getLast().after();
+  }
+
+  /** Returns the gap in which a revision lies, if a jump has skipped it. */
   public Optional<RevisionGap> gapAt(long revision) {
     for (RevisionGap gap : gaps) {
       if (gap.contains(revision)) {

@@ -5,6 +5,7 @@ import io.conclave.base.Bytes;
 import io.conclave.keyspace.CommandCodec;
 import io.conclave.keyspace.VersionPolicy;
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.state.Jump;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.raft.core.Input;
 import io.conclave.raft.core.LogPosition;
@@ -65,7 +66,9 @@ final class LeaderTerm implements LeaseKeeper.Leader {
   /** Appends what is due. Call it at each tick and after entries were applied. */
   void advance(MemberLoop.Applied now) {
     applied = now.position();
-    if (hasAppliedOwnEntries()) {
+    if (hasAppliedOwnEntries() && now.tree().storage().isJumpDue()) {
+      jump(now.tree());
+    } else if (hasAppliedOwnEntries()) {
       versions.dueRaise(now.tree()).ifPresent(version -> append(new Command.RaiseVersion(version)));
       if (now.tree().wantsTokenSecret()) {
         byte[] key = new byte[TokenSecret.KEY_BYTES];
@@ -74,6 +77,14 @@ final class LeaderTerm implements LeaseKeeper.Leader {
       }
     }
     leases.advance(now.tree());
+  }
+
+  /** No founder has published its version yet, so the leader's own decides what the jump does. */
+  private void jump(KeySpace tree) {
+    if (append(new Command.RaiseVersion(versions.published()))) {
+      long distance = Jump.TO_CLOCK.distanceFrom(tree.index(), core.now().wallTime());
+      append(new Command.SkipIndexes(distance));
+    }
   }
 
   /** Advances cluster time and the clock of the leases together; see {@link Request.SkipTime}. */

@@ -569,7 +569,8 @@ public final class MemberLoop {
       handshakes.tick(core.leader());
     }
     if (leads()) {
-      own.jumpPast(handshakes.indexToPass(), applied, now).ifPresent(this::jump);
+      own.jumpPast(handshakes.indexToPass(), applied, core.now().wallTime(), now)
+          .ifPresent(this::jump);
     }
     if (heartbeats.isOver(now)) {
       onHeartbeatInterval();

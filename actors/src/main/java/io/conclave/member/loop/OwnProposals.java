@@ -81,6 +81,9 @@ final class OwnProposals {
     if (isIntroduced(now.tree()) || introduction.isUnderWay(now)) {
       return Optional.empty();
     }
+    if (now.tree().storage().isJumpDue()) {
+      return Optional.empty(); // It would take an index that the jump has to skip.
+    }
     published |= introduction.isShownBy(now);
     if (published && (!leads || !now.tree().clusterVersion().isEmpty())) {
       return Optional.empty();
@@ -132,8 +135,9 @@ final class OwnProposals {
    * Returns the proposal of a jump past the store index of a side that yields, if one is needed and
    * none is pending. Call it only on the leader.
    */
-  Optional<Request.Propose> jumpPast(long passed, MemberLoop.Applied now, long nowNanos) {
-    OptionalLong distance = TakeoverRules.jumpPast(passed, now.tree().index());
+  Optional<Request.Propose> jumpPast(
+      long passed, MemberLoop.Applied now, long wallMillis, long nowNanos) {
+    OptionalLong distance = TakeoverRules.jumpPast(passed, now.tree(), wallMillis);
     if (distance.isEmpty()
         || jump.isUnderWay(now)
         || !isIntroduced(now.tree())

@@ -6,6 +6,7 @@ import io.conclave.keyspace.VersionPolicy;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.state.ClusterMember;
+import io.conclave.keyspace.state.Jump;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.raft.core.HardState;
@@ -23,7 +24,6 @@ import io.conclave.raft.core.Stamp;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 
 /**
  * Decides what {@code --force-new-cluster} does to a member's log.
@@ -40,9 +40,6 @@ public final class ForcedStart {
   /** Members that are forced at once get distant terms, so that their entries differ. */
   private static final long TERMS_PER_MEMBER = 100;
 
-  /** No cluster issues more store indexes in a second. */
-  public static final long INDEXES_PER_SECOND_MAX = 200_000;
-
   private ForcedStart() {}
 
   /**
@@ -55,12 +52,12 @@ public final class ForcedStart {
   /**
    * The choices of the operator.
    *
-   * @param distance the jump that {@code --bump-revision} sets; empty for the automatic one
-   * @param alwaysJumps whether a sole voter jumps too
+   * @param jump the choice of {@code --bump-revision}. Without one, the member jumps by the clock
+   *     unless it was the only voter
    * @param joinsAutomatically whether the member has {@code --auto-join}
    */
-  public record Options(OptionalLong distance, boolean alwaysJumps, boolean joinsAutomatically) {
-    public static final Options DEFAULT = new Options(OptionalLong.empty(), false, false);
+  public record Options(Optional<Jump> jump, boolean joinsAutomatically) {
+    public static final Options DEFAULT = new Options(Optional.empty(), false);
   }
 
   /**
@@ -68,12 +65,14 @@ public final class ForcedStart {
    *
    * @param event the entries to append; empty if the member is alone already, and does not jump
    * @param distance the jump of the store index, or 0
+   * @param endsSessions whether the jump revokes the leases of locks and elections
    * @param mayRepeat whether it does not jump although other voters may have issued later indexes
    * @param expected the former members that have entries for their return
    */
   public record Plan(
       Optional<JournalEvent.Appended> event,
       long distance,
+      boolean endsSessions,
       boolean mayRepeat,
       List<String> expected) {}
 
@@ -101,11 +100,6 @@ public final class ForcedStart {
         .orElse(0);
   }
 
-  /** Returns a jump beyond all indexes that others can issue in the given time. */
-  public static long distanceAfter(long millis) {
-    return KeySpace.RESTORED_INDEX_JUMP + Math.max(0, millis) * (INDEXES_PER_SECOND_MAX / 1000);
-  }
-
   /**
    * Plans the entries that leave {@code self} as the only voter. The others are lost for good and
    * cannot vote on their removal, so it is written as if they had. The whole local log then counts
@@ -127,16 +121,16 @@ public final class ForcedStart {
             ? state.snapshot().orElseThrow().stamp()
             : state.entries().getLast().stamp();
     boolean hasOtherVoters = !before.voters().equals(List.of(self));
-    long silentMillis = stamp.wallOffset() == 0 ? 0 : wallMillis - stamp.wallTime();
-    long distance =
+    Jump jump =
         versions.isHeld() && !cluster.supports(CommandVersion.SKIP_INDEXES)
-            ? 0
-            : options
-                .distance()
-                .orElse(hasOtherVoters || options.alwaysJumps() ? distanceAfter(silentMillis) : 0);
+            ? Jump.NONE
+            : options.jump().orElse(hasOtherVoters ? Jump.TO_CLOCK : Jump.NONE);
+    // This index lacks the writes since the snapshot, so the jump ends that much higher.
+    long distance = jump.distanceFrom(cluster.index(), wallMillis);
 
     var steps = new Steps(before);
     if (distance > 0) { // It comes first, because a removal takes indexes too.
+      steps.add(new Command.RaiseVersion(versions.published())); // The others no longer count.
       steps.add(new Command.SkipIndexes(distance));
     }
     if (before.isLearner(self)) {
@@ -166,6 +160,7 @@ public final class ForcedStart {
         steps.after(
             state, stamp, TERM_JUMP + TERMS_PER_MEMBER * before.members().headMap(self).size()),
         distance,
+        distance > 0 && (!versions.isHeld() || cluster.supports(CommandVersion.ENDED_SESSIONS)),
         hasOtherVoters && distance == 0,
         expected.stream().map(ClusterMember::name).toList());
   }

@@ -1,5 +1,6 @@
 package io.conclave.member.recovery;
 
+import io.conclave.keyspace.state.Jump;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.recovery.DirectoryRules.Claim;
 import io.conclave.member.recovery.DirectoryRules.Evidence;
@@ -137,14 +138,14 @@ public final class TakeoverRules {
   }
 
   /**
-   * Returns the jump with which a side leaves behind the indexes of one that yields. That side may
-   * issue some more before it stops.
+   * Returns the distance with which a side leaves behind the indexes of one that yields. There is
+   * none if its latest jump has passed them already.
    *
    * @param passed the {@link Standing#jumpedIndex} of that side
    */
-  public static OptionalLong jumpPast(long passed, long index) {
-    return passed > 0 && index - passed < KeySpace.RESTORED_INDEX_JUMP / 2
-        ? OptionalLong.of(passed + KeySpace.RESTORED_INDEX_JUMP - index)
+  public static OptionalLong jumpPast(long passed, KeySpace own, long wallMillis) {
+    return passed > 0 && passed >= own.storage().jumpedTo()
+        ? OptionalLong.of(Jump.targetAfter(Math.max(passed, own.index()), wallMillis) - own.index())
         : OptionalLong.empty();
   }
 }

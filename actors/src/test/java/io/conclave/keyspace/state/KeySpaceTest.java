@@ -125,7 +125,7 @@ final class KeySpaceTest {
     KeySpace old = batch.seal();
     assertEquals(V3Marks.NONE, old.auth().marks());
 
-    for (KeySpace start : List.of(old, old.restoredFor(old.membership()))) {
+    for (KeySpace start : List.of(old, old.restoredFor(old.membership(), Jump.NONE))) {
       batch = start.batch();
       batch.apply(new Command.Publish(ONE, "one", List.of(), 10), Stamp.ZERO);
       batch.apply(new Command.ChangeAuth(new AuthChange.Switch(true)), Stamp.ZERO);

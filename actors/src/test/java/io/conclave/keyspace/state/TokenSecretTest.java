@@ -75,7 +75,7 @@ final class TokenSecretTest {
     anUpgradeRecordsWhenTheOldSignatureEnds();
     assertEquals(TokenSecret.NONE, tree.exported().cluster().tokenSecret());
     for (KeySpace source : List.of(tree, tree.exported())) {
-      tree = source.continuedFor(FOUNDERS);
+      tree = source.restoredFor(FOUNDERS, Jump.NONE);
       for (int id = 1; id <= 2; id++) {
         start(id, NEW);
         assertEquals(TokenSecret.NONE, tree.tokenSecret());

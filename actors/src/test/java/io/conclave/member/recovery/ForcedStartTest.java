@@ -16,6 +16,7 @@ import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.history.ChangeIndex;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.state.ClusterMember;
+import io.conclave.keyspace.state.Jump;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.raft.core.BootstrapEntry;
 import io.conclave.raft.core.HardState;
@@ -35,7 +36,6 @@ import io.conclave.watch.range.WatchStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -43,11 +43,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 final class ForcedStartTest {
-  private static final Stamp STAMP = new Stamp(5, 1_000_000);
+  private static final Stamp STAMP = new Stamp(5, Jump.EPOCH_MILLIS + 999_995);
+
+  /** The index of the clock at the forced start, 1,010 seconds after its epoch. */
+  private static final long CLOCK = 202_000_000;
+
   private static final MemberId FIRST = new MemberId(1);
   private static final MemberId FOURTH = new MemberId(4);
   private static final ForcedStart.Options AUTO_JOIN =
-      new ForcedStart.Options(OptionalLong.empty(), false, true);
+      new ForcedStart.Options(Optional.empty(), true);
 
   private final List<LogEntry> log = new ArrayList<>();
   private Membership membership = Membership.EMPTY;
@@ -134,7 +138,7 @@ final class ForcedStartTest {
     found(3, 0, CommandCodec.ROLLBACK_VERSION);
     long last = tree().revision();
     long distance = force(FIRST, false, ForcedStart.Options.DEFAULT).distance();
-    assertEquals(102_000_000, distance);
+    assertTrue(last + distance >= CLOCK && last + distance <= CLOCK + last);
     put();
     var reader = new TreeCodec.Reader();
     TreeCodec.write(tree(), reader::accept);
@@ -198,7 +202,7 @@ final class ForcedStartTest {
     force(FIRST, false, ForcedStart.Options.DEFAULT);
     var hard = new HardState(log.getLast().term(), MemberId.NONE, before.commit());
     var restarted = new RecoveredState(hard, Optional.empty(), LogPosition.ORIGIN, log);
-    assertEquals(before.commit() + 1, ForcedStart.pendingJump(restarted));
+    assertEquals(before.commit() + 2, ForcedStart.pendingJump(restarted));
     assertEquals(0, ForcedStart.pendingJump(state()));
   }
 
@@ -209,10 +213,11 @@ final class ForcedStartTest {
     assertEquals(0, plan.distance());
     assertFalse(plan.mayRepeat());
     long index = tree().index();
-    force(FIRST, false, new ForcedStart.Options(OptionalLong.of(500), true, false));
+    force(FIRST, false, new ForcedStart.Options(Optional.of(new Jump.By(500)), false));
     assertEquals(index + 500, tree().index());
-    var bareFlag = new ForcedStart.Options(OptionalLong.empty(), true, false);
-    assertEquals(102_000_000, force(FIRST, false, bareFlag).distance());
+    var bareFlag = new ForcedStart.Options(Optional.of(Jump.TO_CLOCK), false);
+    force(FIRST, false, bareFlag);
+    assertEquals(CLOCK + 1, tree().index(), "the plan does not count the put");
   }
 
   @Test
@@ -220,6 +225,17 @@ final class ForcedStartTest {
     found(3, 0, CommandCodec.ROLLBACK_VERSION);
     assertTrue(force(FIRST, true, ForcedStart.Options.DEFAULT).mayRepeat());
     assertEquals(CommandCodec.ROLLBACK_VERSION, tree().commandVersion());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"14, false, true", "14, true, false", "15, true, true"})
+  void theJumpEndsTheSessionsUnlessAHoldKeepsTheOldFormat(
+      int version, boolean isHeld, boolean ends) {
+    found(3, 0, version);
+    append(new Command.Grant(7, 60));
+    assertEquals(ends, force(FIRST, isHeld, ForcedStart.Options.DEFAULT).endsSessions());
+    assertEquals(ends, tree().lease(7).isEmpty());
+    assertEquals(ends ? CommandCodec.VERSION : version, tree().commandVersion());
   }
 
   @Test
@@ -306,7 +322,7 @@ final class ForcedStartTest {
   @Test
   void aCommittedJumpIsNotPending() {
     found(1, 0, CommandCodec.VERSION);
-    force(FIRST, false, new ForcedStart.Options(OptionalLong.of(500), true, false));
+    force(FIRST, false, new ForcedStart.Options(Optional.of(new Jump.By(500)), false));
     assertEquals(0, ForcedStart.pendingJump(state()));
   }
 }

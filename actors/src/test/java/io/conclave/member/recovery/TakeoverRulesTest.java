@@ -5,10 +5,14 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.conclave.base.BinaryReader;
 import io.conclave.base.BinaryWriter;
+import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.state.Jump;
+import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.recovery.Ancestry.Mark;
 import io.conclave.member.recovery.DirectoryRules.Claim;
 import io.conclave.member.recovery.DirectoryRules.Evidence;
 import io.conclave.raft.core.MemberId;
+import io.conclave.raft.core.Stamp;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -193,19 +197,28 @@ final class TakeoverRulesTest {
         Optional.ofNullable(claim), TakeoverRules.contest(side(own), serving, theirs.holdings()));
   }
 
-  /** Rule T5. The side that yields may issue some more indexes, so a small lead is not enough. */
+  /** Rule T5, while the clock's index is 200,000,000. */
   @ParameterizedTest
   @CsvSource({
-    "102000000, 7,         201999993",
-    "102000000, 102000001, 99999999",
-    "102000000, 151999999, 50000001",
-    "102000000, 152000000,",
-    "0,         7,"
+    "102000000, 0,         200000000",
+    "102000000, 101000000, 200000000",
+    "102000000, 102000000, 200000000",
+    "102000000, 102000001,",
+    "300000000, 0,         500000000",
+    "0,         0,"
   })
-  void theSideThatContinuesJumpsPastTheOtherOnce(long passed, long index, Long distance) {
+  void theSideThatContinuesJumpsPastTheOtherOnce(long passed, long jumpedTo, Long target) {
+    long now = Jump.EPOCH_MILLIS + 1_000_000;
+    KeySpace own = skip(KeySpace.initial(10), jumpedTo);
+    OptionalLong distance = TakeoverRules.jumpPast(passed, own, now);
     assertEquals(
-        distance == null ? OptionalLong.empty() : OptionalLong.of(distance),
-        TakeoverRules.jumpPast(passed, index));
+        target == null ? OptionalLong.empty() : OptionalLong.of(target - jumpedTo), distance);
+    assertEquals(
+        OptionalLong.empty(), TakeoverRules.jumpPast(passed, skip(own, distance.orElse(0)), now));
+  }
+
+  private static KeySpace skip(KeySpace tree, long distance) {
+    return distance == 0 ? tree : tree.apply(new Command.SkipIndexes(distance), Stamp.ZERO).after();
   }
 
   @ParameterizedTest

@@ -8,6 +8,8 @@ import io.conclave.etcd.EtcdShutdownCheck;
 import io.conclave.etcd.LogStart;
 import io.conclave.etcd.v3.ImportOptions;
 import io.conclave.etcd.v3.ImportRefused;
+import io.conclave.etcd.v3.RestoredDatabase;
+import io.conclave.keyspace.state.Jump;
 import io.conclave.member.recovery.ForcedStart;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.node.flags.ImportFlags;
@@ -73,7 +75,7 @@ final class EtcdTakeover {
     }
     Backup backup = imported.backup(true);
     report(imported, settings, log);
-    if (!settings.importFlags().bumpRevision()) {
+    if (!settings.importFlags().bumpRevision() && !isCopy(data)) {
       log.info(
           EtcdShutdownCheck.continues(backup)
               ? "clients can continue from their last index; the etcd of %s must not be started again"
@@ -97,6 +99,23 @@ final class EtcdTakeover {
     return LogStart.ofEarlierReleases(backup)
         .filter(earlier -> peers.get().stream().anyMatch(peer -> peer.knows(ownId.apply(earlier))))
         .orElse(backup);
+  }
+
+  /**
+   * Returns the jump of a cluster that begins with a backup. Only the final state of an etcd needs
+   * none.
+   *
+   * @param directory the directory of etcd that the backup was read from, if any
+   */
+  static Jump jumpOf(Backup backup, Optional<EtcdDirectory> directory, NodeSettings settings)
+      throws IOException {
+    Optional<Jump> chosen = settings.importFlags().jump();
+    if (chosen.isPresent() || EtcdShutdownCheck.continues(backup)) {
+      return chosen.orElse(Jump.NONE);
+    }
+    return directory.isPresent() && backup.keepsRevisions()
+        ? RestoredDatabase.jumpOf(directory.get().snapshots(), backup.tree())
+        : Jump.TO_CLOCK;
   }
 
   /** A member that is forced to keep its cluster's id may have missed that cluster's elections. */

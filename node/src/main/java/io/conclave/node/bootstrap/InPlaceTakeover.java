@@ -3,6 +3,7 @@ package io.conclave.node.bootstrap;
 import io.conclave.etcd.EtcdData;
 import io.conclave.etcd.EtcdDirectory;
 import io.conclave.etcd.EtcdImport;
+import io.conclave.keyspace.state.Jump;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.node.directory.DataDirectory;
 import io.conclave.node.directory.DataLayout;
@@ -77,7 +78,11 @@ final class InPlaceTakeover {
     List<Founder> founders = settings.forceNewCluster() ? alone(known, settings) : known;
     Founder self = founders.stream().filter(Founder::isSelf).findFirst().orElseThrow();
     MoveAddresses.check(founders, self, settings);
-    String options = settings.importFlags().text();
+    Backup given = imported.continuing(data.clusterId());
+    Jump jump = EtcdTakeover.jumpOf(given, Optional.of(etcd), settings);
+    String options =
+        (settings.importFlags().text() + (jump.equals(Jump.NONE) ? "" : " (" + jump.text() + ")"))
+            .strip();
     // A learner cannot be elected, so no cluster could begin from its data alone.
     LogPosition rank = self.learner() ? LogPosition.ORIGIN : data.position();
     List<List<MemberUrl>> others =
@@ -88,7 +93,7 @@ final class InPlaceTakeover {
     Backup backup =
         EtcdTakeover.asBegunBy(
             () -> peers,
-            EtcdTakeover.asForced(imported.continuing(data.clusterId()), settings),
+            EtcdTakeover.asForced(given, settings),
             one -> MemberIds.ofFounder(self.texts(), tokenOf.apply(one)));
     String token = tokenOf.apply(backup);
     var note = new TakeoverNote(files.get(), token, rank, options, data.digest().stream().toList());
@@ -110,7 +115,7 @@ final class InPlaceTakeover {
           better.get().joining(),
           Optional.of(note.following(better.get().note())),
           imported.origin(),
-          settings.importFlags().jump());
+          jump);
     }
     EtcdTakeover.report(imported, settings, log);
     if (founders.size() > 1) {
@@ -118,13 +123,13 @@ final class InPlaceTakeover {
     }
     return new Restoring(
         layout.root(),
-        Optional.of(settings.importFlags().bumpRevision() ? backup.asCopy() : backup),
+        Optional.of(backup),
         own,
         Optional.of(note),
         imported.origin(),
-        settings.importFlags().jump(),
+        jump,
         settings.forceNewCluster()
-            && !settings.importFlags().bumpRevision()
+            && jump.equals(Jump.NONE)
             && known.stream().anyMatch(one -> !one.isSelf() && !one.learner()));
   }
 

@@ -3,6 +3,7 @@ package io.conclave.node.bootstrap;
 import io.conclave.etcd.EtcdDirectory;
 import io.conclave.etcd.EtcdShutdownCheck;
 import io.conclave.etcd.SourceFile;
+import io.conclave.keyspace.state.Jump;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.node.directory.DataDirectory;
 import io.conclave.node.directory.DataDirectory.Content;
@@ -38,7 +39,7 @@ import java.util.random.RandomGenerator;
  *     another one, see {@link DataChoice}
  * @param note present if etcd's directory is taken over in place
  * @param origin the origin as far as the data that was read shows it
- * @param jump the amount by which revisions and indexes rise if the backup is a copy
+ * @param jump the jump with which the new cluster begins
  * @param leavesVoters whether a forced move leaves out voters, which may have issued later
  *     revisions
  */
@@ -48,7 +49,7 @@ public record Restoring(
     Bootstrap bootstrap,
     Optional<TakeoverNote> note,
     ClusterOrigin origin,
-    long jump,
+    Jump jump,
     boolean leavesVoters) {
 
   /** Describes a start that leaves no voter of etcd out. */
@@ -58,7 +59,7 @@ public record Restoring(
       Bootstrap bootstrap,
       Optional<TakeoverNote> note,
       ClusterOrigin origin,
-      long jump) {
+      Jump jump) {
     this(file, backup, bootstrap, note, origin, jump, false);
   }
 
@@ -102,7 +103,7 @@ public record Restoring(
                   flags.dropV2Data(),
                   flags.dropV3Data(),
                   flags.onConflict(),
-                  flags.bumpRevision() && !OneTimeFlags.forces(settings))
+                  flags.jump().filter(jump -> !OneTimeFlags.forces(settings)))
               .text();
       if (!unused.isEmpty()) {
         log.warn(unused + " has no effect: the data directory has a member already");
@@ -161,18 +162,21 @@ public record Restoring(
     Path inside = DataFile.BACKUP.in(DataFile.MEMBER.in(source));
     Path file = Files.exists(inside) ? inside : source;
     Backup given;
+    Jump jump;
     try {
       given =
           Files.isDirectory(file) ? ofDirectory(file, settings, log) : ofFile(file, settings, log);
+      jump = EtcdTakeover.jumpOf(given, EtcdDirectory.at(file, Optional.empty()), settings);
     } catch (IOException e) {
       throw StartRefused.because("the backup can't be used: %s", StartRefused.problemOf(e));
     }
-    ImportFlags flags = settings.importFlags();
-    boolean continues = EtcdShutdownCheck.continues(given) && !flags.bumpRevision();
+    boolean continues =
+        (given.keepsRevisions() || EtcdShutdownCheck.continues(given))
+            && !settings.importFlags().bumpRevision();
     // Founders that disagree on the first index must not form one cluster.
     String token =
         settings.clusterToken()
-            + (continues ? "/continued/" : "/restored" + flags.jumpSuffix() + "/");
+            + (continues && jump.equals(Jump.NONE) ? "/continued/" : "/" + jump.text() + "/");
     Function<Backup, Bootstrap> founding =
         one -> Bootstrap.of(founders, settings.name(), token + one.mark());
     List<List<MemberUrl>> others = new ArrayList<>(founders.values());
@@ -195,7 +199,7 @@ public record Restoring(
       Joining.refuseOtherData(settings, bootstrap, log);
     }
     return new Restoring(
-        file, Optional.of(backup), bootstrap, Optional.empty(), given.origin(), flags.jump());
+        file, Optional.of(backup), bootstrap, Optional.empty(), given.origin(), jump);
   }
 
   private static Backup ofDirectory(Path source, NodeSettings settings, StartupLog log)
@@ -264,21 +268,28 @@ public record Restoring(
   }
 
   private void restore(Backup data, DataDirectory directory, StartupLog log) throws IOException {
-    data.restore(
-        bootstrap.founders().orElseThrow(),
-        jump,
-        directory.member(),
-        directory.journal(),
-        log::info);
+    long term = jump.equals(Jump.NONE) ? 0 : Jump.termAt(System.currentTimeMillis());
+    data.withTerm(Math.max(data.term(), term))
+        .restore(
+            bootstrap.founders().orElseThrow(),
+            jump,
+            directory.member(),
+            directory.journal(),
+            log::info);
     log.warn("restored %s from %s".formatted(data.summary(), file));
-    if (data.keepsRevisions()) {
-      log.info("revisions continue at %d, with etcd's history".formatted(data.tree().revision()));
-    } else if (data.endedCluster().isEmpty() && jump > 0) {
+    if (!jump.equals(Jump.NONE)) {
       log.info(
-          "indexes and revisions jump by %d, to %d".formatted(jump, data.tree().index() + jump));
-    } else if (data.endedCluster().isEmpty()) {
+          "the cluster begins with "
+              + jump.text()
+              + ". Unless --hold-version prevents it, the leases of locks and elections are"
+              + " revoked");
+    } else if (!EtcdShutdownCheck.continues(data)) {
       log.warn(
-          "--bump-revision=0 turns the jump off, so revisions can repeat: restart all clients");
+          ("--bump-revision=0 turns the jump off, so revisions continue at %d. If clients have"
+                  + " seen later writes, restart all clients")
+              .formatted(data.tree().revision()));
+    } else if (data.keepsRevisions()) {
+      log.info("revisions continue at %d, with etcd's history".formatted(data.tree().revision()));
     }
   }
 }

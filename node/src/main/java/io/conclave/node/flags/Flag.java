@@ -316,9 +316,9 @@ public enum Flag {
       OBEYED,
       FlagKind.BOOLEAN_OR_NUMBER,
       "false",
-      "Continues at a much higher revision after an import or a restore. Use it if clients have"
-          + " seen newer data than the imported data. A number above 1 sets the distance of the"
-          + " jump, also for --force-new-cluster. 1 means true, and 0 turns the jump off."),
+      "Overrides the jump in revisions after a restore, a forced start or a move from etcd. 0"
+          + " turns the jump off, and a number above 1 sets its distance. With true or 1, a move"
+          + " and a forced sole voter jump too."),
   AUTO_JOIN(
       Section.CLUSTERING,
       OBEYED,

@@ -164,8 +164,10 @@ class EtcdExportTest {
   /** A compaction to the revision before the history would allow a watch that misses deletes. */
   @Test
   void aHistoryThatStartsLateIsMarkedAsCompactedAtItsStart() throws Exception {
-    fill(3);
-    tree = tree.restoredFor(tree.membership());
+    apply(new Command.RaiseVersion(CommandVersion.OPERATE.number)); // It keeps no history.
+    for (int i = 0; i < 3; i++) {
+      apply(new Command.Operate(put(Bytes.utf8("/k/" + i), Bytes.utf8("v"), 0)));
+    }
     long restored = tree.revision();
     assertEquals(restored, roundTrip(tree).changes().compacted());
     fill(2);

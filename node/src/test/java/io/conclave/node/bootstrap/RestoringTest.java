@@ -9,9 +9,12 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.etcd.EtcdData;
+import io.conclave.etcd.EtcdWriter;
 import io.conclave.etcd.Samples;
 import io.conclave.etcd.v3.EtcdExport;
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.state.ClusterMember;
+import io.conclave.keyspace.state.Jump;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.RevisionGap;
 import io.conclave.node.directory.DataDirectory;
@@ -24,6 +27,8 @@ import io.conclave.node.flags.StartRefused;
 import io.conclave.node.log.CapturedLog;
 import io.conclave.persistence.backup.Backup;
 import io.conclave.persistence.backup.ClusterOrigin;
+import io.conclave.persistence.backup.StoredLog;
+import io.conclave.persistence.disk.DataFile;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberId;
 import java.io.IOException;
@@ -70,52 +75,84 @@ final class RestoringTest {
   }
 
   @Test
-  void anOldSnapshotContinuesAtItsRevision() throws Exception {
+  void aSnapshotIsImportedAtItsRevision() throws Exception {
     assertEquals(REVISION, start("--restore-from=" + snapshot).revision());
     assertLogged("62 keys at revision 63, 1 lease, 0 users, 0 roles, authentication off");
   }
 
-  @Test
-  void revisionsJumpOnRequest() throws Exception {
-    KeySpace tree = start("--restore-from=" + snapshot, "--bump-revision");
-    assertTrue(tree.revision() >= REVISION + KeySpace.RESTORED_INDEX_JUMP);
-  }
-
   @ParameterizedTest
   @CsvSource({
-    "snapshot, false, 0",
-    "snapshot, 0, 0",
-    "snapshot, 1, 100000000",
-    "snapshot, 2, 2",
-    "snapshot, 5000000000, 5000000000",
-    "copy, false, 100000000",
-    "copy, true, 100000000",
-    "copy, 1, 100000000",
-    "copy, 0, 0",
-    "copy, 1000, 1000",
-    "copy, 999999999999999, 999999999999999"
+    "snapshot, false, 0, a jump by the clock",
+    "snapshot, 1, 0, a jump by the clock",
+    "snapshot, 0, 0, turns the jump off",
+    "snapshot, 2, 2, a jump by 2",
+    "snapshot, 5000000000, 5000000000, a jump by 5000000000",
+    "copy, false, 0, a jump by the clock",
+    "copy, true, 0, a jump by the clock",
+    "copy, 0, 0, turns the jump off",
+    "copy, 999999999999999, 999999999999999, a jump by 999999999999999"
   })
-  void aNumberSetsTheJump(String source, String value, long jump) throws Exception {
-    boolean isCopy = source.equals("copy");
-    KeySpace tree =
-        start("--restore-from=" + (isCopy ? copy() : snapshot), "--bump-revision=" + value);
-    assertEquals(REVISION + jump, tree.revision());
+  void everyFileJumpsAndKeepsItsHistory(String source, String value, long distance, String logged)
+      throws Exception {
+    Path file = source.equals("copy") ? copy() : snapshot;
+    KeySpace tree = start("--restore-from=" + file, "--bump-revision=" + value);
+    assertEquals(REVISION + distance, tree.revision());
+    assertEquals(logged.contains("clock"), tree.storage().isJumpDue());
     assertEquals(62, tree.keyCount());
-    assertEquals(!isCopy && jump == 0, tree.canReadAt(tree.revision() - 1));
-    assertLogged(
-        jump > 0
-            ? "jump by " + jump + ","
-            : isCopy ? "revisions can repeat" : "revisions continue");
+    assertTrue(tree.canReadAt(REVISION - 1));
+    assertLogged(logged);
+  }
+
+  @Test
+  void aDirectoryOfSnapshotRestoreJumpsAsThatCommandHasChosen() throws Exception {
+    var self = new ClusterMember(new MemberId(1), "default", List.of(A), List.of());
+    for (Jump chosen : List.of(Jump.TO_CLOCK, Jump.NONE, new Jump.By(500))) {
+      Path restored = home.resolve(chosen.text());
+      EtcdWriter.restore(
+          snapshot, chosen, self, List.of(self), restored, Optional.empty(), line -> {});
+      Jump expected = chosen instanceof Jump.By ? Jump.ALREADY_MADE : chosen;
+      data = home.resolve("new");
+      assertEquals(expected, begin("--restore-from=" + restored).jump());
+      data = restored;
+      assertEquals(expected, begin().jump());
+      assertEquals(Jump.NONE, begin("--bump-revision=0").jump());
+    }
+  }
+
+  @Test
+  void theTermJumpsWithTheRevision() throws Exception {
+    long before = Jump.termAt(System.currentTimeMillis());
+    start("--restore-from=" + snapshot);
+    assertTrue(storedTerm() >= before);
+    data = home.resolve("without");
+    start("--restore-from=" + snapshot, "--bump-revision=0");
+    assertEquals(1, storedTerm());
+  }
+
+  private long storedTerm() throws IOException {
+    Path member = DataFile.MEMBER.in(data);
+    return StoredLog.read(member, DataFile.JOURNAL.in(member), false).state().hardState().term();
+  }
+
+  @Test
+  void aDirectoryOnWhichEtcdHasRunDoesNotJump() throws Exception {
+    Restoring elsewhere = begin("--restore-from=" + home.resolve("keys"));
+    assertEquals(Jump.NONE, elsewhere.jump());
+    elsewhere.backup().orElseThrow().write(home.resolve("backup"));
+    assertEquals(Jump.NONE, begin("--restore-from=" + home.resolve("backup")).jump());
+    data = home.resolve("keys");
+    assertEquals(Jump.NONE, begin().jump());
   }
 
   @Test
   void aMoveInPlaceObeysTheNumberAndTellsItsPeers() throws Exception {
     data = home.resolve("keys");
     long index = begin().backup().orElseThrow().tree().index();
-    assertEquals("--bump-revision", begin("--bump-revision").note().orElseThrow().options());
+    assertEquals("", begin().note().orElseThrow().options());
     assertEquals(
-        "--bump-revision=700", begin("--bump-revision=700").note().orElseThrow().options());
-    assertEquals(index + 700, start("--bump-revision", "700").revision());
+        "--bump-revision=700 (a jump by 700)",
+        begin("--bump-revision=700").note().orElseThrow().options());
+    assertEquals(index + 700, start("--bump-revision", "700").storage().jumpedTo());
   }
 
   @Test
@@ -128,9 +165,7 @@ final class RestoringTest {
         assertEquals(one, begin(source, "--bump-revision=" + value).bootstrap());
         assertTrue(ids.add(one.self()), value);
       }
-      assertEquals(
-          begin(source, "--bump-revision").bootstrap(),
-          begin(source, "--bump-revision=100000000").bootstrap());
+      assertEquals(begin(source, "--bump-revision").bootstrap(), begin(source).bootstrap());
     }
   }
 
@@ -139,7 +174,7 @@ final class RestoringTest {
     String[] flags = {"--restore-from=" + copy(), "--bump-revision=500"};
     start(flags);
     assertEquals(Optional.empty(), Restoring.begin(settings(flags), Content.MEMBER, log.log()));
-    assertLogged("--bump-revision has no effect");
+    assertLogged("--bump-revision=500 has no effect");
   }
 
   @Test
@@ -153,7 +188,7 @@ final class RestoringTest {
     }
     assertEquals(
         List.of(new RevisionGap(REVISION, REVISION + 1000)),
-        start("--restore-from=" + file).storage().gaps());
+        start("--restore-from=" + file, "--bump-revision=0").storage().gaps());
   }
 
   /** Returns a backup like that of a running cluster. */
@@ -164,10 +199,10 @@ final class RestoringTest {
   }
 
   @Test
-  void aBackupOfEtcdKeepsItsRevisions() throws Exception {
+  void aBackupOfASnapshotJumpsLikeTheSnapshot() throws Exception {
     Path file = home.resolve("backup");
     begin("--restore-from=" + snapshot).backup().orElseThrow().write(file);
-    assertEquals(REVISION, start("--restore-from=" + file).revision());
+    assertTrue(start("--restore-from=" + file).storage().isJumpDue());
   }
 
   @Test
@@ -361,7 +396,7 @@ final class RestoringTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"true, /restored/", "500, /restored=500/"})
+  @CsvSource({"true, /a jump by the clock/", "500, /a jump by 500/", "0, /continued/"})
   void theJumpKeepsItsPlaceInTheToken(String value, String part) throws Exception {
     String[] flags = {
       "--restore-from=" + snapshot, "--initial-cluster-token=t", "--bump-revision=" + value

@@ -5,6 +5,7 @@ import io.conclave.base.HeapTooSmall;
 import io.conclave.base.MalformedData;
 import io.conclave.keyspace.AppliedTree;
 import io.conclave.keyspace.TreeCodec;
+import io.conclave.keyspace.state.Jump;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.tree.StoredNode;
 import io.conclave.persistence.disk.DamagedData;
@@ -58,8 +59,8 @@ import java.util.function.Consumer;
  * @param endedCluster present if the source cluster ended with this state, so that a new cluster
  *     continues from it: the id of that cluster, or 0 if it had none. Empty for a copy of a cluster
  *     that may have issued later indexes
- * @param keepsRevisions whether a new cluster continues from it whatever its age, because it has
- *     etcd's v3 data. {@code endedCluster} is then present
+ * @param keepsRevisions whether it has etcd's v3 data, whose age does not matter. {@code
+ *     endedCluster} is then present, and 0 for a snapshot file or a copy of a running etcd
  * @param origin the origin of the source cluster, which a restored cluster inherits
  * @param term the Raft term above which a new cluster continues; at least that of {@code position}.
  *     Founders may differ in it, because their first election exceeds the terms of a majority
@@ -341,21 +342,20 @@ public record Backup(
    * Installs this backup as the initial snapshot of one founder of a new cluster.
    *
    * @param founders the new cluster's membership; it must be the same on every founder
-   * @param jump the amount by which the index of a copy rises; it must be the same on every founder
+   * @param jump it must be the same on every founder
    * @param member the {@code member} subdirectory of the founder's data directory, without
    *     snapshots
    * @param journal the founder's journal directory, which must hold no events
    * @param progress receives a line every few seconds
    */
   public void restore(
-      Membership founders, long jump, Path member, Path journal, Consumer<String> progress)
+      Membership founders, Jump jump, Path member, Path journal, Consumer<String> progress)
       throws IOException {
     if (JournalFileCheck.read(journal, SegmentReader.EventVisitor.NONE).last() > 0) {
       throw new IOException(journal + " holds the journal of another member");
     }
     Path snapshots = DataFile.SNAPSHOTS.in(member);
-    KeySpace restored =
-        endedCluster.isPresent() ? tree.continuedFor(founders) : tree.restoredFor(founders, jump);
+    KeySpace restored = tree.restoredFor(founders, jump);
     SnapshotHandle handle =
         handle(
             restored,

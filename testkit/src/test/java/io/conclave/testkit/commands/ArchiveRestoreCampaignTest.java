@@ -14,6 +14,7 @@ import io.conclave.keyspace.command.KeyResult;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.key.Revisions;
+import io.conclave.keyspace.state.Jump;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.net.grpc.CompactionRequest;
 import io.conclave.net.grpc.DeleteRangeRequest;
@@ -348,7 +349,8 @@ class ArchiveRestoreCampaignTest {
             grpc.call(KvService.PUT, new PutRequest().key("next")).headerOrEmpty().revision();
         assertTrue(next > revision);
         assertEquals(
-            keepsRevision, next <= keysByRevision.lastKey() + KeySpace.RESTORED_INDEX_JUMP);
+            keepsRevision && etcd.isPresent(),
+            next <= keysByRevision.lastKey() + Jump.FIXED_DISTANCE);
         var compacted =
             assertThrows(
                 GrpcClient.ErrorStatus.class,

@@ -192,9 +192,7 @@ final class TakeoverTest {
       takeOver(copy);
 
       assertEquals("", succeed(forced, "get /job --prefix"));
-      succeed(forced, "lease keep-alive --once " + session);
-      assertTrue(forced.log().contains("conclavectl lease end-sessions"), forced::logTail);
-      succeed(forced, "lease end-sessions --yes");
+      assertTrue(forced.log().contains("locks and elections are revoked"), forced::logTail);
       assertTrue(ctl(forced, "lease keep-alive --once " + session).status() != 0);
       assertEquals("/services/shop\nhere\n", succeed(forced, "get /services/shop"));
       assertEquals("config\n1\n", succeed(forced, "get config"));

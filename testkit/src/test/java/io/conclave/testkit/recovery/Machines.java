@@ -1,5 +1,6 @@
 package io.conclave.testkit.recovery;
 
+import io.conclave.keyspace.state.Jump;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.loop.MemberLoop;
 import io.conclave.member.peer.HandshakeNote;
@@ -23,6 +24,9 @@ import java.util.TreeSet;
 
 /** The machines of one cluster in virtual time. The network loses nothing by itself. */
 final class Machines {
+  /** Jumps follow the clock only after its epoch. */
+  private static final long START_MILLIS = Jump.EPOCH_MILLIS + 86_400_000;
+
   static final long TICK_NANOS = 250_000_000;
   static final int TICKS_PER_SECOND = 4;
 
@@ -82,7 +86,7 @@ final class Machines {
   }
 
   long wallMillis(int place) {
-    return nanos / 1_000_000 + skewMillis.getOrDefault(place, 0L);
+    return START_MILLIS + nanos / 1_000_000 + skewMillis.getOrDefault(place, 0L);
   }
 
   void kill(int place) {

@@ -8,6 +8,7 @@ import io.conclave.keyspace.command.HistoryLimits;
 import io.conclave.keyspace.command.Lookup;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.key.Ttl;
+import io.conclave.keyspace.state.Jump;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.agreement.Agreement;
 import io.conclave.member.peer.Incarnation;
@@ -26,7 +27,6 @@ import io.conclave.raft.core.Stamp;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 
@@ -111,8 +111,9 @@ final class Volume {
               .snapshotTree
               .apply(set("/backup", "/backup"), Stamp.ZERO)
               .after()
-              .restoredFor(membership);
-      volume.append(new JournalEvent.Restored(new HardState(2, MemberId.NONE, 9), meta));
+              .restoredFor(membership, Jump.TO_CLOCK);
+      long term = 2 + random.nextInt(100); // Each founder takes its term from its own clock.
+      volume.append(new JournalEvent.Restored(new HardState(term, MemberId.NONE, 9), meta));
     } else {
       volume.append(BootstrapEntry.event(founders));
     }
@@ -180,7 +181,7 @@ final class Volume {
   void prepareStart(boolean hasForceFlag, boolean joinsAutomatically, long wallMillis) {
     if (ForcedStart.acts(hasForceFlag, hadForceFlag)) {
       pins = pins.withoutRefusals();
-      var options = new ForcedStart.Options(OptionalLong.empty(), false, joinsAutomatically);
+      var options = new ForcedStart.Options(Optional.empty(), joinsAutomatically);
       ForcedStart.plan(log(), snapshotTree, member, VersionPolicy.DEFAULT, options, wallMillis)
           .event()
           .ifPresent(this::append);

@@ -45,7 +45,7 @@ final class EtcdBackups {
 
   /**
    * Backs up a snapshot file or a data directory of etcd. A new cluster continues from the backup's
-   * indexes if it has v3 data, or if the whole etcd cluster has stopped.
+   * indexes only if the whole etcd cluster has stopped.
    *
    * @param log etcd's {@code --wal-dir}
    * @param bump whether the indexes jump in any case
@@ -81,17 +81,16 @@ final class EtcdBackups {
     String follows;
     if (bump) {
       follows = "Indexes and revisions will jump";
-    } else if (backup.keepsRevisions()) {
-      follows =
-          "A new cluster continues from this revision"
-              + survivor
-                  .map(", but %s still runs: its later writes are not included"::formatted)
-                  .orElse("");
     } else if (EtcdShutdownCheck.continues(backup)) {
-      follows = "Its cluster has stopped: a new cluster continues from this index";
-    } else {
       follows =
-          survivor.map(name -> name + " still runs").orElse("It stopped more than an hour ago")
+          backup.keepsRevisions()
+              ? "A new cluster continues from this revision"
+              : "Its cluster has stopped: a new cluster continues from this index";
+    } else {
+      String cause =
+          backup.keepsRevisions() ? "It is a snapshot" : "It stopped more than an hour ago";
+      follows =
+          survivor.map(name -> name + " still runs").orElse(cause)
               + ": this is a copy, and indexes will jump";
     }
     console.out().println(imported.summary() + ". " + follows);

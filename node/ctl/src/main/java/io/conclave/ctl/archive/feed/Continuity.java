@@ -7,8 +7,7 @@ import io.conclave.ctl.archive.format.Query;
 import io.conclave.ctl.archive.read.Timeline;
 import io.conclave.ctl.grpc.CallFailure;
 import io.conclave.ctl.grpc.Client;
-import io.conclave.keyspace.state.KeySpace;
-import io.conclave.member.recovery.ForcedStart;
+import io.conclave.keyspace.state.Jump;
 import io.conclave.net.grpc.KeyValue;
 import io.conclave.net.grpc.Protobuf;
 import io.conclave.net.grpc.RangeResponse;
@@ -50,7 +49,7 @@ public final class Continuity {
   private static boolean isJump(Timeline timeline, long revision, Instant time) {
     long seconds = Duration.between(timeline.end(), time).abs().toSeconds() + 1;
     return revision - timeline.last()
-        > Math.min(KeySpace.RESTORED_INDEX_JUMP / 2, ForcedStart.INDEXES_PER_SECOND_MAX * seconds);
+        > Math.min(Jump.FIXED_DISTANCE / 2, Jump.INDEXES_PER_SECOND_MAX * seconds);
   }
 
   /** Returns how the cluster's history departs from a timeline, if that can be seen. */
@@ -93,7 +92,7 @@ public final class Continuity {
       throws IOException, CallFailure, TimelineEnded {
     compareAt(timeline.last(), client, timeline);
     Source.Probe now = Source.probe(client);
-    // A forced start that jumps right after the last revision leaves that one readable.
+    // A jump right after the last revision leaves that one readable.
     if (isJump(timeline, now.revision(), now.time())
         && Source.read(client, Source.ZERO, timeline.last()).isEmpty()
         && Source.read(client, Source.ZERO, timeline.last() + 1).isEmpty()) {

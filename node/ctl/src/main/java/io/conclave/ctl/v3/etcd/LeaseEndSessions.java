@@ -18,12 +18,13 @@ import java.util.Optional;
 import picocli.CommandLine.Command;
 
 /**
- * The command {@code lease end-sessions}. After a forced start, a lease without keys may have lost
- * the write that took a lock, and one with a lock may have lost the write that released it.
+ * The command {@code lease end-sessions}. After lost writes, a lease without keys may have lost the
+ * write that took a lock, and one with a lock may have lost the write that released it. A jump
+ * revokes those that it is sure of, and this command also guesses from the names of keys.
  */
 @Command(
     name = "end-sessions",
-    description = "after a forced start, show the leases of locks and elections, and revoke them")
+    description = "after lost writes, show the leases that look like locks, and revoke them")
 final class LeaseEndSessions extends LeaseSweep {
   @Override
   String name() {

@@ -7,6 +7,7 @@ import io.conclave.etcd.EtcdWriter;
 import io.conclave.etcd.format.BoltFile;
 import io.conclave.etcd.v3.SnapshotHash;
 import io.conclave.keyspace.state.ClusterMember;
+import io.conclave.keyspace.state.Jump;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.node.bootstrap.UrlAddresses;
 import io.conclave.node.flags.InitialCluster;
@@ -70,7 +71,8 @@ public final class SnapshotRestore extends AdminCommand {
   @Option(
       names = "--bump-revision",
       paramLabel = "AMOUNT",
-      description = "raise the revision by this amount; needs --mark-compacted")
+      description =
+          "replace the member's jump by this amount, with --mark-compacted; 0 for no jump")
   long bump;
 
   @Option(
@@ -111,7 +113,7 @@ public final class SnapshotRestore extends AdminCommand {
         if (!skipHashCheck && !verifyHash(file)) {
           throw unlessDamaged(file, "snapshot missing hash but --skip-hash-check=false");
         }
-        EtcdWriter.restore(file, bump, self, members, target, log, console().err()::println);
+        EtcdWriter.restore(file, jump(), self, members, target, log, console().err()::println);
       }
     } catch (IOException failed) {
       throw unlessDamaged(
@@ -122,6 +124,13 @@ public final class SnapshotRestore extends AdminCommand {
         .println(
             "Restored %s to %s. Start the member %s with this --data-dir."
                 .formatted(file, target, name));
+  }
+
+  private Jump jump() {
+    if (bump > 0) {
+      return new Jump.By(bump);
+    }
+    return isGiven("--bump-revision") ? Jump.NONE : Jump.TO_CLOCK;
   }
 
   /** Returns false if the file has no hash. */

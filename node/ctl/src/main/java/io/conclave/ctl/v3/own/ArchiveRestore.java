@@ -16,7 +16,7 @@ import io.conclave.ctl.v3.command.Exit;
 import io.conclave.ctl.v3.command.Printer;
 import io.conclave.ctl.v3.etcd.PartFile;
 import io.conclave.go.TypedDuration;
-import io.conclave.keyspace.state.KeySpace;
+import io.conclave.keyspace.state.Jump;
 import java.io.IOException;
 import java.nio.channels.Channels;
 import java.nio.file.Files;
@@ -50,7 +50,8 @@ final class ArchiveRestore extends AdminCommand {
 
   @Option(
       names = "--keep-revision",
-      description = "continue at the restored revision, and not far above the archive's newest")
+      description =
+          "give the file the restored revision, and not one far above the archive's newest")
   boolean keepRevision;
 
   @Option(
@@ -120,13 +121,8 @@ final class ArchiveRestore extends AdminCommand {
     } catch (IOException failed) {
       throw Exit.ERROR.because(String.valueOf(failed.getMessage()));
     }
-    long newest = archive.highestRevision();
     boolean isRepeatable = founder.dataDirectory.isPresent();
-    if (isRepeatable) {
-      // The archive may grow between the restores of two members.
-      newest = Math.ceilDiv(newest, KeySpace.RESTORED_INDEX_JUMP) * KeySpace.RESTORED_INDEX_JUMP;
-    }
-    long revision = keepRevision ? position.revision() : newest + KeySpace.RESTORED_INDEX_JUMP;
+    long revision = keepRevision ? position.revision() : revisionAbove(archive, isRepeatable);
     try (var part = PartFile.open(file, "archive restore", Exit.ERROR)) {
       var restoration = new Restoration(position, time, ttl, console().err()::println);
       if (isRepeatable) {
@@ -143,6 +139,17 @@ final class ArchiveRestore extends AdminCommand {
     } catch (OutOfMemoryError full) {
       throw ArchiveGroup.heapTooSmall();
     }
+  }
+
+  /** Returns the revision of a file with a jump of its own, which etcd needs. */
+  private static long revisionAbove(Archive archive, boolean isRepeatable) {
+    long newest = archive.highestRevision();
+    if (isRepeatable) { // The archive may grow between the restores of two members.
+      return (Math.ceilDiv(newest, Jump.FIXED_DISTANCE) + 1) * Jump.FIXED_DISTANCE;
+    }
+    // Soon after another jump, the fixed distance would overtake the clock.
+    long ofClock = Jump.targetAfter(newest, System.currentTimeMillis());
+    return Math.min(newest + Jump.FIXED_DISTANCE, ofClock);
   }
 
   static Archive.Position position(Archive archive, Optional<Moment> moment) throws IOException {
@@ -183,7 +190,7 @@ final class ArchiveRestore extends AdminCommand {
                 file,
                 count(summary.keys(), "key"),
                 count(summary.leases(), "lease")),
-        "A cluster restored from it with --restore-from or 'snapshot restore' continues at revision %d, without history."
+        "A cluster restored from it with --restore-from or 'snapshot restore' continues at revision %d or jumps beyond it, without history."
             .formatted(summary.revision()));
     summary.notes().forEach(this::printLines);
   }

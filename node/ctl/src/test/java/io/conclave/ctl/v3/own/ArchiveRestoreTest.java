@@ -20,6 +20,7 @@ import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.key.Ttl;
+import io.conclave.keyspace.state.Jump;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.tree.StoredNode;
 import io.conclave.net.grpc.Change;
@@ -95,7 +96,7 @@ class ArchiveRestoreTest {
     add(put("/late", 30, 0), 0);
     restore(0, founder, moment);
     assertEquals(-1, Files.mismatch(first, file));
-    assertTrue(restored().revision() >= 30 + KeySpace.RESTORED_INDEX_JUMP);
+    assertTrue(restored().revision() >= 30 + Jump.FIXED_DISTANCE);
   }
 
   @Test
@@ -113,7 +114,7 @@ class ArchiveRestoreTest {
         "with --restore-from or 'snapshot restore' continues at revision 100000030");
     assertTrue(nodes().containsKey("early"));
     assertFalse(nodes().containsKey("late"));
-    assertEquals(30 + KeySpace.RESTORED_INDEX_JUMP, restored().revision());
+    assertEquals(30 + Jump.FIXED_DISTANCE, restored().revision());
 
     assertContains(restore(0, "--keep-revision"), "Users, roles", "only as new as the snapshot");
     assertEquals(30, restored().revision());

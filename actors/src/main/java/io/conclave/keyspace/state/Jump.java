@@ -1,0 +1,79 @@
+package io.conclave.keyspace.state;
+
+/**
+ * How a cluster that may lack writes leaves behind the revisions that clients have seen of them.
+ * Revisions and store indexes are one counter. ADR 21 has the reasons.
+ */
+public sealed interface Jump {
+  Jump NONE = new None();
+  Jump TO_CLOCK = new ToClock();
+  Jump ALREADY_MADE = new AlreadyMade();
+
+  /** No cluster issues more store indexes in a second. */
+  long INDEXES_PER_SECOND_MAX = 200_000;
+
+  /**
+   * The jump where no clock can be used, as in a file for etcd: about three hours of 10,000 writes
+   * a second.
+   */
+  long FIXED_DISTANCE = 100_000_000;
+
+  /**
+   * The start of 2025, at which the clock's index is 0. A later release must never move it forward.
+   */
+  long EPOCH_MILLIS = 1_735_689_600_000L;
+
+  /** The cluster continues where its data ends. */
+  record None() implements Jump {}
+
+  /** The cluster continues at {@link #targetAfter}, by the clock of the member that leads it. */
+  record ToClock() implements Jump {}
+
+  /** The cluster skips as many revisions as the operator has chosen. */
+  record By(long distance) implements Jump {}
+
+  /** {@code snapshot restore} has raised the revision of the data, so only the sessions end. */
+  record AlreadyMade() implements Jump {}
+
+  /**
+   * Returns the index that a cluster would have by now, had it written at the highest rate since
+   * {@link #EPOCH_MILLIS}. No cluster has reached it, not even one that has jumped before.
+   *
+   * <p>Data can still be beyond it, after a wrong clock or a large {@link By}. The result is then
+   * that far above the data, so that a later jump from the same data still ends higher.
+   *
+   * @param passed the highest index that is known to be in use
+   */
+  static long targetAfter(long passed, long wallMillis) {
+    long ofClock = (wallMillis - EPOCH_MILLIS) * (INDEXES_PER_SECOND_MAX / 1000);
+    return ofClock > passed + 1 ? ofClock : passed + Math.max(ofClock, FIXED_DISTANCE);
+  }
+
+  /**
+   * Returns a Raft term above those of all earlier clusters, which had less than one election a
+   * second. Clients such as Patroni refuse a term that has fallen. Founders need not agree on it.
+   */
+  static long termAt(long wallMillis) {
+    return (wallMillis - EPOCH_MILLIS) / 1000;
+  }
+
+  /** Returns the number of indexes to skip after {@code index}, for a jump at this time. */
+  default long distanceFrom(long index, long wallMillis) {
+    return switch (this) {
+      case ToClock clock -> targetAfter(index, wallMillis) - index;
+      case By(long distance) -> distance;
+      case None none -> 0;
+      case AlreadyMade made -> 0;
+    };
+  }
+
+  /** Describes the jump. Founders derive their ids from the text, so that they must agree. */
+  default String text() {
+    return switch (this) {
+      case ToClock clock -> "a jump by the clock";
+      case By(long distance) -> "a jump by " + distance;
+      case None none -> "no jump";
+      case AlreadyMade made -> "the jump of snapshot restore";
+    };
+  }
+}
