@@ -1,5 +1,6 @@
 package io.conclave.api.admin;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import com.sun.management.UnixOperatingSystemMXBean;
@@ -23,11 +24,13 @@ import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryMXBean;
 import java.time.Duration;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.http.javadsl.model.ContentType;
@@ -51,12 +54,22 @@ public final class MetricsRoutes {
       MediaTypes.customWithOpenCharset("application", "json", Map.of(), false)
           .toContentType(HttpCharsets.custom("utf-8"));
 
+  /** Matches a sample of a quota, up to the end of its prefix. */
+  private static final Pattern QUOTA_PREFIX =
+      Pattern.compile("(?md)^(conclave_prefix_quota_\\w+\\{prefix=\")(.*)(?=\"})");
+
+  /** The text of all metrics, and the same for readers who may not know the names of keys. */
+  private record Scrape(ByteString named, ByteString anonymous) {}
+
+  /** Keeps a reader from finding a prefix by trying names. */
+  private final String salt = UUID.randomUUID().toString();
+
   private final MemberGateways gateways;
   private final Metrics metrics;
   private final Executor executor;
 
   /** The scrape that is scheduled but has not begun, or null if there is none. */
-  private CompletableFuture<ByteString> nextScrape;
+  private CompletableFuture<Scrape> nextScrape;
 
   private long earliestScrapeNanos = System.nanoTime();
 
@@ -181,9 +194,17 @@ public final class MetricsRoutes {
         });
   }
 
-  /** Returns the {@code /metrics} response, which is served for any HTTP method. */
+  /**
+   * Returns the {@code /metrics} response, which is served for any HTTP method. With authentication
+   * on, it has aliases in place of the prefixes of quotas.
+   */
   public CompletionStage<HttpResponse> metrics() {
-    return scrape().thenApply(text -> Responses.of(200, PROMETHEUS, text));
+    return scrape().thenApply(scrape -> Responses.of(200, PROMETHEUS, scrape.anonymous()));
+  }
+
+  /** Like {@link #metrics}, but always with the prefixes, for the URLs that only monitors reach. */
+  public CompletionStage<HttpResponse> metricsWithPrefixes() {
+    return scrape().thenApply(scrape -> Responses.of(200, PROMETHEUS, scrape.named()));
   }
 
   /**
@@ -191,7 +212,7 @@ public final class MetricsRoutes {
    * a client can send a thousand requests in one packet, so all waiting callers share the next
    * scrape.
    */
-  synchronized CompletionStage<ByteString> scrape() {
+  private synchronized CompletionStage<Scrape> scrape() {
     if (nextScrape == null) {
       nextScrape = new CompletableFuture<>();
       long wait = Math.max(0, earliestScrapeNanos - System.nanoTime());
@@ -201,13 +222,29 @@ public final class MetricsRoutes {
   }
 
   private void read() {
-    CompletableFuture<ByteString> pending;
+    CompletableFuture<Scrape> pending;
     synchronized (this) {
       pending = nextScrape;
       nextScrape = null;
       earliestScrapeNanos = System.nanoTime() + SCRAPE_INTERVAL_MIN.toNanos();
     }
-    pending.completeAsync(() -> ByteString.fromString(metrics.toString()), Runnable::run);
+    pending.completeAsync(this::collect, Runnable::run);
+  }
+
+  private Scrape collect() {
+    String text = metrics.toString();
+    ByteString named = ByteString.fromString(text);
+    if (!gateways.published().tree().get().auth().isEnabled()) {
+      return new Scrape(named, named);
+    }
+    String anonymous =
+        QUOTA_PREFIX.matcher(text).replaceAll(sample -> "$1" + alias(sample.group(2)));
+    return new Scrape(named, ByteString.fromString(anonymous));
+  }
+
+  /** Each quota keeps a series of its own, so that the alerts work as they do with its name. */
+  private String alias(String prefix) {
+    return "hidden-" + UUID.nameUUIDFromBytes((salt + prefix).getBytes(UTF_8));
   }
 
   public HttpResponse vars() {

@@ -79,7 +79,7 @@ final class Routes extends HandlerDirectives {
   /** The paths at {@code --listen-metrics-urls}, which need no credentials. */
   Route monitoring() {
     return concat(
-        at("metrics", serve((request, target) -> apis.metrics.metrics())),
+        at("metrics", serve((request, target) -> apis.metrics.metricsWithPrefixes())),
         at("health", onlyGet(apis.monitoringProbes)),
         livezAndReadyz(apis.monitoringProbes),
         serve(NOT_FOUND));

@@ -154,6 +154,9 @@ class DiskUsageTest {
     Polling.await(() -> "the full prefix", () -> ctl(5, ROOT, "doctor").contains(full));
     Polling.await(() -> "its count", () -> ctl(5, "doctor").contains("1 prefix is full"));
     assertFalse(ctl(5, "doctor").contains("/registry/"));
+    String metrics = body(WireRequest.get("/metrics"));
+    assertFalse(metrics.contains("/registry/"));
+    assertEquals(3, metrics.lines().filter(line -> line.contains("{prefix=\"hidden-")).count());
   }
 
   private void assertOnlyRootSeesClients() {
