@@ -30,9 +30,14 @@ import java.util.concurrent.CompletionStage;
  */
 public final class MemberChanges {
   private final MemberGateways gateways;
+  private final boolean strictRemoval;
 
-  public MemberChanges(MemberGateways gateways) {
+  /**
+   * @param strictRemoval whether to refuse a removal that would cost the quorum
+   */
+  public MemberChanges(MemberGateways gateways, boolean strictRemoval) {
     this.gateways = gateways;
+    this.strictRemoval = strictRemoval;
   }
 
   /** The result of a membership change. */
@@ -84,17 +89,17 @@ public final class MemberChanges {
     return new Change.Add(Membership.Member.standby(adding(peerUrls).id(), peerUrls));
   }
 
-  public CompletionStage<Result> make(Change change, Requester from) {
-    return make(new Proposal.Change(change), from);
-  }
-
   /**
-   * Removes a member unless too few of the remaining voters respond to the leader. Older leaders
-   * cannot be asked for this check, so during an upgrade only the leader's own flag enables it.
+   * Makes a change. A strict removal is refused if too few of the remaining voters respond to the
+   * leader. Older leaders cannot be asked for this check, so during an upgrade only the leader's
+   * own flag enables it.
    */
-  public CompletionStage<Result> removeStrictly(Change.Remove removal, Requester from) {
-    boolean supported = gateways.commandVersion() >= CommandVersion.STANDBY.number;
-    return make(new Proposal.Change(removal, supported), from);
+  public CompletionStage<Result> make(Change change, Requester from) {
+    boolean isStrict =
+        strictRemoval
+            && change instanceof Change.Remove
+            && gateways.commandVersion() >= CommandVersion.STANDBY.number;
+    return make(new Proposal.Change(change, isStrict), from);
   }
 
   /** Adds the successor of a standby that was just removed, whatever the limit on learners is. */

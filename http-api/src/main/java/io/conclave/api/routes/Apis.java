@@ -2,6 +2,7 @@ package io.conclave.api.routes;
 
 import io.conclave.api.EtcdHeaders;
 import io.conclave.api.EtcdVersion;
+import io.conclave.api.MemberChanges;
 import io.conclave.api.MemberGateways;
 import io.conclave.api.Probes;
 import io.conclave.api.ReadCounters;
@@ -178,7 +179,8 @@ public final class Apis {
     this.v1Keys =
         new V1Route(system, limits, gateway, watches, access, bodies, longResponses, counters);
     this.machines = new MachinesRoute(gateways);
-    this.members = new MembersRoute(gateways, access, headers, bodies);
+    var memberChanges = new MemberChanges(gateways, settings.v3Api().strictRemoval());
+    this.members = new MembersRoute(gateways, access, headers, bodies, memberChanges);
     this.stats = new StatsRoute(gateways, counters);
     this.auth = new AuthRoute(gateways, access, headers, bodies, responseBudget);
     EtcdVersion version =
@@ -235,7 +237,7 @@ public final class Apis {
             watchCalls,
             new LockCalls(gateway, limits, watchCalls, lockWaiters, v3Access, header),
             new ElectionCalls(gateway, limits, watchCalls, lockWaiters, v3Access, header),
-            new ClusterCalls(gateways, v3Access, header, settings.v3Api().strictRemoval()),
+            new ClusterCalls(gateways, v3Access, header, memberChanges),
             maintenance,
             new SnapshotCalls(
                 gateways,

@@ -45,9 +45,13 @@ public final class MembersRoute {
   private final MemberChanges changes;
 
   public MembersRoute(
-      MemberGateways gateways, AccessControl access, EtcdHeaders headers, RequestBodies bodies) {
+      MemberGateways gateways,
+      AccessControl access,
+      EtcdHeaders headers,
+      RequestBodies bodies,
+      MemberChanges changes) {
     this.gateways = gateways;
-    this.changes = new MemberChanges(gateways);
+    this.changes = changes;
     this.access = access;
     this.headers = headers;
     this.bodies = bodies;

@@ -52,18 +52,13 @@ public final class ClusterCalls implements Calls {
   private final V3Access access;
   private final ReplyHeader header;
   private final MemberChanges changes;
-  private final boolean strictRemoval;
 
-  /**
-   * @param strictRemoval whether to refuse a removal that would cost the quorum
-   */
   public ClusterCalls(
-      MemberGateways gateways, V3Access access, ReplyHeader header, boolean strictRemoval) {
-    this.strictRemoval = strictRemoval;
+      MemberGateways gateways, V3Access access, ReplyHeader header, MemberChanges changes) {
     this.gateways = gateways;
     this.access = access;
     this.header = header;
-    this.changes = new MemberChanges(gateways);
+    this.changes = changes;
   }
 
   @Override
@@ -97,7 +92,7 @@ public final class ClusterCalls implements Calls {
           }
           return request.checkOnly()
               ? Reply.now(Reply.of(changed(change)))
-              : make(change, from).thenApply(result -> reply(change, result));
+              : changes.make(change, from.requester()).thenApply(result -> reply(change, result));
         });
   }
 
@@ -143,13 +138,9 @@ public final class ClusterCalls implements Calls {
   }
 
   private CompletionStage<Reply> change(Change change, Credentials from) {
-    return asRoot(from, tree -> make(change, from).thenApply(result -> reply(change, result)));
-  }
-
-  private CompletionStage<Result> make(Change change, Credentials from) {
-    return strictRemoval && change instanceof Change.Remove removal
-        ? changes.removeStrictly(removal, from.requester())
-        : changes.make(change, from.requester());
+    return asRoot(
+        from,
+        tree -> changes.make(change, from.requester()).thenApply(result -> reply(change, result)));
   }
 
   /**

@@ -18,7 +18,7 @@ import java.util.Optional;
  * @param extensiveMetrics whether the durations of calls are recorded
  * @param etcd3Conventions whether etcd 3's behaviour applies where it differs from etcd 2's
  * @param conventionsNote the conventions and their reasons for the diagnosis; may be empty
- * @param strictRemoval whether {@code MemberRemove} refuses a removal that would cost the quorum
+ * @param strictRemoval whether all APIs refuse a removal that would cost the quorum
  * @param reportedVersion the etcd version reported to clients, or "" for the default
  */
 public record V3Settings(

@@ -64,7 +64,7 @@ final class ClusterCallsTest {
   void noMemberIsAddedBesideOneWithAUnixSocket() throws Exception {
     var gateways = V3.server().gateways();
     var self = gateways.published().tree().get().members().getFirst();
-    var changes = new MemberChanges(gateways);
+    var changes = new MemberChanges(gateways, true);
     changes
         .make(new Change.UpdatePeerUrls(self.id(), List.of("unix://peer:0")), Requester.PATIENT)
         .toCompletableFuture()

@@ -65,7 +65,7 @@ public final class AdmissionService implements Admissions.Port {
   private AdmissionService(NodeSettings settings, MemberGateways gateways, Metrics metrics) {
     this.settings = settings;
     this.published = gateways.published();
-    this.changes = new MemberChanges(gateways);
+    this.changes = new MemberChanges(gateways, true);
     this.member = gateways.member();
     this.declared = List.copyOf(settings.initialCluster().texts().values());
     this.metrics = metrics;
@@ -230,12 +230,9 @@ public final class AdmissionService implements Admissions.Port {
   @Override
   public void propose(Change change) {
     MemberChanges.Result result =
-        (switch (change) {
-              case Change.Remove removal -> changes.removeStrictly(removal, Requester.PATIENT);
-              case Change.Add addition when addition.member().standby() ->
-                  changes.replaceStandby(addition);
-              default -> changes.make(change, Requester.PATIENT);
-            })
+        (change instanceof Change.Add addition && addition.member().standby()
+                ? changes.replaceStandby(addition)
+                : changes.make(change, Requester.PATIENT))
             .toCompletableFuture()
             .join();
     if (!(result instanceof MemberChanges.Result.Done)) {

@@ -344,7 +344,7 @@ public enum Flag {
       BOOLEAN,
       "false",
       "Whether to refuse changes of members that would leave no running quorum."
-          + " The v3 API checks removals unless this is set to false."),
+          + " Removals are checked unless this is set to false."),
   MAX_LEARNERS(
       Section.CLUSTERING,
       OBEYED_IF_VALID,

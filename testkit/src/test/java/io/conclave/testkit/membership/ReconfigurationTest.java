@@ -48,6 +48,28 @@ class ReconfigurationTest {
     }
   }
 
+  @Test
+  void aRemovalThatWouldCostTheQuorumIsRefusedWithoutAFlag() throws Exception {
+    try (ProcessCluster cluster = ProcessCluster.prepare(LaunchCommand.member(), 3, home)) {
+      cluster.form();
+      MemberProcess leader = cluster.awaitLeader();
+      Members members = Members.of(leader);
+      String running = members.id(cluster.others(leader).getLast());
+      cluster.others(leader).getFirst().kill();
+      cluster.awaitFact(
+          "the refusal", () -> removal(members, running).contains("fewer than 2 can be reached"));
+      Keys.of(leader).set("after", "1");
+    }
+  }
+
+  private static String removal(Members members, String id) {
+    try {
+      return members.tryRemove(id).body().utf8();
+    } catch (IOException notNow) {
+      return "";
+    }
+  }
+
   /** Unlike in etcd's TestIssue2904, the removal reaches no leader's log (divergence 45). */
   @Test
   void aChangeThatFailedWithoutALeaderIsNotMadeLater() throws Exception {
