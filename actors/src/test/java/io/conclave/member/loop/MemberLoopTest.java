@@ -10,11 +10,15 @@ import io.conclave.keyspace.CompactionPolicy;
 import io.conclave.keyspace.Proposer;
 import io.conclave.keyspace.VersionPolicy;
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.HistoryLimits;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.key.Ttl;
+import io.conclave.keyspace.state.Jump;
 import io.conclave.keyspace.state.KeySpace;
+import io.conclave.keyspace.state.KeySpaceBatch;
+import io.conclave.keyspace.state.RevisionGap;
 import io.conclave.member.peer.Boot;
 import io.conclave.member.peer.IdentityRefusal;
 import io.conclave.member.peer.Incarnation;
@@ -26,6 +30,7 @@ import io.conclave.member.peer.PeerLane;
 import io.conclave.member.peer.PeerMessage;
 import io.conclave.member.peer.Pins;
 import io.conclave.raft.core.BootstrapEntry;
+import io.conclave.raft.core.HardState;
 import io.conclave.raft.core.JournalEvent;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberId;
@@ -34,6 +39,8 @@ import io.conclave.raft.core.ProposalTracker.Attached;
 import io.conclave.raft.core.ProposalTracker.Failure;
 import io.conclave.raft.core.RaftOptions;
 import io.conclave.raft.core.RecoveredState;
+import io.conclave.raft.core.SnapshotMeta;
+import io.conclave.raft.core.Stamp;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -42,6 +49,8 @@ import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests a single-member cluster whose disk and key space finish their work whenever the test polls.
@@ -49,6 +58,9 @@ import org.junit.jupiter.api.Test;
 final class MemberLoopTest {
   private static final MemberId SELF = new MemberId(1);
   private static final long TICK = 10_000_000;
+  private static final long WALL_MILLIS = Jump.EPOCH_MILLIS + 1_000_000;
+  private static final Membership FOUNDERS =
+      Membership.of(List.of(new Membership.Member(SELF, "one", List.of("http://a:2380"), false)));
 
   private final Deque<Runnable> news = new ArrayDeque<>();
   private final AtomicLong nanos = new AtomicLong();
@@ -96,6 +108,30 @@ final class MemberLoopTest {
     assertEquals(CommandCodec.VERSION - 1, loop.applied().tree().commandVersion());
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theFirstLeaderOfARestoredClusterJumpsBeforeAnythingTakesAnIndex(boolean isHeld) {
+    KeySpaceBatch saved = KeySpace.initial(100).batch();
+    saved.applyBootstrap(FOUNDERS, Stamp.ZERO);
+    saved.apply(new Command.RaiseVersion(CommandVersion.ORIGIN.number), Stamp.ZERO);
+    saved.apply(new Command.Grant(7, 60), Stamp.ZERO);
+    KeySpace restored = saved.seal().restoredFor(FOUNDERS, Jump.TO_CLOCK);
+    var position = new LogPosition(1, 1);
+    var snapshot = new SnapshotMeta(position, FOUNDERS, BootstrapEntry.hash(FOUNDERS), Stamp.ZERO);
+    var hard = new HardState(1, MemberId.NONE, 1);
+    var log = new RecoveredState(hard, Optional.of(snapshot), position, List.of());
+    loop = start(VersionPolicy.of(isHeld), log, restored);
+    assertTrue(loop.isFounding());
+
+    passUntilReady();
+    KeySpace tree = loop.applied().tree();
+    assertEquals(
+        new RevisionGap(restored.index(), Jump.targetAfter(0, WALL_MILLIS)),
+        tree.storage().gaps().getLast());
+    assertEquals(isHeld, tree.lease(7).isPresent());
+    assertEquals(!isHeld, VersionPolicy.DEFAULT.usesNewFormats(tree));
+  }
+
   private void passUntilReady() {
     for (int ticks = 0; !loop.isReady(); ticks++) {
       assertTrue(ticks < 1_000, "it is never ready");
@@ -114,11 +150,14 @@ final class MemberLoopTest {
   }
 
   private MemberLoop start(VersionPolicy versions) {
-    Membership founders =
-        Membership.of(List.of(new Membership.Member(SELF, "one", List.of("http://a:2380"), false)));
-    JournalEvent.Appended first = BootstrapEntry.event(founders.members().values());
-    KeySpace empty = KeySpace.initial(100);
-    port.applied = new AppliedTree(empty, LogPosition.ORIGIN);
+    JournalEvent.Appended first = BootstrapEntry.event(FOUNDERS.members().values());
+    var log =
+        new RecoveredState(first.hardState(), Optional.empty(), first.before(), first.entries());
+    return start(versions, log, KeySpace.initial(100));
+  }
+
+  private MemberLoop start(VersionPolicy versions, RecoveredState log, KeySpace tree) {
+    port.applied = new AppliedTree(tree, log.covered());
     return new MemberLoop(
         new MemberLoop.Settings(
             new MemberIdentity(SELF, 7, "one", List.of("http://a:2379"), versions),
@@ -128,13 +167,8 @@ final class MemberLoopTest {
             CompactionPolicy.NEVER,
             new MemberLoop.Intervals(TICK, 100 * TICK, 100 * TICK, 500 * TICK)),
         new PeerDirectory(new Origin(7, SELF, new Incarnation(1, 1), new Boot(1, 7), 1)),
-        new MemberLoop.Start(
-            new RecoveredState(
-                first.hardState(), Optional.empty(), first.before(), first.entries()),
-            empty,
-            Pins.NONE,
-            "a:2380"),
-        new Clocks(nanos::get, () -> 77),
+        new MemberLoop.Start(log, tree, Pins.NONE, "a:2380"),
+        new Clocks(nanos::get, () -> WALL_MILLIS),
         port,
         new Alone(),
         new SplittableRandom(1));
