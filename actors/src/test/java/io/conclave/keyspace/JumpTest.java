@@ -13,6 +13,7 @@ import io.conclave.keyspace.key.Ttl;
 import io.conclave.keyspace.state.Jump;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.raft.core.Membership;
+import io.conclave.raft.core.Stamp;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -54,7 +55,9 @@ final class JumpTest {
   void aJumpRevokesTheSessionsAtRevisionsAfterItsGap() {
     StoreRig store = withLeases(CommandVersion.ENDED_SESSIONS);
     long before = store.tree.revision();
-    store.apply(new Command.SkipIndexes(1000));
+    KeySpace.Result jumped = store.tree.apply(new Command.SkipIndexes(1000), Stamp.ZERO);
+    store.tree = jumped.after();
+    assertEquals(List.of(), jumped.events());
     assertEquals(NO_SESSIONS, leases(store.tree));
     assertEquals(2, store.tree.keyCount());
     assertEquals(before + 1001, store.tree.changes().from(before + 1).orElseThrow().revision());

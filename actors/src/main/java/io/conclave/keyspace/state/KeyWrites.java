@@ -472,7 +472,11 @@ final class KeyWrites {
         sessions.add(lease);
       }
     }
-    sessions.forEach(this::end);
+    for (Lease session : sessions) {
+      end(session);
+      events =
+          List.of(); // They could fill the heap, and after a jump v2's watches read the history.
+    }
   }
 
   private void end(Lease lease) {
