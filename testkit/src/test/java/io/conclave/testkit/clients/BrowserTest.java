@@ -506,7 +506,7 @@ final class BrowserTest {
    * The page's host name now resolves to the member, which the browser treats as the same origin.
    */
   @Test
-  void aPageWhoseNameWasReboundCanNotWrite() throws Exception {
+  void aPageWhoseNameWasReboundCanNeitherReadNorWrite() throws Exception {
     put("mine", "untouched");
     browser.open(
         URI.create(
@@ -515,8 +515,9 @@ final class BrowserTest {
       String request =
           "fetch('/v2/keys/mine', {method: '%s', body: new URLSearchParams('value=stolen')})"
               .formatted(method);
-      assertEquals("403", browser.ask(request + ".then(r => r.status)"), method);
+      assertEquals("421", browser.ask(request + ".then(r => r.status)"), method);
     }
+    assertEquals("421", browser.ask("fetch('/v2/keys/mine').then(r => r.status)"));
     assertEquals("untouched", value());
   }
 

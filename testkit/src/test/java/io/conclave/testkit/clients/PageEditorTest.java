@@ -57,7 +57,11 @@ final class PageEditorTest {
   @BeforeAll
   static void start() throws Exception {
     Files.createDirectories(PICTURES);
-    cluster = ConclaveCluster.builder().withAdditionalArgs("--ui=edit", "--bcrypt-cost=4").start();
+    // Like a member on a public address, this one accepts every host name.
+    cluster =
+        ConclaveCluster.builder()
+            .withAdditionalArgs("--ui=edit", "--bcrypt-cost=4", "--host-whitelist=*")
+            .start();
     browser = new Browser(Program.CHROMIUM.path(), Files.createDirectory(home.resolve("profile")));
   }
 

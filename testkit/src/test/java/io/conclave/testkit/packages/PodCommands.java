@@ -66,6 +66,8 @@ record PodCommands(ControlPlane api, JsonNode pod, String address, Path home) {
     environment.keySet().retainAll(Set.of("PATH"));
     variables.forEach((name, value) -> environment.put(name, localize(value, mounts)));
     environment.putAll(RepairCheck.variables());
+    // A real pod listens on all addresses, and so accepts the name of its service.
+    environment.putIfAbsent("ETCD_HOST_WHITELIST", "*");
     environment.put("HOME", home.toString());
     environment.put("JAVA_HOME", System.getProperty("java.home"));
     environment.put(
