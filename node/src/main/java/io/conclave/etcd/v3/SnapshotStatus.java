@@ -1,16 +1,10 @@
 package io.conclave.etcd.v3;
 
-import static io.conclave.etcd.format.StoredMessages.decode;
-
 import io.conclave.base.Bytes;
-import io.conclave.base.MalformedData;
 import io.conclave.etcd.format.BoltFile;
-import io.conclave.net.grpc.KeyValue;
 import io.conclave.persistence.backup.Progress;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.HashSet;
-import java.util.Set;
 import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 
@@ -58,32 +52,6 @@ public record SnapshotStatus(long hash, long revision, long entries, long sizeBy
       return new SnapshotStatus(
           totals.hash.getValue(), totals.revision, totals.entries, database.sizeBytes());
     }
-  }
-
-  /**
-   * Counts the keys that exist at the newest revision of a database, as etcdutl does since 3.6.
-   *
-   * @throws IOException if the file is damaged
-   */
-  public static long liveKeys(Path file) throws IOException {
-    Set<Bytes> keys = new HashSet<>();
-    try (BoltFile database = BoltFile.open(file)) {
-      EtcdDatabase.requireBuckets(database);
-      database.forEach(
-          "key",
-          (position, record) -> {
-            // A view would keep the whole record in memory.
-            Bytes key = decode(KeyValue::parse, record).key().trimmed();
-            if (EtcdDatabase.isDelete(position)) {
-              keys.remove(key);
-            } else if (!key.isEmpty()) { // an empty key only advances the revision
-              keys.add(key);
-            }
-          });
-    } catch (MalformedData damaged) {
-      throw new IOException(file + " is damaged: " + damaged.getMessage(), damaged);
-    }
-    return keys.size();
   }
 
   private static final class Totals {

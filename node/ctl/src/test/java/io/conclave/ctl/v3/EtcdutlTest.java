@@ -223,17 +223,6 @@ final class EtcdutlTest {
   }
 
   @Test
-  void theStatusOfEtcd37CountsOnlyTheKeysThatExist() throws Exception {
-    var out = new ByteArrayOutputStream();
-    var console =
-        new Console(InputStream.nullInputStream(), new PrintStream(out), System.err, Map.of());
-    Etcdutl.run(
-        List.of("snapshot", "status", snapshot.toString(), "-w", "json"), console.asEtcd37());
-    long keys = EtcdData.ofSnapshotFile(snapshot, options()).tree().keyCount();
-    assertTrue(out.toString(UTF_8).contains("\"totalKey\":" + keys + ","), out::toString);
-  }
-
-  @Test
   void defragNeedsADataDirectory() throws Exception {
     assertEquals("", run("defrag --data-dir " + home.resolve("keys")));
     assertThrows(Failure.class, () -> run("defrag --data-dir " + data));

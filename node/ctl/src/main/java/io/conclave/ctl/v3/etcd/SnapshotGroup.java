@@ -90,26 +90,20 @@ public final class SnapshotGroup {
     public void run() throws Failure {
       Path file = Path.of(only(arguments, "snapshot status requires exactly one argument"));
       SnapshotStatus status = verify(file, true, console());
-      long keys;
-      try {
-        keys = console().isEtcd37() ? SnapshotStatus.liveKeys(file) : status.entries();
-      } catch (IOException damaged) {
-        throw Exit.ERROR.because(String.valueOf(damaged.getMessage()));
-      }
       Printer printer = printer();
       printReport(
           new Table("hash", "revision", "total keys", "total size")
               .add(
                   Long.toHexString(status.hash()),
                   status.revision(),
-                  keys,
+                  status.entries(),
                   Table.size(status.sizeBytes())),
           "{\"hash\":%s,\"revision\":%s,\"totalKey\":%s,\"totalSize\":%s}"
-              .formatted(status.hash(), status.revision(), keys, status.sizeBytes()),
+              .formatted(status.hash(), status.revision(), status.entries(), status.sizeBytes()),
           () -> {
             printer.field("Hash", status.hash());
             printer.field("Revision", status.revision());
-            printer.field("Keys", keys);
+            printer.field("Keys", status.entries());
             printer.field("Size", status.sizeBytes());
           });
     }
