@@ -1,7 +1,6 @@
 package io.conclave.client;
 
 import io.conclave.base.Bytes;
-import io.conclave.net.http.HostWhitelist;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.net.tls.TlsPolicy;
 import java.io.IOException;
@@ -29,6 +28,9 @@ import javax.net.ssl.SSLException;
  * one request should finish in a tenth of a second (docs/adr/0006-http-client.md).
  */
 public final class ClusterClient {
+  /** The status with which a server refuses the host name of a request. */
+  private static final int MISDIRECTED = 421;
+
   /** Default time limit for a whole response, as a multiple of the read timeout. */
   private static final int TOTAL_TIMEOUT_FACTOR = 10;
 
@@ -222,7 +224,7 @@ public final class ClusterClient {
     Exchange exchange = new Exchange(endpoint, settings, proxy, totalTimeout);
     try {
       exchange.send(request);
-      if (exchange.status() == HostWhitelist.STATUS) {
+      if (exchange.status() == MISDIRECTED) {
         throw misdirected(exchange);
       }
       if (readTimeout.isEmpty()) {
