@@ -147,6 +147,7 @@ final class ReleasedDataTest {
                 "--listen-peer-urls=" + ports.peerUrl()));
     if (Files.exists(directory.resolve("backup"))) {
       flags.add("--restore-from=" + directory.resolve("backup"));
+      flags.add("--bump-revision=0"); // A jump would end v2's events, and take lease 1 for a lock.
       flags.add("--initial-advertise-peer-urls=" + ports.peerUrl());
       flags.add("--initial-cluster=released=" + ports.peerUrl());
     }
