@@ -30,7 +30,7 @@ final class RivalsTest {
   private static final String WRITTEN = "force elect put apply";
 
   /** By the clocks, this write comes after the forced start of the other histories. */
-  private static final String LATER_WRITE = "renew renew renew renew put apply";
+  private static final String LATER_WRITE = "renew renew renew renew renew put apply";
 
   /** Rules T4 and T5. */
   @ParameterizedTest
@@ -222,13 +222,13 @@ final class RivalsTest {
       delimiter = '|',
       textBlock =
           """
-          # member 1                        | member 3              | silent ticks | claim
-          put apply                         | force elect apply     | 0            | AHEAD
-          renew apply                       | force elect apply     | 0            | BEHIND
-          put apply                         | force elect put apply | 0            |
-          put apply                         | force elect apply     | 4            |
+          # member 1                              | member 3              | silent ticks | claim
+          put apply                               | force elect apply     | 0            | AHEAD
+          renew apply                             | force elect apply     | 0            | BEHIND
+          put apply                               | force elect put apply | 0            |
+          put apply                               | force elect apply     | 4            |
           # A voter with a write from after the takeover waits for its quorum.
-          renew renew renew renew put apply | force elect apply     | 4            | AHEAD
+          renew renew renew renew renew put apply | force elect apply     | 4            | AHEAD
           """)
   void aRemovedMemberContestsOnlyAnUnwrittenTakeover(
       String own, String theirs, int silentTicks, Claim claim) {
