@@ -3,6 +3,7 @@ package io.conclave.node;
 import com.typesafe.config.Config;
 import io.conclave.metrics.Metrics;
 import io.conclave.net.clients.ClientTracking;
+import io.conclave.net.http.HostCheck;
 import io.conclave.net.http.HostWhitelist;
 import io.conclave.net.http.HttpServer;
 import io.conclave.net.http.HttpSettings;
@@ -183,7 +184,9 @@ final class Listeners {
   private static RequestHandler forOwnHosts(
       HttpSettings http, List<MemberUrl> urls, RequestHandler handler) {
     HostWhitelist hosts = http.access().hosts();
-    return hosts.isDefault() && OwnHosts.areOnLoopback(urls) ? hosts.guard(handler) : handler;
+    return hosts.isDefault() && OwnHosts.areOnLoopback(urls)
+        ? HostCheck.guard(hosts, handler)
+        : handler;
   }
 
   /** As in etcd, URLs for HTTP leave the client URLs only gRPC. */

@@ -3,6 +3,7 @@ package io.conclave.proxy;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.conclave.net.http.ClientAddress;
+import io.conclave.net.http.HostCheck;
 import io.conclave.net.http.HostWhitelist;
 import io.conclave.net.wire.Head;
 import io.conclave.net.wire.Header;
@@ -75,7 +76,7 @@ final class LocalResponses {
   /** Returns the proxy's own response to a request, or empty if the request must be forwarded. */
   Optional<ProxyResponse> responseTo(Head request, ClientAddress client) {
     count("etcd_proxy_requests_total", request.method(), "");
-    Optional<String> refusal = hosts.refusal(request.host(), client);
+    Optional<String> refusal = HostCheck.refusal(hosts, request.host(), client);
     if (refusal.isPresent()) {
       return Optional.of(error(HttpResponseStatus.MISDIRECTED_REQUEST, refusal.get()));
     }

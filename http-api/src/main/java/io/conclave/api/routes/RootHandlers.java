@@ -9,6 +9,7 @@ import io.conclave.net.clients.ClientRequest;
 import io.conclave.net.http.CleanPaths;
 import io.conclave.net.http.ClientAddress;
 import io.conclave.net.http.Cors;
+import io.conclave.net.http.HostCheck;
 import io.conclave.net.http.HostWhitelist;
 import io.conclave.net.http.HostedHandler;
 import io.conclave.net.http.HttpSettings;
@@ -106,7 +107,8 @@ public final class RootHandlers {
         apis.authGate.map(gate -> gate.guardHttp(route, system.executionContext())).orElse(route);
     HostWhitelist hosts = settings.access().hosts();
     RequestHandler handler =
-        hosts.guard(
+        HostCheck.guard(
+            hosts,
             new Cors(
                 settings.corsOrigins(),
                 settings.ui(),

@@ -3,10 +3,8 @@ package io.conclave.net.http;
 import io.conclave.net.transport.IpLiteral;
 import java.util.List;
 import java.util.Locale;
-import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
-import org.apache.pekko.http.javadsl.model.HttpHeader;
 
 /**
  * The host names that an HTTP request without TLS may address. The list defeats DNS rebinding, in
@@ -20,19 +18,7 @@ import org.apache.pekko.http.javadsl.model.HttpHeader;
  * @param isDefault whether the names are the member's own, and not those of the flag
  */
 public record HostWhitelist(Set<String> names, boolean isDefault) {
-  /** The status of a refused request: Misdirected Request. */
-  public static final int STATUS = 421;
-
   private static final int DNS_NAME_CHARS_MAX = 253;
-
-  private static final String UNLISTED =
-      "the Host header of this request is not in --host-whitelist: use a listed name, add this one"
-          + " to the list, or connect with TLS";
-
-  private static final String FOREIGN =
-      "this server listens on loopback and refuses a foreign name in the Host header, because a web"
-          + " page could send it: use localhost or an IP address, or list all names and addresses"
-          + " that clients use in --host-whitelist";
 
   public HostWhitelist {
     names = Set.copyOf(names);
@@ -58,27 +44,6 @@ public record HostWhitelist(Set<String> names, boolean isDefault) {
   /** Whether the operator has listed all names that requests may address. */
   public boolean isExplicit() {
     return !isDefault && !names.isEmpty();
-  }
-
-  /** Returns a handler that passes only the allowed requests to {@code handler}. */
-  public RequestHandler guard(RequestHandler handler) {
-    if (names.isEmpty()) {
-      return handler;
-    }
-    return (request, target) -> {
-      String host = request.getHeader("Host").map(HttpHeader::value).orElse("");
-      Optional<String> refusal = refusal(host, ClientAddress.from(request));
-      return refusal.isPresent()
-          ? Responses.now(MessageErrors.of(STATUS, refusal.get(), List.of()))
-          : handler.handle(request, target);
-    };
-  }
-
-  /** Returns why this client may not address {@code host}, or empty if it may. */
-  public Optional<String> refusal(String host, ClientAddress client) {
-    return client.isTls() || (isDefault && !client.isHttp1OverTcp()) || allows(host)
-        ? Optional.empty()
-        : Optional.of(isDefault ? FOREIGN : UNLISTED);
   }
 
   /**
