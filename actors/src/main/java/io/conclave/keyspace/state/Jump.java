@@ -57,19 +57,9 @@ public sealed interface Jump {
     return (wallMillis - EPOCH_MILLIS) / 1000;
   }
 
-  /** Returns the number of indexes to skip after {@code index}, for a jump at this time. */
-  default long distanceFrom(long index, long wallMillis) {
-    return switch (this) {
-      case ToClock clock -> targetAfter(index, wallMillis) - index;
-      case By(long distance) -> distance;
-      case None none -> 0;
-      case AlreadyMade made -> 0;
-    };
-  }
-
-  /** Describes the jump. Founders derive their ids from the text, so that they must agree. */
-  default String text() {
-    return switch (this) {
+  /** Describes a jump. Founders derive their ids from the text, so that they must agree. */
+  static String describe(Jump jump) {
+    return switch (jump) {
       case ToClock clock -> "a jump by the clock";
       case By(long distance) -> "a jump by " + distance;
       case None none -> "no jump";

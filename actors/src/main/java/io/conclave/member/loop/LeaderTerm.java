@@ -82,7 +82,7 @@ final class LeaderTerm implements LeaseKeeper.Leader {
   /** No founder has published its version yet, so the leader's own decides what the jump does. */
   private void jump(KeySpace tree) {
     if (append(new Command.RaiseVersion(versions.published()))) {
-      long distance = Jump.TO_CLOCK.distanceFrom(tree.index(), core.now().wallTime());
+      long distance = Jump.targetAfter(tree.index(), core.now().wallTime()) - tree.index();
       append(new Command.SkipIndexes(distance));
     }
   }

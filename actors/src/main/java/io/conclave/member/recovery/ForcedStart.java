@@ -125,8 +125,14 @@ public final class ForcedStart {
         versions.isHeld() && !cluster.supports(CommandVersion.SKIP_INDEXES)
             ? Jump.NONE
             : options.jump().orElse(hasOtherVoters ? Jump.TO_CLOCK : Jump.NONE);
-    // This index lacks the writes since the snapshot, so the jump ends that much higher.
-    long distance = jump.distanceFrom(cluster.index(), wallMillis);
+    long distance =
+        switch (jump) {
+          // This index lacks the writes since the snapshot, so the jump ends that much higher.
+          case Jump.ToClock clock ->
+              Jump.targetAfter(cluster.index(), wallMillis) - cluster.index();
+          case Jump.By(long chosen) -> chosen;
+          default -> 0;
+        };
 
     var steps = new Steps(before);
     if (distance > 0) { // It comes first, because a removal takes indexes too.

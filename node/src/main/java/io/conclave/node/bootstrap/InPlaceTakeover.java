@@ -81,7 +81,8 @@ final class InPlaceTakeover {
     Backup given = imported.continuing(data.clusterId());
     Jump jump = EtcdTakeover.jumpOf(given, Optional.of(etcd), settings);
     String options =
-        (settings.importFlags().text() + (jump.equals(Jump.NONE) ? "" : " (" + jump.text() + ")"))
+        (settings.importFlags().text()
+                + (jump.equals(Jump.NONE) ? "" : " (" + Jump.describe(jump) + ")"))
             .strip();
     // A learner cannot be elected, so no cluster could begin from its data alone.
     LogPosition rank = self.learner() ? LogPosition.ORIGIN : data.position();

@@ -176,7 +176,9 @@ public record Restoring(
     // Founders that disagree on the first index must not form one cluster.
     String token =
         settings.clusterToken()
-            + (continues && jump.equals(Jump.NONE) ? "/continued/" : "/" + jump.text() + "/");
+            + (continues && jump.equals(Jump.NONE)
+                ? "/continued/"
+                : "/" + Jump.describe(jump) + "/");
     Function<Backup, Bootstrap> founding =
         one -> Bootstrap.of(founders, settings.name(), token + one.mark());
     List<List<MemberUrl>> others = new ArrayList<>(founders.values());
@@ -280,7 +282,7 @@ public record Restoring(
     if (!jump.equals(Jump.NONE)) {
       log.info(
           "the cluster begins with "
-              + jump.text()
+              + Jump.describe(jump)
               + ". Unless --hold-version prevents it, the leases of locks and elections are"
               + " revoked");
     } else if (!EtcdShutdownCheck.continues(data)) {

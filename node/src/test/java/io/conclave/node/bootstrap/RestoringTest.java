@@ -107,7 +107,7 @@ final class RestoringTest {
   void aDirectoryOfSnapshotRestoreJumpsAsThatCommandHasChosen() throws Exception {
     var self = new ClusterMember(new MemberId(1), "default", List.of(A), List.of());
     for (Jump chosen : List.of(Jump.TO_CLOCK, Jump.NONE, new Jump.By(500))) {
-      Path restored = home.resolve(chosen.text());
+      Path restored = home.resolve(Jump.describe(chosen));
       EtcdWriter.restore(
           snapshot, chosen, self, List.of(self), restored, Optional.empty(), line -> {});
       Jump expected = chosen instanceof Jump.By ? Jump.ALREADY_MADE : chosen;
