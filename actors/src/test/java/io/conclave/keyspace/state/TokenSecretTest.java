@@ -72,7 +72,10 @@ final class TokenSecretTest {
 
   @Test
   void neitherABackupNorARestoredClusterHasTheSecret() {
-    anUpgradeRecordsWhenTheOldSignatureEnds();
+    start(1, NEW);
+    start(2, NEW);
+    apply(new Command.SetTokenSecret(KEY));
+    assertEquals(KEY, tree.tokenSecret().key());
     assertEquals(TokenSecret.NONE, tree.exported().cluster().tokenSecret());
     for (KeySpace source : List.of(tree, tree.exported())) {
       tree = source.restoredFor(FOUNDERS, Jump.NONE);

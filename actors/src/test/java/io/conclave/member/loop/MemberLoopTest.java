@@ -49,8 +49,6 @@ import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests a single-member cluster whose disk and key space finish their work whenever the test polls.
@@ -108,9 +106,17 @@ final class MemberLoopTest {
     assertEquals(CommandCodec.VERSION - 1, loop.applied().tree().commandVersion());
   }
 
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void theFirstLeaderOfARestoredClusterJumpsBeforeAnythingTakesAnIndex(boolean isHeld) {
+  @Test
+  void theFirstLeaderOfARestoredClusterJumpsBeforeAnythingTakesAnIndex() {
+    assertJumpOfRestore(false);
+  }
+
+  @Test
+  void aHeldLeaderJumpsInTheOldFormatAndKeepsTheSessions() {
+    assertJumpOfRestore(true);
+  }
+
+  private void assertJumpOfRestore(boolean isHeld) {
     KeySpaceBatch saved = KeySpace.initial(100).batch();
     saved.applyBootstrap(FOUNDERS, Stamp.ZERO);
     saved.apply(new Command.RaiseVersion(CommandVersion.ORIGIN.number), Stamp.ZERO);

@@ -112,7 +112,7 @@ final class Volume {
               .apply(set("/backup", "/backup"), Stamp.ZERO)
               .after()
               .restoredFor(membership, Jump.TO_CLOCK);
-      long term = 2 + random.nextInt(100); // Each founder takes its term from its own clock.
+      long term = random.nextLong(2, 100); // Each founder takes its term from its own clock.
       volume.append(new JournalEvent.Restored(new HardState(term, MemberId.NONE, 9), meta));
     } else {
       volume.append(BootstrapEntry.event(founders));

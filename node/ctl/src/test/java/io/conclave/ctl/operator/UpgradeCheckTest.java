@@ -100,11 +100,9 @@ final class UpgradeCheckTest {
     String facts =
         """
         {"conventions": "etcd 2's conventions and TLS rules, because %s", "watchers": 0, "members"\
-        """;
-    String release =
-        CLUSTER
-            .replaceAll("1\\.[12]\\.0", "1.7.0")
-            .replace("{\"members\"", facts.formatted(reason));
+        """
+            .formatted(reason);
+    String release = CLUSTER.replaceAll("1\\.[12]\\.0", "1.7.0").replace("{\"members\"", facts);
     assertEquals(isGiven, says(release.replace(before, after), advice));
   }
 
