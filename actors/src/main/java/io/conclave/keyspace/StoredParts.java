@@ -329,6 +329,7 @@ final class StoredParts {
       case COMPARE_AND_DELETE -> 6;
       case EXPIRE -> 7;
       case COMPACTED -> 8;
+      case COMPACTED_REMOVAL -> 9;
     };
   }
 
@@ -342,6 +343,7 @@ final class StoredParts {
       case 6 -> Action.COMPARE_AND_DELETE;
       case 7 -> Action.EXPIRE;
       case 8 -> Action.COMPACTED;
+      case 9 -> Action.COMPACTED_REMOVAL;
       default -> throw new MalformedData("unknown action " + code);
     };
   }

@@ -150,7 +150,7 @@ public final class WatcherHub extends AbstractMatchingBehavior<WatcherHub.Comman
   /** Whether the replay of a watch would reach a bulk delete or a compacted event of its keys. */
   private boolean missesEvents(WatchQuery query, EventHistory history) {
     return Long.compareUnsigned(query.waitIndex(), history.oldestCompleteIndex()) < 0
-        && replay(query, history).anyMatch(LiveEvent::isMissing);
+        && replay(query, history).anyMatch(query::cannotPass);
   }
 
   private Stream<LiveEvent> replay(WatchQuery query, EventHistory history) {

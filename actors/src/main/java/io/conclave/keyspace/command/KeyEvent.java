@@ -30,8 +30,10 @@ public record KeyEvent(
     DELETE("delete"),
     COMPARE_AND_DELETE("compareAndDelete"),
     EXPIRE("expire"),
-    /** Marks the place of a write in the history; see {@link #compacted}. It is never sent. */
-    COMPACTED("compacted");
+    /** A write in the history that has lost a value; see {@link #compacted}. v2 never sends it. */
+    COMPACTED("compacted"),
+    /** The same for a removal. */
+    COMPACTED_REMOVAL("compacted");
 
     private final String json;
 
@@ -45,7 +47,10 @@ public record KeyEvent(
 
     /** Whether the action removes the node and everything below it. */
     public boolean removes() {
-      return this == DELETE || this == COMPARE_AND_DELETE || this == EXPIRE;
+      return this == DELETE
+          || this == COMPARE_AND_DELETE
+          || this == EXPIRE
+          || this == COMPACTED_REMOVAL;
     }
   }
 
@@ -60,13 +65,17 @@ public record KeyEvent(
     return new KeyEvent(action, node.withoutValue(), null, index, refresh, created);
   }
 
-  /** Returns what the history keeps of this event when a client compacts its values: the key. */
-  public KeyEvent compacted() {
-    return new KeyEvent(Action.COMPACTED, node.withoutValue(), null, index, false, false);
+  /**
+   * Returns what the history keeps of this event when a client compacts it: the key, and the value
+   * if the key still has it.
+   */
+  public KeyEvent compacted(boolean isCurrent) {
+    Action kept = action.removes() ? Action.COMPACTED_REMOVAL : Action.COMPACTED;
+    return new KeyEvent(kept, isCurrent ? node : node.withoutValue(), null, index, false, false);
   }
 
   public boolean isCompacted() {
-    return action == Action.COMPACTED;
+    return action == Action.COMPACTED || action == Action.COMPACTED_REMOVAL;
   }
 
   /** Returns this event with other views of its nodes. */

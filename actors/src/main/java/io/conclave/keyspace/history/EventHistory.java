@@ -162,7 +162,7 @@ public final class EventHistory {
 
   /**
    * Removes the replaced and deleted values from the events up to index {@code last}. An event that
-   * has such a value keeps only its key, so the watches of other keys can still pass it.
+   * has such a value keeps its key, so the watches of other keys can still pass it.
    *
    * @param isCurrent whether the key of an event still has the value that the event wrote
    */
@@ -175,7 +175,7 @@ public final class EventHistory {
               && index <= last
               && (event.prevNode().filter(before -> before.content().length() > 0).isPresent()
                   || (event.node().content().length() > 0 && !isCurrent.test(event)));
-      after = after.append(hasOldValue ? event.compacted() : event);
+      after = after.append(hasOldValue ? event.compacted(isCurrent.test(event)) : event);
     }
     return after;
   }

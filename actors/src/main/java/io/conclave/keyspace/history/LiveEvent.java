@@ -92,11 +92,6 @@ public final class LiveEvent {
     return omittedOrNull != null;
   }
 
-  /** Whether this stands for events that the history lacks, so that no watch can pass it. */
-  public boolean isMissing() {
-    return isOmitted() || event.isCompacted();
-  }
-
   /** Returns this event without the removed subtree, as the history stores it. */
   public LiveEvent asPast() {
     return past ? this : ofPast(event);

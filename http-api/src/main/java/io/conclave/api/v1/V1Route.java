@@ -342,7 +342,7 @@ public final class V1Route implements RequestHandler {
       // A future index means the next event, whatever its index.
       from = Math.min(index.get(), keys.newest().index() + 1);
     }
-    return watch(new WatchQuery(key, true, true, false, from), allowed, request);
+    return watch(WatchQuery.ofV1(key, from), allowed, request);
   }
 
   private CompletionStage<HttpResponse> watch(
@@ -361,7 +361,7 @@ public final class V1Route implements RequestHandler {
                   }
                   case Opened.Refused(V2Error error)
                       when error.code() == V2Error.Code.EVENT_INDEX_CLEARED ->
-                      watch(new WatchQuery(query.key(), true, true, false, 0), allowed, request);
+                      watch(WatchQuery.ofV1(query.key(), 0), allowed, request);
                   case Opened.Refused(V2Error error) -> Responses.now(responses.error(error));
                 });
   }
