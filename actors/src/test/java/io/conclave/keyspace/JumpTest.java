@@ -52,6 +52,14 @@ final class JumpTest {
   }
 
   @Test
+  void theClockSoonCatchesUpWithDataThatIsALittleBeyondIt() {
+    long ahead = Jump.targetAfter(0, YEAR_2027) + 1_000_000_000;
+    long jumped = Jump.targetAfter(ahead, YEAR_2027);
+    assertTrue(jumped > ahead);
+    assertTrue(Jump.targetAfter(0, YEAR_2027 + 7_200_000) > jumped);
+  }
+
+  @Test
   void aJumpRevokesTheSessionsAtRevisionsAfterItsGap() {
     StoreRig store = withLeases(CommandVersion.ENDED_SESSIONS);
     long before = store.tree.revision();
@@ -80,7 +88,6 @@ final class JumpTest {
     assertEquals(NO_SESSIONS, leases(restored));
     assertFalse(restored.storage().isJumpDue());
     assertFalse(restored.supports(CommandVersion.ENDED_SESSIONS));
-    assertEquals(NO_SESSIONS, leases(saved.restoredFor(Membership.EMPTY, Jump.ALREADY_MADE)));
     assertEquals(ALL, leases(saved.restoredFor(Membership.EMPTY, Jump.NONE)));
   }
 

@@ -57,6 +57,9 @@ public final class EtcdWriter {
   /** An empty file beside a restored database. Version 1.0.0 did not write it. */
   public static final String RESTORED = "restored";
 
+  /** An empty file beside a restored database, which exists after {@code --bump-revision 0}. */
+  public static final String NO_JUMP = "no-jump";
+
   private static final int BUFFER_BYTES = 256 << 10;
 
   private final KeySpace tree;
@@ -168,7 +171,8 @@ public final class EtcdWriter {
    *
    * @param source a file of {@code snapshot save}, or a copy of {@code member/snap/db}
    * @param logDirectory the member's {@code --wal-dir}, which must hold no other log
-   * @param jump a distance is applied to the copy. Any other jump is left to the member
+   * @param jump a distance is applied to the copy, for etcd. Conclave jumps at its start too,
+   *     unless this is {@link Jump#NONE}
    */
   public static void restore(
       Path source,
@@ -192,7 +196,7 @@ public final class EtcdWriter {
           logDirectory,
           file -> {
             if (jump.equals(Jump.NONE)) {
-              DurableFiles.open(file.resolveSibling(RestoredDatabase.NO_JUMP)).close();
+              DurableFiles.open(file.resolveSibling(NO_JUMP)).close();
             }
             return writer.copyDatabase(copy, database.sizeBytes(), file);
           });

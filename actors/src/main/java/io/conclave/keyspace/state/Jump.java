@@ -7,10 +7,12 @@ package io.conclave.keyspace.state;
 public sealed interface Jump {
   Jump NONE = new None();
   Jump TO_CLOCK = new ToClock();
-  Jump ALREADY_MADE = new AlreadyMade();
 
   /** No cluster issues more store indexes in a second. */
   long INDEXES_PER_SECOND_MAX = 200_000;
+
+  /** The clock passes this many indexes in a day. */
+  long DAY_DISTANCE = 86_400 * INDEXES_PER_SECOND_MAX;
 
   /**
    * The jump where no clock can be used, as in a file for etcd: about three hours of 10,000 writes
@@ -32,21 +34,23 @@ public sealed interface Jump {
   /** The cluster skips as many revisions as the operator has chosen. */
   record By(long distance) implements Jump {}
 
-  /** {@code snapshot restore} has raised the revision of the data, so only the sessions end. */
-  record AlreadyMade() implements Jump {}
-
   /**
    * Returns the index that a cluster would have by now, had it written at the highest rate since
    * {@link #EPOCH_MILLIS}. No cluster has reached it, not even one that has jumped before.
    *
-   * <p>Data can still be beyond it, after a wrong clock or a large {@link By}. The result is then
-   * that far above the data, so that a later jump from the same data still ends higher.
+   * <p>Data can still be beyond it, after a wrong clock or a chosen distance. If the clock will
+   * soon have passed the data, the jump is short, so that the rule holds again then. Otherwise the
+   * clock's index is the distance, so that a later jump from the same data still ends higher.
    *
    * @param passed the highest index that is known to be in use
    */
   static long targetAfter(long passed, long wallMillis) {
     long ofClock = (wallMillis - EPOCH_MILLIS) * (INDEXES_PER_SECOND_MAX / 1000);
-    return ofClock > passed + 1 ? ofClock : passed + Math.max(ofClock, FIXED_DISTANCE);
+    if (ofClock > passed + 1) {
+      return ofClock;
+    }
+    boolean isFarAhead = passed - ofClock > DAY_DISTANCE;
+    return passed + Math.max(isFarAhead ? ofClock : 0, FIXED_DISTANCE);
   }
 
   /**
@@ -63,7 +67,6 @@ public sealed interface Jump {
       case ToClock clock -> "a jump by the clock";
       case By(long distance) -> "a jump by " + distance;
       case None none -> "no jump";
-      case AlreadyMade made -> "the jump of snapshot restore";
     };
   }
 }

@@ -230,8 +230,6 @@ public final class KeySpaceBatch {
     writes.attribute(Bytes.EMPTY, Origin.Cause.LEASE_REVOCATION);
     if (jump instanceof Jump.By(long distance)) {
       skipIndexes(distance);
-    }
-    if (!(jump instanceof Jump.ToClock)) {
       writes.endSessions();
     } else if (!cluster.storage().isJumpDue()) {
       cluster = cluster.withStorage(cluster.storage().withGap(RevisionGap.emptyAt(writes.index())));

@@ -204,7 +204,7 @@ final class TakeoverRulesTest {
     "102000000, 101000000, 200000000",
     "102000000, 102000000, 200000000",
     "102000000, 102000001,",
-    "300000000, 0,         500000000",
+    "300000000, 0,         400000000",
     "0,         0,"
   })
   void theSideThatContinuesJumpsPastTheOtherOnce(long passed, long jumpedTo, Long target) {

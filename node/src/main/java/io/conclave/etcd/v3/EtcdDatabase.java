@@ -129,7 +129,7 @@ final class EtcdDatabase {
     return position.length() == REVISION_BYTES + 1 && position.at(REVISION_BYTES) == 't';
   }
 
-  static long revision(BoltFile database, String name) throws IOException {
+  private static long revision(BoltFile database, String name) throws IOException {
     return database.get("meta", name).map(EtcdDatabase::revision).orElse(0L);
   }
 

@@ -4,19 +4,12 @@ import io.conclave.base.Bytes;
 import io.conclave.etcd.format.BoltFile;
 import io.conclave.etcd.format.BoltWriter;
 import io.conclave.etcd.format.BoltWriter.Bucket;
-import io.conclave.keyspace.state.Jump;
-import io.conclave.keyspace.state.KeySpace;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 
 /** The database that {@code snapshot restore} writes: a copy for a new set of members. */
 public final class RestoredDatabase {
-  /** A file beside a restored database, which exists after {@code --bump-revision 0}. */
-  public static final String NO_JUMP = "no-jump";
-
   private RestoredDatabase() {}
 
   /**
@@ -59,26 +52,6 @@ public final class RestoredDatabase {
       buckets.put(replaced.getKey(), replaced.getValue());
     }
     return buckets;
-  }
-
-  /**
-   * Returns the jump that the flags of a restore have chosen, by etcd's tools or by ours.
-   *
-   * @param snapshots the directory {@code member/snap}, on which no etcd has run yet
-   */
-  public static Jump jumpOf(Path snapshots, KeySpace imported) throws IOException {
-    if (Files.exists(snapshots.resolve(NO_JUMP))) {
-      return Jump.NONE;
-    }
-    try (BoltFile database = BoltFile.open(snapshots.resolve("db"))) {
-      // A bump leaves a revision without changes, and a compaction to it that has not finished.
-      long newest = imported.revision();
-      boolean isBumped =
-          EtcdDatabase.revision(database, "finishedCompactRev") < newest
-              && imported.changes().first() == newest
-              && imported.changes().from(newest).isEmpty();
-      return isBumped ? Jump.ALREADY_MADE : Jump.TO_CLOCK;
-    }
   }
 
   private static long bumped(long revision, long bump) throws IOException {

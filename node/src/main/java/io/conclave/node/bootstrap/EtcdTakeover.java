@@ -5,10 +5,10 @@ import io.conclave.etcd.EtcdDirectory;
 import io.conclave.etcd.EtcdImport;
 import io.conclave.etcd.EtcdLockProbe;
 import io.conclave.etcd.EtcdShutdownCheck;
+import io.conclave.etcd.EtcdWriter;
 import io.conclave.etcd.LogStart;
 import io.conclave.etcd.v3.ImportOptions;
 import io.conclave.etcd.v3.ImportRefused;
-import io.conclave.etcd.v3.RestoredDatabase;
 import io.conclave.keyspace.state.Jump;
 import io.conclave.member.recovery.ForcedStart;
 import io.conclave.net.http.MemberUrl;
@@ -20,6 +20,7 @@ import io.conclave.node.log.StartupLog;
 import io.conclave.persistence.backup.Backup;
 import io.conclave.raft.core.MemberId;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -107,15 +108,16 @@ final class EtcdTakeover {
    *
    * @param directory the directory of etcd that the backup was read from, if any
    */
-  static Jump jumpOf(Backup backup, Optional<EtcdDirectory> directory, NodeSettings settings)
-      throws IOException {
+  static Jump jumpOf(Backup backup, Optional<EtcdDirectory> directory, NodeSettings settings) {
     Optional<Jump> chosen = settings.importFlags().jump();
     if (chosen.isPresent() || EtcdShutdownCheck.continues(backup)) {
       return chosen.orElse(Jump.NONE);
     }
-    return directory.isPresent() && backup.keepsRevisions()
-        ? RestoredDatabase.jumpOf(directory.get().snapshots(), backup.tree())
-        : Jump.TO_CLOCK;
+    boolean isTurnedOff =
+        directory
+            .filter(etcd -> Files.exists(etcd.snapshots().resolve(EtcdWriter.NO_JUMP)))
+            .isPresent();
+    return isTurnedOff ? Jump.NONE : Jump.TO_CLOCK;
   }
 
   /** A member that is forced to keep its cluster's id may have missed that cluster's elections. */

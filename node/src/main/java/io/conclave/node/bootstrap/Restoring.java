@@ -162,14 +162,13 @@ public record Restoring(
     Path inside = DataFile.BACKUP.in(DataFile.MEMBER.in(source));
     Path file = Files.exists(inside) ? inside : source;
     Backup given;
-    Jump jump;
     try {
       given =
           Files.isDirectory(file) ? ofDirectory(file, settings, log) : ofFile(file, settings, log);
-      jump = EtcdTakeover.jumpOf(given, EtcdDirectory.at(file, Optional.empty()), settings);
     } catch (IOException e) {
       throw StartRefused.because("the backup can't be used: %s", StartRefused.problemOf(e));
     }
+    Jump jump = EtcdTakeover.jumpOf(given, EtcdDirectory.at(file, Optional.empty()), settings);
     boolean continues =
         (given.keepsRevisions() || EtcdShutdownCheck.continues(given))
             && !settings.importFlags().bumpRevision();
@@ -279,6 +278,11 @@ public record Restoring(
             directory.journal(),
             log::info);
     log.warn("restored %s from %s".formatted(data.summary(), file));
+    if (jump instanceof Jump.By) {
+      log.warn(
+          "a number in --bump-revision replaces the jump by the clock: unless it passes all earlier"
+              + " jumps, watches miss changes, so restore again without the flag if in doubt");
+    }
     if (!jump.equals(Jump.NONE)) {
       log.info(
           "the cluster begins with "

@@ -104,13 +104,13 @@ final class RestoringTest {
   }
 
   @Test
-  void aDirectoryOfSnapshotRestoreJumpsAsThatCommandHasChosen() throws Exception {
+  void aDirectoryOfSnapshotRestoreJumpsUnlessThatCommandHasTurnedItOff() throws Exception {
     var self = new ClusterMember(new MemberId(1), "default", List.of(A), List.of());
     for (Jump chosen : List.of(Jump.TO_CLOCK, Jump.NONE, new Jump.By(500))) {
       Path restored = home.resolve(Jump.describe(chosen));
       EtcdWriter.restore(
           snapshot, chosen, self, List.of(self), restored, Optional.empty(), line -> {});
-      Jump expected = chosen instanceof Jump.By ? Jump.ALREADY_MADE : chosen;
+      Jump expected = chosen instanceof Jump.By ? Jump.TO_CLOCK : chosen;
       data = home.resolve("new");
       assertEquals(expected, begin("--restore-from=" + restored).jump());
       data = restored;

@@ -71,8 +71,7 @@ public final class SnapshotRestore extends AdminCommand {
   @Option(
       names = "--bump-revision",
       paramLabel = "AMOUNT",
-      description =
-          "replace the member's jump by this amount, with --mark-compacted; 0 for no jump")
+      description = "raise the revision by at least this, with --mark-compacted; 0 for no jump")
   long bump;
 
   @Option(
