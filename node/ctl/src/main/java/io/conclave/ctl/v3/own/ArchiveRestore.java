@@ -35,6 +35,7 @@ import picocli.CommandLine.Parameters;
 @Command(name = "restore", description = "write a snapshot file of any moment in the archive")
 final class ArchiveRestore extends AdminCommand {
   private static final Duration TTL_MAX = Duration.ofDays(3650);
+  private static final long FOUNDER_STEP = 1_000_000;
 
   @Parameters(
       paramLabel = "DIR FILE",
@@ -122,7 +123,7 @@ final class ArchiveRestore extends AdminCommand {
       throw Exit.ERROR.because(String.valueOf(failed.getMessage()));
     }
     boolean isRepeatable = founder.dataDirectory.isPresent();
-    long revision = keepRevision ? position.revision() : revisionAbove(archive, isRepeatable);
+    long revision = revisionOfFile(archive, position);
     try (var part = PartFile.open(file, "archive restore", Exit.ERROR)) {
       var restoration = new Restoration(position, time, ttl, console().err()::println);
       if (isRepeatable) {
@@ -141,13 +142,17 @@ final class ArchiveRestore extends AdminCommand {
     }
   }
 
-  /** Returns the revision of a file with a jump of its own, which etcd needs. */
-  private static long revisionAbove(Archive archive, boolean isRepeatable) {
-    long newest = archive.highestRevision();
-    if (isRepeatable) { // The archive may grow between the restores of two members.
-      return (Math.ceilDiv(newest, Jump.FIXED_DISTANCE) + 1) * Jump.FIXED_DISTANCE;
+  /** Returns the revision of the file, which must not overtake the clock of the next jump. */
+  private long revisionOfFile(Archive archive, Archive.Position position) {
+    if (keepRevision) {
+      return position.revision();
     }
-    // Soon after another jump, the fixed distance would overtake the clock.
+    if (founder.dataDirectory.isPresent()) {
+      // The members jump by themselves. The revision of a time can rise a little between their
+      // runs.
+      return Math.ceilDiv(position.revision(), FOUNDER_STEP) * FOUNDER_STEP;
+    }
+    long newest = archive.highestRevision(); // etcd makes no jump, so the file needs its own.
     long ofClock = Jump.targetAfter(newest, System.currentTimeMillis());
     return Math.min(newest + Jump.FIXED_DISTANCE, ofClock);
   }

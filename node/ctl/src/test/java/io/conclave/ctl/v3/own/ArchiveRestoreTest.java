@@ -96,7 +96,7 @@ class ArchiveRestoreTest {
     add(put("/late", 30, 0), 0);
     restore(0, founder, moment);
     assertEquals(-1, Files.mismatch(first, file));
-    assertTrue(restored().revision() >= 30 + Jump.FIXED_DISTANCE);
+    assertEquals(1_000_000, restored().revision());
   }
 
   @Test
