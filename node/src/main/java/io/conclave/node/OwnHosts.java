@@ -13,6 +13,19 @@ import java.util.stream.Stream;
 
 /** Finds the names in the default {@link HostWhitelist} of a member or proxy on loopback. */
 final class OwnHosts {
+  /** The names of loopback in the files {@code /etc/hosts} of Debian and Red Hat. */
+  private static final List<String> LOOPBACK =
+      List.of(
+          "127.0.0.1",
+          "localhost",
+          "localhost.localdomain",
+          "localhost4",
+          "localhost4.localdomain4",
+          "localhost6",
+          "localhost6.localdomain6",
+          "ip6-localhost",
+          "ip6-loopback");
+
   private OwnHosts() {}
 
   /**
@@ -33,7 +46,9 @@ final class OwnHosts {
             .filter(url -> !url.isUnix())
             .map(MemberUrl::host);
     String name = settings.name().equals(Flag.NAME.defaultText()) ? "" : settings.name();
-    return Stream.concat(Stream.of("localhost", "127.0.0.1", machine(), name), inUrls).toList();
+    return Stream.of(LOOPBACK.stream(), Stream.of(machine(), name), inUrls)
+        .flatMap(hosts -> hosts)
+        .toList();
   }
 
   /**
