@@ -325,16 +325,18 @@ public final class DataChoice {
     if (source.cluster().clusterId() != clusterId) {
       return Optional.of("its directory is of another etcd cluster");
     }
-    if (!note.options().equals(own.options())) {
-      return Optional.of(
-          "it was started with \"%s\", and this member with \"%s\""
-              .formatted(note.options(), own.options()));
-    }
     // Restored directories all have the same short log, which does not order their data.
     boolean isRestored =
         EtcdImport.isFreshRestore(note.position()) || EtcdImport.isFreshRestore(own.position());
     if (isRestored && !note.token().equals(own.token())) {
-      return Optional.of("the two directories were not restored from the same snapshot");
+      return Optional.of(
+          "the two directories were not restored from the same snapshot with the same"
+              + " --bump-revision");
+    }
+    if (!note.options().equals(own.options())) {
+      return Optional.of(
+          "it was started with \"%s\", and this member with \"%s\""
+              .formatted(note.options(), own.options()));
     }
     return source.cluster().member(source.self()).isEmpty()
         ? Optional.of("it has no member at " + MemberUrl.join(ownUrls))
