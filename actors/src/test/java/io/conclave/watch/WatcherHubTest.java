@@ -261,6 +261,18 @@ final class WatcherHubTest {
   }
 
   @Test
+  void aWatchOfV1GetsTheCurrentValueOrTheRemovalThatACompactionHasPassed() {
+    apply(new Command.RaiseVersion(CommandVersion.COMPACTED_EVENTS.number));
+    set("/kept", 3);
+    set("/gone");
+    apply(new Command.Delete(KeyPath.of("/gone"), false, false));
+    apply(new Command.Compact(5));
+    assertEquals(List.of(3L), subscribe(WatchQuery.ofV1(KeyPath.of("/kept"), 1)).indexes());
+    assertEquals(List.of(5L), subscribe(WatchQuery.ofV1(KeyPath.of("/gone"), 1)).indexes());
+    assertInstanceOf(Reply.Refused.class, subscribe("/kept", false, false, 3).reply);
+  }
+
+  @Test
   void aClientsCompactionRefusesOnlyTheWatchesThatWouldReplayAnOldValue() {
     apply(new Command.RaiseVersion(CommandVersion.COMPACTED_EVENTS.number));
     set("/quiet");
@@ -431,8 +443,11 @@ final class WatcherHubTest {
   }
 
   private WatchReader subscribe(String key, boolean recursive, boolean stream, long waitIndex) {
+    return subscribe(new WatchQuery(KeyPath.of(key), recursive, false, stream, waitIndex));
+  }
+
+  private WatchReader subscribe(WatchQuery query) {
     TestInbox<Reply> inbox = TestInbox.create();
-    WatchQuery query = new WatchQuery(KeyPath.of(key), recursive, false, stream, waitIndex);
     WatchCursor cursor = new WatchCursor(query, PENDING_MAX, () -> allowed);
     hub.run(new WatchRequest.Subscribe(cursor, inbox.getRef()));
     return new WatchReader(cursor, inbox.receiveMessage());
