@@ -17,7 +17,6 @@ import io.conclave.raft.core.Membership.Change;
 import io.conclave.raft.core.Proposal;
 import io.conclave.raft.core.ProposalTracker.Failure;
 import io.conclave.raft.core.Refusal;
-import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -30,9 +29,6 @@ import java.util.concurrent.CompletionStage;
  * waits, so one that has failed can take effect later only if it was already sent to a leader.
  */
 public final class MemberChanges {
-  /** A working leader confirms its quorum sooner than this. */
-  private static final Duration PROMPT = Duration.ofMillis(500);
-
   private final MemberGateways gateways;
   private final boolean strictRemoval;
 
@@ -104,18 +100,6 @@ public final class MemberChanges {
             && change instanceof Change.Remove
             && gateways.commandVersion() >= CommandVersion.STANDBY.number;
     return make(new Proposal.Change(change, isStrict), from);
-  }
-
-  /**
-   * Returns the client of a change that has just arrived. A closed connection counts only once the
-   * change has had to wait, because some clients close their sending side and still read.
-   */
-  public static Requester arriving(Requester from) {
-    long patientUntil = System.nanoTime() + PROMPT.toNanos();
-    return new Requester(
-        () -> System.nanoTime() - patientUntil > 0 && from.hasGone().getAsBoolean(),
-        from.repeatsElsewhere(),
-        from.movesAfterError());
   }
 
   /** Adds the successor of a standby that was just removed, whatever the limit on learners is. */

@@ -125,13 +125,12 @@ public final class MembersRoute {
     if (change instanceof MemberRequest.Invalid(int status, String message)) {
       return access.recheck(request, allowed, () -> Responses.now(error(status, message)));
     }
-    Requester from = MemberChanges.arriving(Requester.of(ClientGone.of(request)));
     return access
         .confirm(request, allowed)
         .thenCompose(
             verdict ->
                 switch (verdict) {
-                  case Verdict.Allowed let -> propose(change, from);
+                  case Verdict.Allowed let -> propose(change, Requester.of(ClientGone.of(request)));
                   case Verdict.Denied() -> Responses.now(error(401, AccessControl.DENIED_TEXT));
                   case Verdict.Unknown(Failure why) -> Responses.now(notMade(why));
                 });

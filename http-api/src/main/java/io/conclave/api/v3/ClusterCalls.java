@@ -8,7 +8,6 @@ import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.MemberReply;
-import io.conclave.member.Requester;
 import io.conclave.member.StrictReconfiguration;
 import io.conclave.net.grpc.Calls;
 import io.conclave.net.grpc.ClusterService;
@@ -139,9 +138,9 @@ public final class ClusterCalls implements Calls {
   }
 
   private CompletionStage<Reply> change(Change change, Credentials from) {
-    Requester client = MemberChanges.arriving(from.requester());
     return asRoot(
-        from, tree -> changes.make(change, client).thenApply(result -> reply(change, result)));
+        from,
+        tree -> changes.make(change, from.requester()).thenApply(result -> reply(change, result)));
   }
 
   /**
