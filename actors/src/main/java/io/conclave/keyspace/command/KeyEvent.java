@@ -32,7 +32,7 @@ public record KeyEvent(
     EXPIRE("expire"),
     /** A write in the history that has lost a value; see {@link #compacted}. v2 never sends it. */
     COMPACTED("compacted"),
-    /** The same for a removal. */
+    /** A removal in the history that has lost the removed value. v2 never sends it. */
     COMPACTED_REMOVAL("compacted");
 
     private final String json;
