@@ -98,7 +98,8 @@
     <conclave.tests.at-once>4</conclave.tests.at-once>
     <!-- Campaigns start more processes. Those that measure how long something takes are @Isolated. -->
     <conclave.campaigns.at-once>3</conclave.campaigns.at-once>
-    <conclave.tests.args>${conclave.jvm.args} -Xmx1g -Djdk.tls.rejectClientInitiatedRenegotiation=true</conclave.tests.args>
+    <!-- Members run in these JVMs too, so they write no statistics file either (deploy/jvm.options). -->
+    <conclave.tests.args>${conclave.jvm.args} -XX:-UsePerfData -Xmx1g -Djdk.tls.rejectClientInitiatedRenegotiation=true</conclave.tests.args>
     <!-- Tests run much code a few times, so the second compiler costs more than it saves, and so does G1.
          Without it the code cache would be 48 MB, which is tight for two copies of the server. -->
     <conclave.tests.compiler>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseSerialGC -Xms1g</conclave.tests.compiler>
