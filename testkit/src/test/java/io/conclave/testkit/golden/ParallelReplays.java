@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -13,6 +14,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 
@@ -21,6 +23,9 @@ final class ParallelReplays {
   static final Path RECORDINGS = Path.of("src/test/resources/golden");
 
   private static final int AT_ONCE = 4;
+
+  /** The shortest timeout that a request meets in a member or in Pekko's server. */
+  private static final Duration SHORTEST_TIMEOUT = Duration.ofSeconds(5);
 
   private ParallelReplays() {}
 
@@ -42,11 +47,31 @@ final class ParallelReplays {
     for (Path path : files()) {
       String name = path.getFileName().toString().replace(".jsonl", "");
       if (name.matches(only) && !omitted.contains(name)) {
-        Future<ReplayResult> result = threads.submit(() -> replay.of(path));
+        Future<ReplayResult> result =
+            threads.submit(() -> undisturbed(replay, path, System::nanoTime));
         tests.add(DynamicTest.dynamicTest(name, () -> assertMatches(result)));
       }
     }
     return tests.stream().onClose(threads::shutdownNow);
+  }
+
+  /**
+   * Replays a recording, and repeats that once if it had a mismatch while this JVM stood still for
+   * as long as a timeout. The server then rightly fails the requests that were under way.
+   */
+  static ReplayResult undisturbed(Replay replay, Path recording, LongSupplier nanos)
+      throws Exception {
+    try (var standstills = new Standstills(nanos)) {
+      ReplayResult result = replay.of(recording);
+      Duration longest = standstills.longest();
+      if (result.mismatches().isEmpty() || longest.compareTo(SHORTEST_TIMEOUT) < 0) {
+        return result;
+      }
+      System.err.printf(
+          "The JVM stood still for %d s, so this replay is repeated: %s%n",
+          longest.toSeconds(), result.describe());
+    }
+    return replay.of(recording);
   }
 
   private static void assertMatches(Future<ReplayResult> replayed)
