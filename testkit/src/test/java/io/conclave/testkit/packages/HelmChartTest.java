@@ -131,7 +131,8 @@ final class HelmChartTest {
     String values = "fullnameOverride=" + name;
     install(values);
     pods.await(name + "-0", pod -> pod.log().contains("/data has data of etcd"));
-    api.helm("uninstall " + name + " --cascade=foreground --wait");
+    api.helm("uninstall " + name + " --cascade=foreground");
+    api.kubectl("wait --for=delete statefulset/" + name + " --timeout=5m");
 
     api.kubectl(
         "create secret generic auth --from-literal=etcd-root-password=secret"
