@@ -1,6 +1,7 @@
 package io.conclave.keyspace;
 
 import io.conclave.keyspace.state.KeySpace;
+import io.conclave.raft.core.MemberId;
 import java.util.OptionalInt;
 
 /**
@@ -26,9 +27,25 @@ public record VersionPolicy(int latest, int previous, int oldest, boolean isHeld
         isHeld);
   }
 
-  /** Returns the version that the member publishes at each start. */
+  /** Returns the version up to which the member lets its cluster rise. */
   public int published() {
     return isHeld ? oldest : latest;
+  }
+
+  /**
+   * Returns the version that the member publishes at each start. If its hold is too late, that is
+   * the cluster's version, which tells it from a member of the previous release.
+   */
+  public int publishedIn(KeySpace tree) {
+    return isHeldTooLate(tree) ? tree.commandVersion() : published();
+  }
+
+  /**
+   * Whether {@code member} may be unable to read the cluster's formats, by what it has published.
+   * Such a learner stores entries, but exits when it applies them, so it must not get a vote.
+   */
+  public boolean mayBeTooOld(MemberId member, KeySpace tree) {
+    return usesNewFormats(tree) && tree.hasPublishedOlderVersion(member);
   }
 
   /**

@@ -43,6 +43,7 @@ import io.conclave.keyspace.tree.StoredNode;
 import io.conclave.keyspace.tree.StoredNodes;
 import io.conclave.keyspace.tree.TreeBrowser;
 import io.conclave.keyspace.tree.TreeEdit;
+import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
 import io.conclave.raft.core.Stamp;
 import java.util.Iterator;
@@ -579,6 +580,12 @@ public final class KeySpace implements ClientView {
    */
   public boolean isFounding(int wanted) {
     return cluster.isFounding(wanted);
+  }
+
+  /** Whether the member has published a command version below that of the cluster. */
+  public boolean hasPublishedOlderVersion(MemberId member) {
+    ClusterState.Attributes attributes = cluster.published().get(member);
+    return attributes != null && attributes.commandVersion() < commandVersion();
   }
 
   /** Whether the leader has to append a {@link Command.RaiseVersion} to {@code wanted}. */

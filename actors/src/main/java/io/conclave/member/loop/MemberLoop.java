@@ -611,6 +611,7 @@ public final class MemberLoop {
       applied.tree().members().stream()
           .filter(each -> inForce.isLearner(each.id()) && !each.clientUrls().isEmpty())
           .map(ClusterMember::id)
+          .filter(each -> !own.versions().mayBeTooOld(each, applied.tree()))
           .forEach(each -> step(new Input.MemberPublished(each)));
     } else if (core.lastPosition().term() == core.term()) {
       // No heartbeat reports on the leader itself, but it has at least the first entry of this log.

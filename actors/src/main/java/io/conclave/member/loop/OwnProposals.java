@@ -84,7 +84,9 @@ final class OwnProposals {
     if (now.tree().storage().isJumpDue()) {
       return Optional.empty(); // It would take an index that the jump has to skip.
     }
-    published |= introduction.isShownBy(now);
+    // A held member that joins learns the cluster's version only after it has first published.
+    published |=
+        introduction.isShownBy(now) && !versions().mayBeTooOld(identity.self(), now.tree());
     if (published && (!leads || !now.tree().clusterVersion().isEmpty())) {
       return Optional.empty();
     }
@@ -93,7 +95,10 @@ final class OwnProposals {
         published
             ? new Command.SetClusterVersion(CLUSTER_VERSION)
             : new Command.Publish(
-                identity.self(), identity.name(), identity.clientUrls(), versions().published());
+                identity.self(),
+                identity.name(),
+                identity.clientUrls(),
+                versions().publishedIn(now.tree()));
     return Optional.of(propose(next, introduction, nowNanos));
   }
 

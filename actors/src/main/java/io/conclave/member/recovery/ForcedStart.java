@@ -160,7 +160,8 @@ public final class ForcedStart {
               takesOverAsSite && before.isStandby(other.id())
                   ? Membership.Member.named(id, other.name(), other.peerUrls())
                   : Membership.Member.standby(id, other.peerUrls())));
-      steps.add(new Command.Publish(id, other.name(), other.clientUrls(), versions.published()));
+      // Its release is unknown until it has started and published for itself.
+      steps.add(new Command.Publish(id, other.name(), other.clientUrls(), versions.oldest()));
     }
     return new Plan(
         steps.after(

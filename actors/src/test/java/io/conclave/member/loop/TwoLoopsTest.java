@@ -31,6 +31,7 @@ import io.conclave.raft.core.JournalEvent;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
+import io.conclave.raft.core.Proposal;
 import io.conclave.raft.core.ProposalTracker;
 import io.conclave.raft.core.RaftMessage;
 import io.conclave.raft.core.RaftOptions;
@@ -52,10 +53,19 @@ final class TwoLoopsTest {
   private static final CompactionPolicy FOR_DISK_SPACE =
       new CompactionPolicy(Retention.UNLIMITED, CompactionPolicy.NEVER.limit(), 1L << 60, 0);
 
+  private static final int PREVIOUS = CommandCodec.PREVIOUS_RELEASE_VERSION;
+
+  /** It publishes the previous version whatever its cluster has, but here it does not exit. */
+  private static final VersionPolicy PREVIOUS_RELEASE =
+      new VersionPolicy(PREVIOUS, Integer.MAX_VALUE, PREVIOUS, false);
+
   private final Queue<Runnable> pending = new ArrayDeque<>();
   private long nanos;
   private boolean isCut;
-  private final List<Host> hosts = List.of(new Host(1), new Host(2));
+  private List<Host> hosts =
+      List.of(
+          new Host(1, VersionPolicy.DEFAULT, founder(1), founder(2)),
+          new Host(2, VersionPolicy.DEFAULT, founder(1), founder(2)));
 
   @Test
   void aPeerIsTrustedOnlyOnceItsIdentityIsSaved() {
@@ -112,6 +122,36 @@ final class TwoLoopsTest {
     assertTrue(leader.state.tree().changes().compacted() > compacted);
   }
 
+  @Test
+  void aLearnerOfThePreviousReleaseGetsNoVoteInAClusterWithNewFormats() {
+    assertFalse(getsAVote(VersionPolicy.DEFAULT, PREVIOUS_RELEASE));
+  }
+
+  @Test
+  void aLearnerOfThePreviousReleaseGetsAVoteInAHeldCluster() {
+    assertTrue(getsAVote(VersionPolicy.of(true), PREVIOUS_RELEASE));
+  }
+
+  @Test
+  void aHeldLearnerGetsAVoteInAClusterWithNewFormats() {
+    assertTrue(getsAVote(VersionPolicy.DEFAULT, VersionPolicy.of(true)));
+  }
+
+  private boolean getsAVote(VersionPolicy ofLeader, VersionPolicy ofLearner) {
+    pending.clear(); // It has the greetings of the two founders.
+    hosts = List.of(new Host(1, ofLeader, founder(1)), new Host(2, ofLearner, founder(1)));
+    Host leader = elect();
+    var learner = Membership.Member.named(new MemberId(2), "m2", List.of("http://m:2"));
+    leader.loop.take(
+        new Request.Propose(
+            new Proposal.Change(new Membership.Change.Add(learner)),
+            Long.MAX_VALUE,
+            new MustSucceed()));
+    pass(2 * SETTLE_TICKS);
+    assertEquals(List.of("http://c:2"), leader.state.tree().members().getLast().clientUrls());
+    return leader.state.tree().membership().isVoter(leader.other().id);
+  }
+
   private Host elect() {
     pass(SETTLE_TICKS);
     return hosts.stream()
@@ -156,18 +196,17 @@ final class TwoLoopsTest {
     private long spareBytes = Long.MAX_VALUE;
     private long durableSeq = 1;
 
-    Host(int number) {
+    Host(int number, VersionPolicy versions, Membership.Member... founders) {
       id = new MemberId(number);
       directory =
           new PeerDirectory(
               new Origin(7, id, new Incarnation(1, number), new Boot(1, number), durableSeq));
-      var first = BootstrapEntry.event(List.of(founder(1), founder(2)));
+      var first = BootstrapEntry.event(List.of(founders));
       var log =
           new RecoveredState(first.hardState(), Optional.empty(), first.before(), first.entries());
       var settings =
           new MemberLoop.Settings(
-              new MemberIdentity(
-                  id, 7, "m" + number, List.of("http://c:" + number), VersionPolicy.DEFAULT),
+              new MemberIdentity(id, 7, "m" + number, List.of("http://c:" + number), versions),
               RaftOptions.DEFAULT,
               1 << 30,
               HistoryLimits.ofEvents(100),
