@@ -86,6 +86,7 @@ final class PeerPortTest {
   private Duration firstBytes = Duration.ofHours(1);
   private Duration silence = Duration.ofHours(1);
   private ServerSocket artery;
+  private InetSocketAddress arteryAddress;
   private EventLoops loops;
   private PeerPort port;
 
@@ -93,6 +94,7 @@ final class PeerPortTest {
   void open() throws IOException {
     artery = keep(new ServerSocket(0, 50, InetAddress.getLoopbackAddress()));
     artery.setSoTimeout(PATIENCE_MILLIS);
+    arteryAddress = (InetSocketAddress) artery.getLocalSocketAddress();
     loops = keep(new EventLoops(true));
     port = openPort(8);
   }
@@ -273,7 +275,12 @@ final class PeerPortTest {
 
   @Test
   void aProtocolThatIsNotThereIsReset() throws Exception {
-    artery.close();
+    // A closed port could go to a test that runs meanwhile. This one is taken, but refuses.
+    Socket taken = keep(new Socket());
+    taken.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+    arteryAddress = (InetSocketAddress) taken.getLocalSocketAddress();
+    port.close();
+    port = openPort(8);
     assertReset(connect(ARTERY));
     assertEquals(ResetReason.NO_TARGET, await(refused));
   }
@@ -450,7 +457,7 @@ final class PeerPortTest {
 
   private PeerPort.Targets targets() {
     return new PeerPort.Targets(
-        (InetSocketAddress) artery.getLocalSocketAddress(),
+        arteryAddress,
         this::serve,
         new PeerPort.Messages() {
           @Override
