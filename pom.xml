@@ -32,10 +32,10 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- The time of the entries in the jars. The jar files keep their real times, on which the AOT caches depend. -->
     <project.build.outputTimestamp>2000-01-01T00:00:00Z</project.build.outputTimestamp>
-    <maven.compiler.release>21</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <!-- The build, the tests and the programs use the newest JDK in this range, and prefer long-term support. -->
-    <conclave.jdk>[21,)</conclave.jdk>
-    <conclave.jvm.args>--enable-native-access=ALL-UNNAMED -XX:+IgnoreUnrecognizedVMOptions -XX:+UnlockExperimentalVMOptions "@${conclave.root}/deploy/java25.options"</conclave.jvm.args>
+    <conclave.jdk>[25,)</conclave.jdk>
+    <conclave.jvm.args>--enable-native-access=ALL-UNNAMED "@${conclave.root}/deploy/common.options"</conclave.jvm.args>
     <scala.binary>2.13</scala.binary>
     <scala.version>2.13.18</scala.version>
     <pekko.version>1.7.1</pekko.version>
@@ -61,7 +61,6 @@
     <bcrypt.version>0.10.2</bcrypt.version>
     <diff.utils.version>4.18</diff.utils.version>
     <dnsjava.version>3.7.1</dnsjava.version>
-    <asm.version>9.10</asm.version>
     <errorprone.version>2.53.0</errorprone.version>
     <nullaway.version>0.14.4</nullaway.version>
     <pitest.version>1.30.2</pitest.version>
@@ -740,7 +739,6 @@
     <profile>
       <id>release</id>
       <properties>
-        <conclave.jdk>[25,)</conclave.jdk>
         <conclave.sbom.phase>prepare-package</conclave.sbom.phase>
       </properties>
       <build>

@@ -53,7 +53,7 @@ final class Analyze {
     options.addAll(List.of("-d", "target/analyzed", "-classpath", classPath));
     options.addAll(List.of("-processorpath", TOOLS, "-proc:none"));
     options.addAll(
-        List.of("--release", "21", "-Xmaxwarns", "1000", "-Xstdout", FINDINGS.toString()));
+        List.of("--release", "25", "-Xmaxwarns", "1000", "-Xstdout", FINDINGS.toString()));
     options.addAll(
         List.of(
             "-XDcompilePolicy=simple",

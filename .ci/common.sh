@@ -2,7 +2,6 @@
 
 # shellcheck source=deploy/jdk.sh
 . deploy/jdk.sh
-CONCLAVE_JDK_NEEDED=$CONCLAVE_JDK_PREFERRED # the campaigns make the packages
 find_jdk node/target/jdk.properties || exit 1
 # Maven may run on an older Java; this name is where its toolchains plugin looks for others.
 export JAVA25_HOME="$CONCLAVE_JDK"

@@ -49,12 +49,6 @@ if [ -z "${S3_SERVERS_BIN:-}" ]; then
   export S3_SERVERS_BIN="$prefix/bin"
 fi
 
-# The campaigns run the programs and the JUnit kit on the oldest Java that they support.
-if [ -z "${CONCLAVE_JDK21:-}" ]; then
-  from_conda_forge jdk-21.0.0 "CONCLAVE_JDK21 to the home of a JDK 21" openjdk=21.0.0
-  export CONCLAVE_JDK21="$prefix/lib/jvm"
-fi
-
 if [ -z "${GRPCURL:-}" ]; then
   from_conda_forge grpcurl-1.9.3 "GRPCURL to the path of grpcurl" grpcurl=1.9.3
   export GRPCURL="$prefix/bin/grpcurl"

@@ -1,22 +1,21 @@
 # Finds a JDK that is new enough, and its options. Sourced by the launchers and by .ci/run; POSIX sh, no other effects.
 
-CONCLAVE_JDK_NEEDED=21
-# The AOT caches, java25.options and the packages need this version.
-CONCLAVE_JDK_PREFERRED=25
+CONCLAVE_JDK_NEEDED=25
 unset conclave_version_of conclave_for_build
 
 # jdk_suits HOME: is there a JDK of version $CONCLAVE_JDK_NEEDED or later?
 jdk_suits() {
-  [ -x "$1/bin/java" ] && [ -x "$1/bin/javac" ] && java_is_at_least "$1" "$CONCLAVE_JDK_NEEDED" || return 1
+  [ -x "$1/bin/java" ] && [ -x "$1/bin/javac" ] && read_java_version "$1" || return 1
+  [ "$conclave_feature" -ge "$CONCLAVE_JDK_NEEDED" ] || return 1
   [ -n "${conclave_for_build-}" ] || return 0
   [ "$conclave_for_build" = any ] || [ "$conclave_feature" -eq "$conclave_for_build" ] || return 1
   # A JDK for another processor does not start, and neither does one that refuses an option of the user's variables.
   "$1/bin/java" -version >/dev/null 2>&1
 }
 
-# jdk_for_build: prints the home of a JDK that starts. The versions with long-term support come first. The build calls it too.
+# jdk_for_build: prints the home of a JDK that starts. The tuned version comes first. The build calls it too.
 jdk_for_build() (
-  for conclave_for_build in "$CONCLAVE_JDK_PREFERRED" "$CONCLAVE_JDK_NEEDED" any; do
+  for conclave_for_build in "$CONCLAVE_JDK_NEEDED" any; do
     if find_jdk "" 2>/dev/null; then
       echo "$CONCLAVE_JDK"
       return
@@ -25,7 +24,7 @@ jdk_for_build() (
   return 1
 )
 
-# read_java_version HOME: sets conclave_version, such as 21.0.2, and conclave_feature, such as 21.
+# read_java_version HOME: sets conclave_version, such as 25.0.2, and conclave_feature, such as 25.
 # It starts a process only for a JDK without a release file. The stub /usr/bin/java of macOS is no JDK.
 read_java_version() {
   [ "${conclave_version_of-}" != "$1" ] || return 0 # the shell reads a file byte by byte
@@ -45,14 +44,9 @@ read_java_version() {
   [ -n "$conclave_feature" ] && conclave_version_of=$1
 }
 
-# java_is_at_least HOME FEATURE
-java_is_at_least() {
-  read_java_version "$1" && [ "$conclave_feature" -ge "$2" ]
-}
-
-# is_tuned FEATURE: other versions run without tuning-*.options. Measure a member under load before you add one.
+# is_tuned: is the version that was last read the one for tuning-*.options? Measure a member under load before you add one.
 is_tuned() {
-  [ "$1" -eq 21 ] || [ "$1" -eq 25 ]
+  [ "$conclave_feature" -eq 25 ]
 }
 
 # with_options COMMAND FILE ARGUMENT...: runs COMMAND with the options for the version of $CONCLAVE_JDK, then those of
@@ -66,20 +60,12 @@ with_options() {
     echo "The version of Java in $CONCLAVE_JDK cannot be read: install it again." >&2
     return 1
   fi
-  if is_tuned "$conclave_feature"; then
+  if is_tuned; then
     [ ! -f "$CONCLAVE_DEPLOY/tuning-$conclave_options" ] || set -- "@$CONCLAVE_DEPLOY/tuning-$conclave_options" "$@"
-    case $conclave_options:$conclave_version in
-      ctl.options:* | *:21 | *:21.0.0*) ;;
-      *) set -- "@$CONCLAVE_DEPLOY/tuning-trim.options" "$@" ;;
-    esac
-    [ "$conclave_feature" -lt "$CONCLAVE_JDK_PREFERRED" ] || set -- "@$CONCLAVE_DEPLOY/tuning-aot.options" "$@"
+    [ "$conclave_options" = ctl.options ] || set -- "@$CONCLAVE_DEPLOY/tuning-trim.options" "$@"
+    set -- "@$CONCLAVE_DEPLOY/tuning-aot.options" "$@"
   fi
-  if [ "$conclave_feature" -ge "$CONCLAVE_JDK_PREFERRED" ]; then
-    set -- "@$CONCLAVE_DEPLOY/java25.options" "$@"
-  elif [ "$conclave_feature" -eq 24 ]; then
-    set -- --sun-misc-unsafe-memory-access=allow "$@" # the first version that warns of Unsafe
-  fi
-  "$conclave_command" "$@"
+  "$conclave_command" "@$CONCLAVE_DEPLOY/common.options" "$@"
 }
 
 # jdk_home_of_path: the home of the java found on PATH.

@@ -43,7 +43,6 @@ launch() {
   for conclave_jar in "$conclave_classes" "$conclave_target"/lib/*.jar; do
     [ -z "$conclave_cache" ] || ! [ "$conclave_jar" -nt "$conclave_cache" ] || conclave_cache=
   done
-  java_is_at_least "$CONCLAVE_JDK" "$CONCLAVE_JDK_PREFERRED" || conclave_cache=
   conclave_yielding=
   if [ -n "${JAVA_OPTS-}${JAVA_TOOL_OPTIONS-}${JDK_JAVA_OPTIONS-}${_JAVA_OPTIONS-}" ]; then
     . "$CONCLAVE_DEPLOY/heap.sh"

@@ -26,8 +26,8 @@ import java.util.zip.ZipFile;
 import java.util.zip.ZipOutputStream;
 
 /**
- * Writes the jars for the AOT caches of {@code conclavectl} beside {@code ctl.jar} (ADR 5). It
- * needs JDK 25, and its argument is that directory.
+ * Writes the jars for the AOT caches of {@code conclavectl} beside {@code ctl.jar} (ADR 5). Its
+ * argument is that directory.
  *
  * <ul>
  *   <li>{@code picocli.jar} is picocli in the class version of Java 8, which a cache can hold.

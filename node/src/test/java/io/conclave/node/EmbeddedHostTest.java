@@ -35,7 +35,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledForJreRange;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
@@ -142,7 +141,6 @@ final class EmbeddedHostTest {
   }
 
   @Test
-  @EnabledForJreRange(minVersion = 23)
   void theStartIsRefusedWhereUnsafeIsDenied() throws Exception {
     assertEquals(
         List.of("StartRefused ExceptionInInitializerError", "changed {}", "provider local"),

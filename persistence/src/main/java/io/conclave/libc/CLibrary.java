@@ -2,24 +2,22 @@ package io.conclave.libc;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.lang.foreign.Arena;
+import java.lang.foreign.FunctionDescriptor;
+import java.lang.foreign.Linker;
+import java.lang.foreign.MemoryLayout;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandle;
-import java.lang.reflect.Array;
-import java.nio.Buffer;
 import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.util.List;
 import java.util.Map;
 import java.util.NoSuchElementException;
-import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * The functions of the C library that the programs call, on 64-bit systems. Their man pages
  * describe them. An embedded member calls them only if its JVM {@link #isAllowed allows} that.
- *
- * <p>The calls go through {@code java.lang.foreign}, which is final only since Java 22. This class
- * reaches that package by reflection, so that the whole module compiles for Java 21. There it is a
- * preview with the same methods, and reflection needs no {@code --enable-preview}.
  */
 public final class CLibrary {
   /** {@code SIG_DFL}, which is a null pointer. */
@@ -32,12 +30,7 @@ public final class CLibrary {
 
   /** Returns whether the JVM was started with native access, so that it warns of no call. */
   public static boolean isAllowed() {
-    try {
-      return (boolean)
-          Module.class.getMethod("isNativeAccessEnabled").invoke(CLibrary.class.getModule());
-    } catch (ReflectiveOperationException unknown) {
-      return false;
-    }
+    return CLibrary.class.getModule().isNativeAccessEnabled();
   }
 
   /** Both buffers must be direct, and {@code path} must come from {@link #text}. */
@@ -47,7 +40,7 @@ public final class CLibrary {
 
   /** Copies a text to native memory, as a string of C. */
   public static ByteBuffer text(String text) {
-    return copy(terminated(text));
+    return copy((text + '\0').getBytes(UTF_8));
   }
 
   public static int socket(int family, int type, int protocol) {
@@ -85,23 +78,14 @@ public final class CLibrary {
 
   /** Replaces the program of this process. Returns only if that fails. */
   public static void execv(String program, List<String> words) {
-    List<byte[]> texts = words.stream().map(CLibrary::terminated).toList();
-    // One buffer holds the pointers, a null pointer, and the texts to which they point.
-    int pointerBytes = (texts.size() + 1) * Long.BYTES;
-    int textBytes = texts.stream().mapToInt(text -> text.length).sum();
-    ByteBuffer argv = ByteBuffer.allocateDirect(pointerBytes + textBytes);
-    argv.order(ByteOrder.nativeOrder());
-    long start = addressOf(argv);
-    int offset = pointerBytes;
-    for (byte[] text : texts) {
-      argv.putLong(start + offset).put(offset, text);
-      offset += text.length;
+    try (Arena arena = Arena.ofConfined()) {
+      // A null pointer ends the list.
+      MemorySegment argv = arena.allocate(ValueLayout.ADDRESS, words.size() + 1L);
+      for (int i = 0; i < words.size(); i++) {
+        argv.setAtIndex(ValueLayout.ADDRESS, i, arena.allocateFrom(words.get(i)));
+      }
+      call(Integer.class, "execv", text(program), argv.asByteBuffer());
     }
-    call(Integer.class, "execv", text(program), argv.clear());
-  }
-
-  private static byte[] terminated(String text) {
-    return (text + '\0').getBytes(UTF_8);
   }
 
   /** Copies bytes to native memory. */
@@ -114,18 +98,17 @@ public final class CLibrary {
    * argument may also be a direct buffer, which is passed as a pointer.
    */
   public static <T> T call(Class<T> result, String name, Object... arguments) {
+    var layouts = new MemoryLayout[arguments.length];
+    Object[] values = new Object[arguments.length];
+    for (int i = 0; i < arguments.length; i++) {
+      layouts[i] = layoutOf(arguments[i].getClass());
+      values[i] =
+          arguments[i] instanceof ByteBuffer buffer ? MemorySegment.ofBuffer(buffer) : arguments[i];
+    }
     try {
-      Object layouts = Array.newInstance(foreign("MemoryLayout"), arguments.length);
-      Object[] values = new Object[arguments.length];
-      for (int i = 0; i < arguments.length; i++) {
-        Array.set(layouts, i, layoutOf(arguments[i].getClass()));
-        values[i] = arguments[i] instanceof ByteBuffer buffer ? segmentOf(buffer) : arguments[i];
-      }
-      MethodHandle function = LINKED.get(name);
-      if (function == null) {
-        function = link(name, layoutOf(result), layouts);
-        LINKED.put(name, function);
-      }
+      MethodHandle function =
+          LINKED.computeIfAbsent(
+              name, _ -> link(name, FunctionDescriptor.of(layoutOf(result), layouts)));
       return result.cast(function.invokeWithArguments(values));
     } catch (NoSuchElementException missing) {
       throw missing;
@@ -134,45 +117,16 @@ public final class CLibrary {
     }
   }
 
-  /** Does {@code linker.downcallHandle(function, FunctionDescriptor.of(result, parameters))}. */
-  private static MethodHandle link(String name, Object result, Object parameters)
-      throws ReflectiveOperationException {
-    Class<?> linkers = foreign("Linker");
-    Object linker = linkers.getMethod("nativeLinker").invoke(null);
-    Object library = linkers.getMethod("defaultLookup").invoke(linker);
-    var function =
-        (Optional<?>) foreign("SymbolLookup").getMethod("find", String.class).invoke(library, name);
-    Class<?> descriptors = foreign("FunctionDescriptor");
-    Object descriptor =
-        descriptors
-            .getMethod("of", foreign("MemoryLayout"), parameters.getClass())
-            .invoke(null, result, parameters);
-    Object noOptions = Array.newInstance(foreign("Linker$Option"), 0);
-    return (MethodHandle)
-        linkers
-            .getMethod(
-                "downcallHandle", foreign("MemorySegment"), descriptors, noOptions.getClass())
-            .invoke(linker, function.orElseThrow(), descriptor, noOptions);
+  @SuppressWarnings("restricted") // The launchers enable native access, and others ask isAllowed.
+  private static MethodHandle link(String name, FunctionDescriptor descriptor) {
+    Linker linker = Linker.nativeLinker();
+    return linker.downcallHandle(linker.defaultLookup().findOrThrow(name), descriptor);
   }
 
-  private static Object layoutOf(Class<?> type) throws ReflectiveOperationException {
-    String name = type == Integer.class ? "JAVA_INT" : type == Long.class ? "JAVA_LONG" : "ADDRESS";
-    return foreign("ValueLayout").getField(name).get(null);
-  }
-
-  private static Object segmentOf(ByteBuffer buffer) throws ReflectiveOperationException {
-    return foreign("MemorySegment").getMethod("ofBuffer", Buffer.class).invoke(null, buffer);
-  }
-
-  private static long addressOf(ByteBuffer buffer) {
-    try {
-      return (long) foreign("MemorySegment").getMethod("address").invoke(segmentOf(buffer));
-    } catch (ReflectiveOperationException unexpected) {
-      throw new IllegalStateException(unexpected);
+  private static ValueLayout layoutOf(Class<?> type) {
+    if (type == Integer.class) {
+      return ValueLayout.JAVA_INT;
     }
-  }
-
-  private static Class<?> foreign(String name) throws ClassNotFoundException {
-    return Class.forName("java.lang.foreign." + name);
+    return type == Long.class ? ValueLayout.JAVA_LONG : ValueLayout.ADDRESS;
   }
 }

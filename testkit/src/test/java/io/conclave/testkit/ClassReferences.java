@@ -1,8 +1,12 @@
 package io.conclave.testkit;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import java.io.IOException;
+import java.lang.classfile.ClassFile;
+import java.lang.classfile.ClassModel;
+import java.lang.classfile.constantpool.ClassEntry;
+import java.lang.classfile.constantpool.MemberRefEntry;
+import java.lang.classfile.constantpool.PoolEntry;
+import java.lang.classfile.constantpool.Utf8Entry;
 import java.lang.constant.ClassDesc;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,7 +16,6 @@ import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.objectweb.asm.ClassReader;
 
 /**
  * The references in one compiled class.
@@ -23,13 +26,6 @@ import org.objectweb.asm.ClassReader;
  */
 record ClassReferences(String name, Set<String> classes, Set<String> methods) {
   private static final Pattern DESCRIPTOR_CLASS = Pattern.compile("L([\\w/$]+);");
-
-  // These are the tags of entries in the constant pool.
-  private static final int TEXT = 1;
-  private static final int CLASS = 7;
-  private static final int FIELD = 9;
-  private static final int METHOD = 10;
-  private static final int INTERFACE_METHOD = 11;
 
   String packageName() {
     return packageOf(name);
@@ -48,34 +44,25 @@ record ClassReferences(String name, Set<String> classes, Set<String> methods) {
   }
 
   private static ClassReferences read(Path file) {
-    ClassReader reader;
+    ClassModel model;
     try {
-      reader = new ClassReader(Files.readAllBytes(file));
+      model = ClassFile.of().parse(file);
     } catch (IOException e) {
       throw new java.io.UncheckedIOException(e);
     }
     Set<String> classes = new TreeSet<>();
     Set<String> methods = new TreeSet<>();
-    char[] buffer = new char[reader.getMaxStringLength()];
-    for (int item = 1; item < reader.getItemCount(); item++) {
-      int at = reader.getItem(item);
-      if (at == 0) {
-        continue; // a long or a double takes two entries
-      }
-      switch (reader.readByte(at - 1)) {
-        case TEXT ->
-            addDescriptor(
-                new String(reader.readBytes(at + 2, reader.readUnsignedShort(at)), UTF_8), classes);
-        case CLASS -> addClass(reader.readUTF8(at, buffer), classes);
-        case FIELD, METHOD, INTERFACE_METHOD -> {
-          int nameAndType = reader.getItem(reader.readUnsignedShort(at + 2));
-          methods.add(
-              dotted(reader.readClass(at, buffer)) + "." + reader.readUTF8(nameAndType, buffer));
-        }
+    for (PoolEntry entry : model.constantPool()) {
+      switch (entry) {
+        case Utf8Entry text -> addDescriptor(text.stringValue(), classes);
+        case ClassEntry type -> addClass(type.asInternalName(), classes);
+        case MemberRefEntry member ->
+            methods.add(
+                dotted(member.owner().asInternalName()) + "." + member.name().stringValue());
         default -> {}
       }
     }
-    String name = dotted(reader.getClassName());
+    String name = dotted(model.thisClass().asInternalName());
     classes.remove(name);
     return new ClassReferences(name, classes, methods);
   }

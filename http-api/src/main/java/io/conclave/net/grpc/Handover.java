@@ -18,7 +18,7 @@ public class Handover<T> {
   private final Runnable wakeUp;
   private final Duration stallTimeout;
 
-  /** Wakes the writer. Waiting on the monitor would pin a virtual thread on Java 21. */
+  /** Wakes the writer. */
   private final Semaphore changed = new Semaphore(0);
 
   private Optional<T> part = Optional.empty();

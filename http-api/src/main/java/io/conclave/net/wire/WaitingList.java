@@ -28,8 +28,7 @@ import java.util.function.LongSupplier;
  * also drops the requests whose clients have gone.
  *
  * <p>Thread-safe. The timer is called outside this list's monitor, because it takes a lock of its
- * own. On Java 21, virtual threads that wait in or for a monitor keep their carriers, so a virtual
- * thread that is next in line for the timer's lock might never run.
+ * own.
  */
 final class WaitingList {
   private final LongFunction<Optional<Reservation>> reserve;

@@ -138,7 +138,6 @@ final class WaitingListTest {
     assertFalse(second.isDone());
   }
 
-  /** Blocking inside the monitor could deadlock virtual threads on Java 21. */
   @Test
   void theTimerIsCalledOutsideTheMonitor() {
     add(100);

@@ -114,7 +114,6 @@ public enum Program {
       "RELEASE\\.2025-01",
       "MinIO of January 2025"),
   SEAWEEDFS("weed", "S3_SERVERS_BIN/weed", "version", " 4\\.18 ", "SeaweedFS 4.18"),
-  JAVA_21("", "CONCLAVE_JDK21/bin/java", "", "", "a JDK 21"),
   ARM_JAVA("", "CONCLAVE_ARM_JDK/bin/java", "", "", "a Java for Arm, as .ci/arm.sh provides it"),
   QEMU("qemu-aarch64-static", "", "--version", "", "qemu-user-static");
 

@@ -169,9 +169,6 @@ public record LaunchCommand(List<String> words, String scheme) {
   private static List<String> classPath() throws IOException {
     Path jar = projectRoot().resolve("node/target/node.jar");
     if (codeOf(RunningMember.class).endsWith(".jar") && Files.exists(jar)) {
-      if (!isJava25()) {
-        return List.of("-classpath", jar.toString());
-      }
       return List.of(
           "-XX:AOTCache=" + jar.resolveSibling("node.aot"),
           "-Xlog:aot=off",
@@ -182,10 +179,6 @@ public record LaunchCommand(List<String> words, String scheme) {
     String own =
         System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"));
     return List.of("-classpath", own);
-  }
-
-  private static boolean isJava25() {
-    return Runtime.version().feature() >= 25;
   }
 
   /** Returns the {@code conclavectl} of this build, or the one beside {@code conclave.launcher}. */

@@ -58,12 +58,7 @@ public final class GrpcStream<R extends Message> {
     this.method = method;
     this.timeout = timeout;
     var opened = new Http2StreamChannelBootstrap(connection).handler(new Reader()).open();
-    // Netty waits inside synchronized, which would pin a virtual thread on Java 21.
-    var done = new CompletableFuture<Boolean>();
-    var unused = opened.addListener(result -> done.complete(result.isSuccess()));
-    if (!opened.isDone()) {
-      done.join();
-    }
+    opened.awaitUninterruptibly();
     if (!opened.isSuccess()) {
       throw new IOException(opened.cause());
     }

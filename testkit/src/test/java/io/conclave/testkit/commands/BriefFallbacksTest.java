@@ -19,7 +19,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledForJreRange;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -30,7 +29,6 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 @Tag("campaign")
 @Tag("gate")
-@EnabledForJreRange(minVersion = 25, disabledReason = "the short class path needs Java 25")
 final class BriefFallbacksTest {
   private static final String DOWN = "http://127.0.0.1:" + FreePort.take();
   private static final List<MemberProcess> MEMBERS = new ArrayList<>();

@@ -18,14 +18,12 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledForJreRange;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The caches that the build makes for the launchers. */
 @Tag("slow")
-@EnabledForJreRange(minVersion = 25, disabledReason = "AOT caches need Java 25")
 final class AotCacheTest {
   /** Makes the JVM exit with code 1 if the cache does not fit, instead of continuing without it. */
   private static final String NEEDED = "-XX:AOTMode=on";

@@ -3,7 +3,6 @@ package io.conclave.testkit.packages;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.conclave.programs.Program;
 import io.conclave.testkit.process.LaunchCommand;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,16 +32,7 @@ final class ExampleProjectTest {
 
   @Test
   void passesOnTheJdkOfTheBuild(@TempDir Path project) throws Exception {
-    assertPasses(project, System.getProperty("java.home"));
-  }
-
-  @Test
-  void passesOnJdk21(@TempDir Path project) throws Exception {
-    String jdk = Program.JAVA_21.path().getParent().getParent().toString();
-    assertPasses(project, jdk);
-  }
-
-  private static void assertPasses(Path project, String jdk) throws Exception {
+    String jdk = System.getProperty("java.home");
     Path example = LaunchCommand.projectRoot().resolve("testkit/example");
     Files.copy(example.resolve("pom.xml"), project.resolve("pom.xml"));
     try (Stream<Path> sources = Files.walk(example.resolve("src"))) {

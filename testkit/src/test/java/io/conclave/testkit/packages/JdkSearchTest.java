@@ -49,10 +49,10 @@ final class JdkSearchTest {
 
   @Test
   void anOlderOneDoesNotSuitWhoeverNamesIt() throws Exception {
-    Path old = jdk("old", "20.0.2");
+    Path old = jdk("old", "24.0.2");
     assertEquals(ofBuild.toString(), found("jdk.properties", old));
     assertEquals("no", suits(old));
-    assertEquals("yes", suits(jdk("oldest", "21.0.10")));
+    assertEquals("yes", suits(jdk("oldest", "25")));
   }
 
   @Test
@@ -79,7 +79,7 @@ final class JdkSearchTest {
   void aJdkWithoutAReleaseFileIsAskedForItsVersion() throws Exception {
     Files.delete(ofUser.resolve("release"));
     Files.writeString(
-        ofUser.resolve("bin/java"), "echo 'openjdk full version \"21-internal\"' >&2\n");
+        ofUser.resolve("bin/java"), "echo 'openjdk full version \"25-internal\"' >&2\n");
     assertEquals("no", suits(ofUser), "a stub that starts another Java");
     Files.createFile(Files.createDirectory(ofUser.resolve("lib")).resolve("modules"));
     assertEquals("yes", suits(ofUser));
@@ -87,13 +87,11 @@ final class JdkSearchTest {
 
   @ParameterizedTest
   @CsvSource({
-    "21, jvm, tuning-jvm jvm",
-    "21.0.1, proxy, tuning-trim proxy",
-    "24.0.2, ctl, --sun-misc-unsafe-memory-access=allow ctl",
-    "25.0.1, ctl, java25 tuning-aot tuning-ctl ctl",
-    "25, jvm, java25 tuning-aot tuning-trim tuning-jvm jvm",
-    "26-ea, jvm, java25 jvm",
-    "27.0.1, ctl, java25 ctl"
+    "25.0.1, ctl, common tuning-aot tuning-ctl ctl",
+    "25.0.1, proxy, common tuning-aot tuning-trim proxy",
+    "25, jvm, common tuning-aot tuning-trim tuning-jvm jvm",
+    "26-ea, jvm, common jvm",
+    "27.0.1, ctl, common ctl"
   })
   void theOptionsFitTheVersion(String version, String program, String expected) throws Exception {
     String deploy = ShellScript.root().resolve("deploy").toString();

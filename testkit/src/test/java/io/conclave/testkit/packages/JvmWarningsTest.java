@@ -3,8 +3,6 @@ package io.conclave.testkit.packages;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.conclave.programs.Needs;
-import io.conclave.programs.Program;
 import io.conclave.testkit.process.Keys;
 import io.conclave.testkit.process.LaunchCommand;
 import io.conclave.testkit.process.MemberProcess;
@@ -21,12 +19,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Starts the programs on the oldest JDK. The property {@code jdk} names the home of another. */
+/**
+ * Starts the programs on the JDK of the build, or on the one that the property {@code jdk} names.
+ */
 @Tag("campaign")
-@Needs(Program.JAVA_21)
-@Tag("ecosystem")
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
-final class OldestJdkTest {
+final class JvmWarningsTest {
   private static final Pattern JVM_WARNING =
       Pattern.compile("(?m)^WARNING: |VM warning|\\[warning *]");
 
@@ -35,8 +33,7 @@ final class OldestJdkTest {
 
   @BeforeEach
   void copyLaunchers() throws Exception {
-    Path oldest = Program.JAVA_21.path().getParent().getParent();
-    Path jdk = Path.of(System.getProperty("jdk", oldest.toString())).toRealPath();
+    Path jdk = Path.of(System.getProperty("jdk", System.getProperty("java.home"))).toRealPath();
     copy = CheckoutCopy.create(home.resolve("checkout"), jdk);
     String settings = copy.run(0, "-XshowSettings:properties -version", "conclave");
     assertTrue(settings.contains("java.home = " + jdk + "\n"), settings);
