@@ -76,6 +76,8 @@ from_debian_13() {
 }
 
 need mvn maven
+newer_maven=$(.ci/maven "$downloads")
+PATH=${newer_maven:+$newer_maven:}$PATH
 need git git
 need ps procps
 need cc gcc

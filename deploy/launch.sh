@@ -115,7 +115,7 @@ is_built() {
 # included, because building it later would replace the jars of running members.
 build() {
   if ! command -v mvn >/dev/null; then
-    echo "Nothing is built yet and there is no mvn to build it: install Maven 3.8 or later." >&2
+    echo "Nothing is built yet and there is no mvn to build it: install Maven 3.10 or later." >&2
     exit 1
   fi
   exec 9<"$CONCLAVE_DEPLOY/launch.sh"

@@ -21,6 +21,7 @@ jobs:
         with:
           distribution: temurin
           java-version: "25"
+      - run: .ci/maven "$RUNNER_TEMP" >>"$GITHUB_PATH"
       - uses: actions/cache/restore@v5
         with:
           path: ~/.m2/repository/org/owasp/dependency-check-data

@@ -34,6 +34,7 @@ jobs:
           distribution: temurin
           java-version: "25"
           cache: maven
+      - run: .ci/maven "$RUNNER_TEMP" >>"$GITHUB_PATH"
       - name: Add the loopback addresses that Linux has by default
         if: runner.os == 'macOS'
         run: for host in {2..20}; do sudo ifconfig lo0 alias "127.0.0.$host" up; done

@@ -34,6 +34,7 @@ jobs:
         with:
           distribution: temurin
           java-version: "25"
+      - run: .ci/maven "$RUNNER_TEMP" >>"$GITHUB_PATH"
       - if: runner.os == 'Linux'
         run: sudo apt-get -qq update && sudo apt-get -qq install -y buildah
       - run: ./dev release ${TAG:+--tag "$TAG"} --image "$IMAGE" -ntp
