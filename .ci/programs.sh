@@ -15,7 +15,6 @@ need \
   nft nftables \
   faketime faketime \
   chromium chromium \
-  npm npm \
   /usr/lib/python3/dist-packages/etcd python3-etcd \
   /usr/lib/python3/dist-packages/etcd3 python3-etcd3 \
   go golang-go \
@@ -23,6 +22,14 @@ need \
   /usr/lib/postgresql postgresql \
   patroni patroni \
   "$PROMTOOL" prometheus
+
+case $(node --version 2>/dev/null) in
+  v2[6-9].* | v[3-9][0-9].*) ;;
+  *)
+    from_conda_forge nodejs-26 "the PATH to one with Node.js 26" nodejs=26
+    PATH=${prefix:?}/bin:$PATH
+    ;;
+esac
 
 if [ -z "${KUBE_BIN:-}" ]; then
   kubernetes=1.34.3

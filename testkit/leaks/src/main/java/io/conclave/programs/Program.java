@@ -87,7 +87,7 @@ public enum Program {
   COMPOSE(
       "docker-compose", "COMPOSE", "version --short", "^v?[2-9]\\.", "Docker Compose 2 or newer"),
   PATRONI("patroni", "", "--version", "", "Patroni with PostgreSQL"),
-  NODE("node", "", "--version", "", "Node.js"),
+  NODE("node", "", "--version", "^v(2[6-9]|[3-9]\\d)\\.", "Node.js 26 or newer"),
   PYTHON_WITH_ETCD("/usr/bin/python3", "", "-c __import__('etcd')", "", "Debian's python3-etcd"),
   PYTHON_WITH_ETCD3("/usr/bin/python3", "", "-c __import__('etcd3')", "", "Debian's python3-etcd3"),
   GO_WITH_ETCD(
@@ -234,12 +234,11 @@ public enum Program {
 
   private static List<Path> executables(List<String> names, String path) {
     return names.stream()
-        .flatMap(
-            name ->
-                name.contains("/")
-                    ? Stream.of(Path.of(name))
-                    : Stream.of(path.split(File.pathSeparator, -1))
-                        .map(directory -> Path.of(directory, name)))
+        .flatMap(name ->
+            name.contains("/")
+                ? Stream.of(Path.of(name))
+                : Stream.of(path.split(File.pathSeparator, -1))
+                    .map(directory -> Path.of(directory, name)))
         .filter(file -> Files.isRegularFile(file) && Files.isExecutable(file))
         .map(Path::toAbsolutePath)
         .distinct()
