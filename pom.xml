@@ -42,16 +42,16 @@
     <!-- Its version 1.7.1 could not be resolved. See testkit/settings/reference.conf. -->
     <pekko.testkit.version>1.7.0</pekko.testkit.version>
     <pekko.http.version>1.4.2</pekko.http.version>
-    <wire.version>5.4.0</wire.version>
-    <jetcd.version>0.8.6</jetcd.version>
+    <wire.version>7.2.2</wire.version>
+    <jetcd.version>0.8.7</jetcd.version>
     <netty.version>4.2.22.Final</netty.version>
     <bouncycastle.version>1.87</bouncycastle.version>
-    <aws.sdk.version>2.61.4</aws.sdk.version>
+    <aws.sdk.version>2.61.10</aws.sdk.version>
     <jackson.version>2.23.1</jackson.version>
     <config.version>1.4.10</config.version>
-    <junit.version>5.14.4</junit.version>
+    <junit.version>5.14.5</junit.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <logback.version>1.6.8</logback.version>
+    <logback.version>1.6.10</logback.version>
     <leveldbjni.version>1.8</leveldbjni.version>
     <leveldb.version>0.12</leveldb.version>
     <guava.version>33.8.0-jre</guava.version>
@@ -61,12 +61,12 @@
     <bcrypt.version>0.10.2</bcrypt.version>
     <diff.utils.version>4.18</diff.utils.version>
     <dnsjava.version>3.7.1</dnsjava.version>
-    <errorprone.version>2.53.0</errorprone.version>
+    <errorprone.version>2.54.0</errorprone.version>
     <nullaway.version>0.14.4</nullaway.version>
-    <pitest.version>1.30.2</pitest.version>
+    <pitest.version>1.31.0</pitest.version>
     <pitest.junit.version>1.2.3</pitest.junit.version>
     <jspecify.version>1.0.1</jspecify.version>
-    <google.java.format.version>1.37.0</google.java.format.version>
+    <google.java.format.version>2.0.0</google.java.format.version>
     <!-- check fails on a file that differs, write puts it right -->
     <conclave.format>check</conclave.format>
     <!-- true: build without the cache that makes members start quickly; it takes half a minute -->
@@ -308,12 +308,12 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-resources-plugin</artifactId>
-          <version>3.3.1</version>
+          <version>3.5.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-compiler-plugin</artifactId>
-          <version>3.14.1</version>
+          <version>3.16.0</version>
           <configuration>
             <compilerArgs>
               <arg>-Xlint:all,-processing,-path</arg>
@@ -329,7 +329,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.5.6</version>
+          <version>3.7.0</version>
           <configuration>
             <argLine>@{conclave.coverage.agent} ${conclave.tests.args} ${conclave.tests.compiler}</argLine>
             <properties>
@@ -371,32 +371,32 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-jar-plugin</artifactId>
-          <version>3.5.0</version>
+          <version>3.5.1</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-dependency-plugin</artifactId>
-          <version>3.9.0</version>
+          <version>3.11.0</version>
         </plugin>
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>exec-maven-plugin</artifactId>
-          <version>3.6.3</version>
+          <version>3.8.1</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-install-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-deploy-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-source-plugin</artifactId>
-          <version>3.3.1</version>
+          <version>3.5.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -406,12 +406,12 @@
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>license-maven-plugin</artifactId>
-          <version>2.7.1</version>
+          <version>2.11.1</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-enforcer-plugin</artifactId>
-          <version>3.7.0</version>
+          <version>3.8.0</version>
         </plugin>
         <plugin>
           <groupId>org.jacoco</groupId>
@@ -500,7 +500,7 @@
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>build-helper-maven-plugin</artifactId>
-        <version>3.6.1</version>
+        <version>3.9.1</version>
         <executions>
           <execution>
             <id>offer-jdk</id>
@@ -705,7 +705,6 @@
                   <outputDirectory>${conclave.licenses}/jars</outputDirectory>
                   <useSubDirectoryPerArtifact>true</useSubDirectoryPerArtifact>
                   <overWriteReleases>true</overWriteReleases>
-                  <silent>true</silent>
                 </configuration>
               </execution>
             </executions>

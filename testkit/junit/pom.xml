@@ -106,7 +106,6 @@
               <excludeArtifactIds>leaks</excludeArtifactIds>
               <stripVersion>true</stripVersion>
               <overWriteReleases>true</overWriteReleases>
-              <silent>true</silent>
               <outputDirectory>${project.build.outputDirectory}/io/conclave/junit/lib</outputDirectory>
               <outputFile>${project.build.outputDirectory}/io/conclave/junit/jars</outputFile>
               <prefix>lib</prefix>
