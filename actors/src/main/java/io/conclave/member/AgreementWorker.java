@@ -85,11 +85,10 @@ final class AgreementWorker implements AgreementPort {
 
   @Override
   public void hash(KeySpace tree, Consumer<OptionalLong> done) {
-    enqueue(
-        () -> {
-          OptionalLong hash = timedHash(tree);
-          loop.execute(() -> done.accept(hash));
-        });
+    enqueue(() -> {
+      OptionalLong hash = timedHash(tree);
+      loop.execute(() -> done.accept(hash));
+    });
   }
 
   private OptionalLong timedHash(KeySpace tree) {
@@ -147,7 +146,7 @@ final class AgreementWorker implements AgreementPort {
           files.set(Mark.DIFFERS, result.differs());
           files.set(Mark.DISPUTED, result.lacksMajority());
         },
-        unused -> {});
+        _ -> {});
   }
 
   @Override
@@ -156,18 +155,17 @@ final class AgreementWorker implements AgreementPort {
   }
 
   private void onRecord(String failureMessage, RecordTask task, Consumer<Boolean> done) {
-    enqueue(
-        () -> {
-          try {
-            if (record.isPresent()) {
-              task.run(record.get());
-            }
-            loop.execute(() -> done.accept(true));
-          } catch (IOException failed) {
-            LOG.atWarn().addKeyValue("reason", failed.toString()).log(failureMessage);
-            loop.execute(() -> done.accept(false));
-          }
-        });
+    enqueue(() -> {
+      try {
+        if (record.isPresent()) {
+          task.run(record.get());
+        }
+        loop.execute(() -> done.accept(true));
+      } catch (IOException failed) {
+        LOG.atWarn().addKeyValue("reason", failed.toString()).log(failureMessage);
+        loop.execute(() -> done.accept(false));
+      }
+    });
   }
 
   private void enqueue(Runnable task) {

@@ -44,7 +44,7 @@ final class AuthLog implements AppliedTree.Observer {
 
   AuthLog(Publications published) {
     this.published = published;
-    var unused = published.caughtUp().thenRun(() -> reportAccess(published.tree().get().auth()));
+    var _ = published.caughtUp().thenRun(() -> reportAccess(published.tree().get().auth()));
   }
 
   @Override

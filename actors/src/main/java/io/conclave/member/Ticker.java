@@ -20,22 +20,20 @@ final class Ticker {
   private Ticker() {}
 
   static Behavior<Void> create(Duration interval, Runnable sendTick) {
-    return Behaviors.setup(
-        context -> {
-          ScheduledExecutorService thread =
-              Executors.newSingleThreadScheduledExecutor(
-                  Thread.ofPlatform().name("conclave-ticks").daemon().factory());
-          long nanos = interval.toNanos();
-          Future<?> unused =
-              thread.scheduleAtFixedRate(sendTick, nanos, nanos, TimeUnit.NANOSECONDS);
-          return Behaviors.receive(Void.class)
-              .onSignal(
-                  PostStop.class,
-                  stopped -> {
-                    thread.close(); // waits for a tick that is being sent
-                    return Behaviors.same();
-                  })
-              .build();
-        });
+    return Behaviors.setup(context -> {
+      ScheduledExecutorService thread =
+          Executors.newSingleThreadScheduledExecutor(
+              Thread.ofPlatform().name("conclave-ticks").daemon().factory());
+      long nanos = interval.toNanos();
+      Future<?> _ = thread.scheduleAtFixedRate(sendTick, nanos, nanos, TimeUnit.NANOSECONDS);
+      return Behaviors.receive(Void.class)
+          .onSignal(
+              PostStop.class,
+              stopped -> {
+                thread.close(); // waits for a tick that is being sent
+                return Behaviors.same();
+              })
+          .build();
+    });
   }
 }

@@ -69,7 +69,7 @@ final class KubernetesDecoder {
       }
       fields.add(next.get());
     }
-    return fields;
+    return List.copyOf(fields);
   }
 
   private static boolean beginsWithPair(List<WireField> fields) {
@@ -81,19 +81,16 @@ final class KubernetesDecoder {
     Map<Long, List<WireField>> byNumber =
         all.stream()
             .collect(Collectors.groupingBy(WireField::number, TreeMap::new, Collectors.toList()));
-    byNumber.forEach(
-        (number, occurrences) -> {
-          Field field =
-              depth == 0 && number == 1
-                  ? KubernetesFields.METADATA
-                  : KubernetesFields.of(type, number);
-          Structure value = field(field, occurrences, depth + 1);
-          // Kubernetes also writes fields that are not set. An unknown one may matter, as emptyDir
-          // does.
-          if (field.shape() == Shape.UNKNOWN || !value.equals(new Text(""))) {
-            fields.put(field.name(), value);
-          }
-        });
+    byNumber.forEach((number, occurrences) -> {
+      Field field =
+          depth == 0 && number == 1 ? KubernetesFields.METADATA : KubernetesFields.of(type, number);
+      Structure value = field(field, occurrences, depth + 1);
+      // Kubernetes also writes fields that are not set. An unknown one may matter, as emptyDir
+      // does.
+      if (field.shape() == Shape.UNKNOWN || !value.equals(new Text(""))) {
+        fields.put(field.name(), value);
+      }
+    });
     return new Fields(fields);
   }
 

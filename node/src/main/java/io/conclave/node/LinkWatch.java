@@ -27,7 +27,7 @@ record LinkWatch(
   /** Starts the thread for the life of the actor system. */
   void start() {
     Thread thread = Thread.ofVirtual().name("peer-links").start(this::run);
-    var unused = system.getWhenTerminated().thenRun(thread::interrupt);
+    var _ = system.getWhenTerminated().thenRun(thread::interrupt);
   }
 
   private void run() {
@@ -57,22 +57,21 @@ record LinkWatch(
     PeerUrls urls = known.get();
     List<LinkProbe.Peer> peers = new ArrayList<>();
     urls.byMember()
-        .forEach(
-            (id, texts) -> {
-              if (!id.equals(published.view().get().self())
-                  && !MemberUrl.parseReachable(texts).isEmpty()) {
-                boolean isInDoubt =
-                    !published.hasWorkingLeader()
-                        || published.fitness().get().stuck().contains(id)
-                        || !published.reachable().get().contains(id);
-                peers.add(
-                    new LinkProbe.Peer(
-                        id,
-                        ArteryAddress.of(urls.of(id)).toString(),
-                        isInDoubt,
-                        Metrics.of(system).peers.of(id.toString()).link()));
-              }
-            });
+        .forEach((id, texts) -> {
+          if (!id.equals(published.view().get().self())
+              && !MemberUrl.parseReachable(texts).isEmpty()) {
+            boolean isInDoubt =
+                !published.hasWorkingLeader()
+                    || published.fitness().get().stuck().contains(id)
+                    || !published.reachable().get().contains(id);
+            peers.add(
+                new LinkProbe.Peer(
+                    id,
+                    ArteryAddress.of(urls.of(id)).toString(),
+                    isInDoubt,
+                    Metrics.of(system).peers.of(id.toString()).link()));
+          }
+        });
     return peers;
   }
 }

@@ -172,11 +172,10 @@ public final class AgreementCheck {
     checkedNanos = nowNanos;
     if (rounds.containsKey(index)) {
       retryNanos = after(CHECK_RETRY);
-      hash.ifPresent(
-          own -> {
-            var vote = new Vote(own, gate.isCopy());
-            loop.propose(rounds.get(index).hashed(index, vote, after(REPORT_WAIT)));
-          });
+      hash.ifPresent(own -> {
+        var vote = new Vote(own, gate.isCopy());
+        loop.propose(rounds.get(index).hashed(index, vote, after(REPORT_WAIT)));
+      });
     }
     hashNext();
   }
@@ -281,7 +280,7 @@ public final class AgreementCheck {
     } else if (fetch.isEmpty()) {
       fetch = Optional.of(new StateFetch(core, loop, electionNanos, nowNanos));
       StateFetch attempt = fetch.get();
-      port.keepFiles(unused -> attempt.filesKept()); // wrong data need not be kept
+      port.keepFiles(_ -> attempt.filesKept()); // wrong data need not be kept
     }
   }
 

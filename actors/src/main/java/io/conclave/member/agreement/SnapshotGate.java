@@ -113,7 +113,7 @@ final class SnapshotGate {
   void confirmed(long index) {
     if (isCopy && index > copiedIndex) {
       isCopy = false;
-      port.recordCopy(false, unused -> {});
+      port.recordCopy(false, _ -> {});
     }
   }
 

@@ -297,9 +297,8 @@ final class Disputes {
   boolean mustNotWrite() {
     return stop.isPresent()
         || byObjector.values().stream()
-            .anyMatch(
-                dispute ->
-                    isBehind(dispute) && (objectorRuns(dispute) || dispute.isStoredRemoval()));
+            .anyMatch(dispute ->
+                isBehind(dispute) && (objectorRuns(dispute) || dispute.isStoredRemoval()));
   }
 
   /** Whether a majority continues without {@code objector}. */
@@ -340,10 +339,9 @@ final class Disputes {
 
   /** Returns the refusals to store. A stored removal is final, so an undecided one is left out. */
   Map<MemberId, IdentityRefusal> lastingRefusals() {
-    return refusalsOf(
-        dispute ->
-            action(dispute).outlastsRestart()
-                && !(dispute.why() == IdentityRefusal.REMOVED && dispute.state() == State.OPEN));
+    return refusalsOf(dispute ->
+        action(dispute).outlastsRestart()
+            && !(dispute.why() == IdentityRefusal.REMOVED && dispute.state() == State.OPEN));
   }
 
   /** Returns the refusals to which this member reacts in one of the given ways. */
@@ -359,7 +357,7 @@ final class Disputes {
     byObjector.values().stream()
         .filter(chosen)
         .forEach(dispute -> refusals.put(dispute.objector(), dispute.why()));
-    return refusals;
+    return Collections.unmodifiableMap(refusals);
   }
 
   /** Returns what the peers need to know for their own decisions. */
@@ -402,12 +400,10 @@ final class Disputes {
     }
     boolean quorumIsRefused =
         dispute.state() == State.OVERRULED
-            || peers.isQuorum(
-                voter ->
-                    voter.equals(self)
-                        || peers.isRecent(
-                            objectorsOf(voter)
-                                .getOrDefault(dispute.objector(), Acceptances.NEVER)));
+            || peers.isQuorum(voter ->
+                voter.equals(self)
+                    || peers.isRecent(
+                        objectorsOf(voter).getOrDefault(dispute.objector(), Acceptances.NEVER)));
     return DirectoryRules.action(
         dispute.why().objection(),
         dispute.claim(own.get()),

@@ -59,11 +59,10 @@ public record Lineage(
   boolean contradicts(Pins.Pin pin) {
     long seen = pin.boot().counter();
     return starts.stream()
-        .anyMatch(
-            start ->
-                start.boot.counter() == seen
-                    ? !start.boot.equals(pin.boot())
-                    : start.boot.counter() > seen && start.recovered.lacks(pin.now()));
+        .anyMatch(start ->
+            start.boot.counter() == seen
+                ? !start.boot.equals(pin.boot())
+                : start.boot.counter() > seen && start.recovered.lacks(pin.now()));
   }
 
   /** Whether a start found at least the entry {@code first}, but not yet the entry {@code last}. */
@@ -78,7 +77,7 @@ public record Lineage(
       PeerEnvelopeCodec.write(out, start.boot);
       PeerEnvelopeCodec.write(out, start.recovered);
     }
-    covered.or(() -> takeover.map(unused -> NOT_COVERED)).ifPresent(writes -> writes.write(out));
+    covered.or(() -> takeover.map(_ -> NOT_COVERED)).ifPresent(writes -> writes.write(out));
     takeover.ifPresent(last -> last.write(out));
     return out.finish();
   }

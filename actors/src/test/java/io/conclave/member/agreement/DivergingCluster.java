@@ -91,7 +91,7 @@ final class DivergingCluster {
   }
 
   private void within(int ticks, Runnable event) {
-    events.computeIfAbsent(now + 1 + random.nextInt(ticks), unused -> new ArrayList<>()).add(event);
+    events.computeIfAbsent(now + 1 + random.nextInt(ticks), _ -> new ArrayList<>()).add(event);
   }
 
   private Member member(MemberId id) {
@@ -160,7 +160,7 @@ final class DivergingCluster {
 
     private void carryOut(Effect effect) {
       switch (effect) {
-        case Effect.Persist unused -> core.step(new Input.Persisted());
+        case Effect.Persist _ -> core.step(new Input.Persisted());
         case Effect.Send(MemberId to, RaftMessage message) ->
             within(1, () -> member(to).receive(core.self(), message));
         case Effect.Apply(List<LogEntry> entries) -> check.applying(entries).forEach(this::apply);

@@ -272,7 +272,7 @@ final class SuccessionOfLeaderTest {
     for (List<Effect> effects = core.drain(); !effects.isEmpty(); effects = core.drain()) {
       for (Effect effect : effects) {
         switch (effect) {
-          case Effect.Persist unused -> {
+          case Effect.Persist _ -> {
             if (!journalHangs) {
               core.step(new Input.Persisted());
             }

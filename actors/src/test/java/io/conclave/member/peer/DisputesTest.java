@@ -232,10 +232,8 @@ final class DisputesTest {
   private Membership membership() {
     return Membership.of(
         ids()
-            .map(
-                id ->
-                    new Membership.Member(
-                        new MemberId(id), "m" + id, List.of("http://m:" + id), false))
+            .map(id ->
+                new Membership.Member(new MemberId(id), "m" + id, List.of("http://m:" + id), false))
             .toList());
   }
 
@@ -311,7 +309,7 @@ final class DisputesTest {
               new TakeoverTracker(
                   Optional.empty(), new Ancestry(List.of(), RecoveredState.NOTHING)),
               this,
-              unused -> {});
+              _ -> {});
     }
 
     private Disk disk() {
@@ -323,12 +321,11 @@ final class DisputesTest {
     public void send(String address, Boot receiver, PeerMessage message) {
       var envelope = new PeerEnvelope(directory.origin(), receiver, 0, message);
       int to = Integer.parseInt(address.substring("m:".length()));
-      pending.add(
-          () -> {
-            if (running.containsKey(to) && !cutLink.containsAll(List.of(id, to))) {
-              running.get(to).handshakes.received(envelope);
-            }
-          });
+      pending.add(() -> {
+        if (running.containsKey(to) && !cutLink.containsAll(List.of(id, to))) {
+          running.get(to).handshakes.received(envelope);
+        }
+      });
     }
 
     @Override
@@ -342,7 +339,7 @@ final class DisputesTest {
 
     @Override
     public BiConsumer<PeerLane, PeerEnvelope> connect(MemberId member, Boot boot, String address) {
-      return (unused, unused2) -> {};
+      return (_, unused2) -> {};
     }
 
     @Override

@@ -170,7 +170,7 @@ final class BacklogTest {
 
   private void carryOut(Effect effect) {
     switch (effect) {
-      case Effect.Persist unused -> core.step(new Input.Persisted());
+      case Effect.Persist _ -> core.step(new Input.Persisted());
       case Effect.Apply(List<LogEntry> entries) ->
           core.step(new Input.Applied(entries.getLast().index()));
       case Effect.TakeSnapshot() ->

@@ -69,7 +69,7 @@ public final class AgreementGate implements Calls {
   private CompletionStage<Reply> tracked(CompletionStage<Reply> reply) {
     if (reply instanceof LongReply longReply) {
       waiting.add(longReply);
-      var unused = longReply.whenComplete((done, failure) -> waiting.remove(longReply));
+      var _ = longReply.whenComplete((done, failure) -> waiting.remove(longReply));
       if (gateways.agreement().differs()) { // the result has changed meanwhile
         longReply.abort(REFUSED);
       }

@@ -21,14 +21,14 @@ public final class LockWaiters {
     CompletableFuture<Void> ended = new CompletableFuture<>();
     Object call = new Object();
     calls.put(call, ended);
-    var unused = ended.thenRun(() -> calls.remove(call));
+    var _ = ended.thenRun(() -> calls.remove(call));
     return ended;
   }
 
   /** Makes a wait fail when the member stops, or at once if it is stopping. */
   void failAtStop(NextChange wait) {
     waits.add(wait);
-    var unused = wait.whenComplete((done, canceled) -> waits.remove(wait));
+    var _ = wait.whenComplete((done, canceled) -> waits.remove(wait));
     if (stopped) {
       fail(wait);
     }

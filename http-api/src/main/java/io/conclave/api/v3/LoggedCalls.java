@@ -60,20 +60,19 @@ public final class LoggedCalls implements Calls {
     AccessLine line = lines.begin(call, request);
     var readable = new AtomicReference<>(KeyRanges.ALL);
     CompletionStage<Reply> reply = calls.handle(call, request, from.withOnFiltered(readable::set));
-    var unused =
-        reply.whenComplete(
-            (given, failure) -> {
-              line.limitTo(requireNonNull(readable.get()));
-              switch (given) {
-                case null ->
-                    end(line, from, failure instanceof CancellationException ? CANCELED : CRASHED);
-                case Reply.Failed failed -> end(line, request, from, failed.status());
-                case Reply.Done done -> {
-                  CallLines.addResponse(line, request, done.message());
-                  end(line, from, Status.OK);
-                }
-              }
-            });
+    var _ =
+        reply.whenComplete((given, failure) -> {
+          line.limitTo(requireNonNull(readable.get()));
+          switch (given) {
+            case null ->
+                end(line, from, failure instanceof CancellationException ? CANCELED : CRASHED);
+            case Reply.Failed failed -> end(line, request, from, failed.status());
+            case Reply.Done done -> {
+              CallLines.addResponse(line, request, done.message());
+              end(line, from, Status.OK);
+            }
+          }
+        });
     return reply; // The transport must be able to cancel it.
   }
 

@@ -295,7 +295,7 @@ final class WatchCall implements StreamedCall {
   }
 
   private void load(HistoryPage.Request request) {
-    var unused =
+    var _ =
         CompletableFuture.supplyAsync(request::load, shared.threads().pool(Pool.VALUES))
             .whenCompleteAsync((page, failure) -> pageLoaded(request, page, failure), loop.thread);
   }

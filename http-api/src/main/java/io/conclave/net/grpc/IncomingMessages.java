@@ -185,7 +185,7 @@ final class IncomingMessages {
       return;
     }
     awaited = Optional.of(turn);
-    var unused =
+    var _ =
         turn.thenAcceptAsync(
             granted -> {
               if (awaited.equals(Optional.of(turn))) {

@@ -52,7 +52,7 @@ public final class MessageMemory {
       return turn.join();
     }
     awaited = Optional.of(turn);
-    var unused = turn.thenRunAsync(wakeUp, Thread::startVirtualThread);
+    var _ = turn.thenRunAsync(wakeUp, Thread::startVirtualThread);
     return Optional.empty();
   }
 

@@ -83,7 +83,7 @@ final class ValueBatches {
     void awaitMemory() {
       if (!isRequested.getAndSet(true)) {
         CompletableFuture<Optional<Reservation>> turn = budget.awaitBatch(bytes);
-        var unused = turn.thenAccept(this::onReserved);
+        var _ = turn.thenAccept(this::onReserved);
         var unusedToo = memory.whenComplete((done, canceled) -> turn.cancel(false));
       }
       try {
@@ -116,10 +116,9 @@ final class ValueBatches {
     void leave(PiecewiseBody reader) {
       readers.remove(reader);
       // A reader joins inside the map's lock, so none can join a batch that has left the map.
-      key.ifPresent(
-          values ->
-              shared.computeIfPresent(
-                  values, (same, known) -> known == this && readers.isEmpty() ? null : known));
+      key.ifPresent(values ->
+          shared.computeIfPresent(
+              values, (same, known) -> known == this && readers.isEmpty() ? null : known));
       if (key.map(shared::get).orElse(null) != this && readers.isEmpty()) {
         TransferBudget.abandon(memory);
       }

@@ -97,7 +97,7 @@ final class BodyCollector implements Exchange.BodyReader {
   private void await(long bytes, Waiter who, Runnable next) {
     CompletableFuture<Optional<Reservation>> turn = budget.await(bytes, who);
     isWaiting = true;
-    var unused =
+    var _ =
         turn.thenAcceptAsync(
             granted -> {
               isWaiting = false;

@@ -85,7 +85,7 @@ public final class SocketBudget {
       var meter = new Meter(connection);
       meters.add(meter);
       connection.pipeline().addFirst(meter);
-      var unused = connection.closeFuture().addListener(closed -> meter.end());
+      var _ = connection.closeFuture().addListener(closed -> meter.end());
     }
   }
 
@@ -170,7 +170,7 @@ public final class SocketBudget {
     @Override
     public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
       unflushedBytes += message instanceof ByteBuf bytes ? bytes.readableBytes() : 0;
-      var unused = context.write(message, promise);
+      var _ = context.write(message, promise);
     }
 
     @Override
@@ -185,7 +185,7 @@ public final class SocketBudget {
               isFlushDelayed = false;
               flush(context);
             };
-        var unused = context.executor().schedule(again, FLUSH_DELAY_MILLIS, TimeUnit.MILLISECONDS);
+        var _ = context.executor().schedule(again, FLUSH_DELAY_MILLIS, TimeUnit.MILLISECONDS);
         return;
       }
       long bytes = unflushedBytes;

@@ -138,13 +138,12 @@ final class PermissionPropertyTest {
   }
 
   private void checkRevealed(User user, Request request, String text) {
-    keysByValue.forEach(
-        (value, key) -> {
-          if (shows(text, value)) {
-            assertTrue(user.may("READ", key), () -> request + " of " + user + " revealed " + key);
-            permitted.add(request.api() + " read");
-          }
-        });
+    keysByValue.forEach((value, key) -> {
+      if (shows(text, value)) {
+        assertTrue(user.may("READ", key), () -> request + " of " + user + " revealed " + key);
+        permitted.add(request.api() + " read");
+      }
+    });
     for (String key : UNNAMED) {
       assertFalse(
           shows(text, key) && !user.may("READ", key),
@@ -186,10 +185,8 @@ final class PermissionPropertyTest {
     STORED
         .matcher(asRoot("kv/range", ALL_KEYS.replace("}", ",'revision':" + revision + "}")))
         .results()
-        .forEach(
-            kv ->
-                stored.put(
-                    Bytes.adopt(Base64.getDecoder().decode(kv.group(1))).utf8(), kv.group(2)));
+        .forEach(kv ->
+            stored.put(Bytes.adopt(Base64.getDecoder().decode(kv.group(1))).utf8(), kv.group(2)));
     return stored;
   }
 
@@ -327,7 +324,7 @@ final class PermissionPropertyTest {
     @SuppressWarnings("JdkObsolete") // the client's thread appends while the test reads
     Watch watch = new Watch(user, request, new StringBuffer());
     watches.add(watch);
-    var unused =
+    var _ =
         http.sendAsync(
             build(user, request),
             BodyHandlers.ofByteArrayConsumer(

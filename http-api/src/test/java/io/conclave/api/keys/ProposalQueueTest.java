@@ -37,7 +37,7 @@ final class ProposalQueueTest {
    * Returns the reply to a command behind one that fills the queue's share. It has the deadline.
    */
   private CompletableFuture<MemberReply<Long>> proposeSecond(int bytes) {
-    var unused =
+    var _ =
         queue.inTurn("a", LONG_BYTES, 0, () -> false, deadline -> ahead, MemberReply.Failed::new);
     return queue
         .inTurn(
@@ -52,7 +52,7 @@ final class ProposalQueueTest {
 
   @Test
   void aShortCommandThatExpandsWaitsLikeALongOne() {
-    var unused =
+    var _ =
         queue.inTurn("a", 100, LONG_BYTES, () -> false, deadline -> ahead, MemberReply.Failed::new);
     var second =
         queue

@@ -160,7 +160,7 @@ final class RepeatedLockTest {
   void stopLeavesTheEntryThatALaterWriteHasTaken() throws IOException {
     var first = join(CONTENDER, 1);
     client.call(KvService.PUT, new PutRequest().key(key(CONTENDER)).lease(CONTENDER));
-    var unused = server.stopApis();
+    var _ = server.stopApis();
     assertEquals(STOPPED, first.status());
     assertEquals(2, version(CONTENDER));
   }
@@ -172,7 +172,7 @@ final class RepeatedLockTest {
     stall();
     propose(LockService.UNLOCK, new UnlockRequest().key(key(HOLDER)));
     int before = proposals();
-    var unused = server.stopApis();
+    var _ = server.stopApis();
     awaitProposals(before + 2);
     resume();
     assertEquals(key(CONTENDER), retry.next().key());
@@ -193,7 +193,7 @@ final class RepeatedLockTest {
 
   @Test
   void callDuringAStopGetsOnlyAFreeLock() throws IOException {
-    var unused = server.stopApis();
+    var _ = server.stopApis();
     assertEquals(STOPPED, lock(CONTENDER).status());
     assertEquals(0, version(CONTENDER));
     unlock(HOLDER).next();

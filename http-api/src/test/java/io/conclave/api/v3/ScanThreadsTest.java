@@ -28,8 +28,7 @@ final class ScanThreadsTest {
     var release = new CompletableFuture<Void>();
     var finished = new CountDownLatch(32);
     for (int i = 0; i < 32; i++) {
-      var unused =
-          CompletableFuture.runAsync(release::join, of("nobody")).thenRun(finished::countDown);
+      var _ = CompletableFuture.runAsync(release::join, of("nobody")).thenRun(finished::countDown);
     }
     try {
       CompletableFuture.runAsync(() -> {}, of("ann")).get(1, TimeUnit.MINUTES);

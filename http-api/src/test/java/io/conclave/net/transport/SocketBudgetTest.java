@@ -62,12 +62,12 @@ final class SocketBudgetTest {
   void clientsThatDoNotReadAreResetAndAReaderKeepsItsConnection() throws Exception {
     byte[] response = new byte[2 << 20];
     for (Channel paused : connections.subList(1, CLIENTS)) {
-      var unused = paused.writeAndFlush(Unpooled.wrappedBuffer(response));
+      var _ = paused.writeAndFlush(Unpooled.wrappedBuffer(response));
       connections.getFirst().writeAndFlush(Unpooled.wrappedBuffer(new byte[1000])).sync();
       assertEquals(1000, clients.getFirst().getInputStream().readNBytes(1000).length);
     }
     assertWithinTwiceTheBudget();
-    var unused = connections.getFirst().writeAndFlush(Unpooled.wrappedBuffer(response));
+    var _ = connections.getFirst().writeAndFlush(Unpooled.wrappedBuffer(response));
     assertEquals(
         response.length, clients.getFirst().getInputStream().readNBytes(response.length).length);
   }

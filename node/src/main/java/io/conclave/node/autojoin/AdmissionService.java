@@ -78,7 +78,7 @@ public final class AdmissionService implements Admissions.Port {
       ActorSystem<?> system, NodeSettings settings, MemberGateways gateways, RequestHandler peers) {
     var service = new AdmissionService(settings, gateways, Metrics.of(system));
     Thread thread = Thread.ofPlatform().name("auto-join").daemon().start(service::run);
-    var unused = system.getWhenTerminated().thenRun(thread::interrupt);
+    var _ = system.getWhenTerminated().thenRun(thread::interrupt);
     return (request, target) ->
         target.pathText().equals(JoinProtocol.PATH)
             ? Responses.now(service.report())
@@ -199,12 +199,11 @@ public final class AdmissionService implements Admissions.Port {
     candidates.stream()
         .map(Candidate::process)
         .filter(process -> process.ticket().equals(verdict.ticket()))
-        .forEach(
-            process ->
-                LOG.atWarn()
-                    .addKeyValue("urls", String.join(",", process.peerUrls()))
-                    .addKeyValue("reason", verdict.objection())
-                    .log("a member with an empty data directory is not admitted"));
+        .forEach(process ->
+            LOG.atWarn()
+                .addKeyValue("urls", String.join(",", process.peerUrls()))
+                .addKeyValue("reason", verdict.objection())
+                .log("a member with an empty data directory is not admitted"));
   }
 
   @Override

@@ -74,11 +74,10 @@ public final class OriginSearch {
     if (found.isEmpty()) {
       failures.forEach(log::warn);
     }
-    return found.orElseThrow(
-        () ->
-            StartRefused.because(
-                "no member has reported which conventions the cluster follows: start again when"
-                    + " one of them responds"));
+    return found.orElseThrow(() ->
+        StartRefused.because(
+            "no member has reported which conventions the cluster follows: start again when"
+                + " one of them responds"));
   }
 
   /**
@@ -95,7 +94,7 @@ public final class OriginSearch {
     ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
     var answers = new ExecutorCompletionService<Optional<ClusterOrigin>>(threads);
     for (List<MemberUrl> urls : others) {
-      var unused = answers.submit(() -> ask(client, urls));
+      var _ = answers.submit(() -> ask(client, urls));
     }
     Optional<ClusterOrigin> found = Optional.empty();
     try {

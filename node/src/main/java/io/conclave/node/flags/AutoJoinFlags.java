@@ -53,7 +53,7 @@ public record AutoJoinFlags(Optional<Path> secretFile, boolean countsStartedMemb
       throw StartRefused.flags("--auto-join: " + MemberUrl.PEERS_NEED_TCP);
     }
     var flags = new AutoJoinFlags(file, values.isGiven(Flag.STRICT_RECONFIG_CHECK));
-    var unused = flags.secret();
+    var _ = flags.secret();
     return Optional.of(flags);
   }
 

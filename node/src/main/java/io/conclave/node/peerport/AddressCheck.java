@@ -108,14 +108,12 @@ final class AddressCheck {
                 () -> lookup.hosts().matchInDns(lookup.address(), dns),
                 task -> Thread.ofPlatform().name("peer-lookup").daemon().start(task))
             .exceptionally(failure -> false);
-    var unused =
-        result.thenAccept(
-            matches -> {
-              Duration kept = matches ? MATCH_KEPT : MISMATCH_KEPT;
-              CompletableFuture.delayedExecutor(
-                      kept.toMillis(), TimeUnit.MILLISECONDS, Runnable::run)
-                  .execute(() -> lookups.remove(lookup));
-            });
+    var _ =
+        result.thenAccept(matches -> {
+          Duration kept = matches ? MATCH_KEPT : MISMATCH_KEPT;
+          CompletableFuture.delayedExecutor(kept.toMillis(), TimeUnit.MILLISECONDS, Runnable::run)
+              .execute(() -> lookups.remove(lookup));
+        });
     return result;
   }
 }

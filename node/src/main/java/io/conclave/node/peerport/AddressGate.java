@@ -47,7 +47,7 @@ final class AddressGate extends ChannelInboundHandlerAdapter {
       held.add(new Event(event));
       context.channel().config().setAutoRead(false);
       SSLSession session = context.pipeline().get(SslHandler.class).engine().getSession();
-      var unused =
+      var _ =
           check
               .refusal(session, connection.address())
               .thenAcceptAsync(refusal -> decide(context, refusal), context.executor());

@@ -149,14 +149,13 @@ final class DataChoiceSimulation {
     }
     List<Peer> peers = reachable.stream().filter(one -> one != member).map(this::response).toList();
     new DataChoice(settings, member.note, CLUSTER, MemberUrl.parseList(member.url))
-        .choose(peers, members.size() - 1, waited, unused -> {})
+        .choose(peers, members.size() - 1, waited, _ -> {})
         .filter(source -> source.admits(member.hasEntries))
-        .ifPresent(
-            source -> {
-              member.note = member.note.following(source.note());
-              member.hasData = false;
-              member.hasEntries = false;
-            });
+        .ifPresent(source -> {
+          member.note = member.note.following(source.note());
+          member.hasData = false;
+          member.hasEntries = false;
+        });
   }
 
   private Peer response(Member member) {

@@ -96,7 +96,7 @@ final class LayoutChangesTest {
   void aRunningMemberOrAForgottenWalDirPreventsAnyChange(boolean nested) throws Exception {
     writeEtcd("wal");
     writeMember(nested);
-    try (DataDirectory unused = DataDirectory.open(layout.withNesting(nested))) {
+    try (DataDirectory _ = DataDirectory.open(layout.withNesting(nested))) {
       assertThrows(StartRefused.class, new MoveReversal(layout)::run);
     }
     assertThrows(
@@ -161,12 +161,11 @@ final class LayoutChangesTest {
     var left = new AtomicInteger(step);
     try {
       change.run(
-          new FileSteps(
-              () -> {
-                if (left.decrementAndGet() == 0) {
-                  throw new CancellationException();
-                }
-              }));
+          new FileSteps(() -> {
+            if (left.decrementAndGet() == 0) {
+              throw new CancellationException();
+            }
+          }));
       return false;
     } catch (CancellationException crash) {
       return true;

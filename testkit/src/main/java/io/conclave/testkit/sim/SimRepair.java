@@ -29,7 +29,7 @@ final class SimRepair {
             keySpace::tree,
             () -> true,
             () -> new TreeSet<>(keySpace.tree().membership().members().keySet()),
-            unused -> {
+            _ -> {
               throw new SafetyViolation(host + " discards history that its peers could repair");
             });
     this.repair = new ValueRepair(member, SCRUB, host.random());

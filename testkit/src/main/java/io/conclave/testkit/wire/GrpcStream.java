@@ -71,17 +71,17 @@ public final class GrpcStream<R extends Message> {
 
   /** Sends bytes that need not be a whole message. */
   public void sendPart(Bytes part) {
-    var unused = writeData(part, false);
+    var _ = writeData(part, false);
   }
 
   /** Closes the sending side. */
   public void end() {
-    var unused = writeData(Bytes.EMPTY, true);
+    var _ = writeData(Bytes.EMPTY, true);
   }
 
   /** Resets the stream. */
   public void close() {
-    var unused = channel.close();
+    var _ = channel.close();
   }
 
   /** Sets whether the client reads incoming messages. */
@@ -162,7 +162,7 @@ public final class GrpcStream<R extends Message> {
   }
 
   void writeHeaders(Http2Headers headers, boolean last) {
-    var unused =
+    var _ =
         channel
             .write(new DefaultHttp2HeadersFrame(headers, last))
             .addListener(written -> headersSent = written.isSuccess());

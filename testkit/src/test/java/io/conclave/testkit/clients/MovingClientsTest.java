@@ -80,7 +80,7 @@ final class MovingClientsTest {
     write(go, "/watched");
     assertFalse(watch.next().events().isEmpty());
     double before = handedBack(member);
-    try (var unused = etcd.isolate(member)) {
+    try (var _ = etcd.isolate(member)) {
       assertEquals(HANDED_BACK, watch.status());
       assertEquals(HANDED_BACK, status(go, KvService.PUT, put("/back")));
       assertEquals(HANDED_BACK, status(go, KvService.RANGE, get("/back")));
@@ -123,7 +123,7 @@ final class MovingClientsTest {
       write(go, "/other");
     }
     long compacted = etcd.compact();
-    try (var unused = etcd.isolate(member)) {
+    try (var _ = etcd.isolate(member)) {
       for (int i = 0; i < MANY_WATCHES; i++) {
         assertTrue(notified.next().headerOrEmpty().revision() >= compacted);
       }
@@ -140,7 +140,7 @@ final class MovingClientsTest {
     GrpcClient rust = client(member, "tonic/0.12");
     GrpcStream<WatchResponse> watch = watch(java);
     watch(rust);
-    try (var unused = etcd.isolate(member)) {
+    try (var _ = etcd.isolate(member)) {
       var ofRust =
           rust.send(KvService.RANGE, List.of(GrpcClient.framed(Protobuf.encode(get("/a")))));
       var ofJava =
@@ -164,7 +164,7 @@ final class MovingClientsTest {
     var reading = new TxnRequest().success(List.of(new RequestOp().requestRange(get("/a"))));
     var writing = new TxnRequest().failure(List.of(new RequestOp().requestPut(put("/a"))));
     var nested = new TxnRequest().success(List.of(new RequestOp().requestTxn(writing)));
-    try (var unused = etcd.isolate(member)) {
+    try (var _ = etcd.isolate(member)) {
       assertEquals("14 etcdserver: request timed out", status(hasty, KvService.PUT, put("/a")));
       assertEquals("14 etcdserver: request timed out", status(hasty, KvService.TXN, nested));
       assertEquals("4 context deadline exceeded", status(hasty, KvService.RANGE, get("/a")));

@@ -53,7 +53,7 @@ final class ApplicationExamples {
             Watch.listener(
                 response -> onChange.accept(apply(keys, response.getEvents())),
                 ended::completeExceptionally);
-        try (var unused =
+        try (var _ =
             client
                 .getWatchClient()
                 .watch(bytes(prefix), options.withRequireLeader(true).build(), listener)) {

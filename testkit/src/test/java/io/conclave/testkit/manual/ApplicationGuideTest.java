@@ -115,7 +115,7 @@ final class ApplicationGuideTest {
       await(seen, Map.of("/config/a", "1"));
       put("/config/a", "2");
       await(seen, Map.of("/config/a", "2"));
-      try (var unused = leader.cutClients()) {
+      try (var _ = leader.cutClients()) {
         killLeader();
         retrying(() -> client.getKVClient().delete(bytes("/config/a")).get());
         put("/config/b", "3");
@@ -132,11 +132,10 @@ final class ApplicationGuideTest {
   void anInstanceRegistersAgainAndDisappearsWhenItDies() throws Exception {
     BlockingQueue<Map<String, String>> seen = follow(client, "/web/");
     Future<?> instance =
-        threads.submit(
-            () -> {
-              ApplicationExamples.register(client, "/web/", "here");
-              return null;
-            });
+        threads.submit(() -> {
+          ApplicationExamples.register(client, "/web/", "here");
+          return null;
+        });
     awaitValues(seen, Set.of("here"));
     killLeader();
     etcd.advanceTime(Duration.ofMinutes(1));
@@ -254,12 +253,11 @@ final class ApplicationGuideTest {
 
   private BlockingQueue<Map<String, String>> follow(Client through, String prefix) {
     BlockingQueue<Map<String, String>> seen = new LinkedBlockingQueue<>();
-    var unused =
-        threads.submit(
-            () -> {
-              ApplicationExamples.follow(through, prefix, seen::add);
-              return null;
-            });
+    var _ =
+        threads.submit(() -> {
+          ApplicationExamples.follow(through, prefix, seen::add);
+          return null;
+        });
     return seen;
   }
 

@@ -103,7 +103,6 @@ final class ManualProcedures {
   private String withFreePorts(String text) {
     return PORT.matcher(text)
         .replaceAll(
-            port ->
-                ports.computeIfAbsent(port.group(), unused -> Integer.toString(FreePort.take())));
+            port -> ports.computeIfAbsent(port.group(), _ -> Integer.toString(FreePort.take())));
   }
 }

@@ -125,7 +125,7 @@ final class UpgradeFromReleaseTest {
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
       try {
         for (var writer : writers) {
-          var unused = threads.submit(writer::write);
+          var _ = threads.submit(writer::write);
         }
         awaitWritesOnEachMember();
         upgradeWithHold(current);

@@ -39,7 +39,7 @@ final class LocalPods implements AutoCloseable {
   }
 
   void start() {
-    var unused = timer.scheduleWithFixedDelay(this::followApiServer, 0, 500, TimeUnit.MILLISECONDS);
+    var _ = timer.scheduleWithFixedDelay(this::followApiServer, 0, 500, TimeUnit.MILLISECONDS);
   }
 
   private synchronized void followApiServer() {
@@ -60,14 +60,13 @@ final class LocalPods implements AutoCloseable {
           home.resolve("hosts"),
           StandardCopyOption.ATOMIC_MOVE);
       wanted.keySet().removeAll(byUid.keySet());
-      wanted.forEach(
-          (uid, pod) -> {
-            String address = "127.%d.%d.%d".formatted(subnet / 256, subnet % 256, all.size() + 1);
-            var process = new PodProcess(new PodCommands(api, pod, address, home));
-            all.add(process);
-            byUid.put(uid, process);
-            process.start();
-          });
+      wanted.forEach((uid, pod) -> {
+        String address = "127.%d.%d.%d".formatted(subnet / 256, subnet % 256, all.size() + 1);
+        var process = new PodProcess(new PodCommands(api, pod, address, home));
+        all.add(process);
+        byUid.put(uid, process);
+        process.start();
+      });
     } catch (IOException | RuntimeException failed) {
       System.err.println("The pods will be listed again: " + failed);
     }

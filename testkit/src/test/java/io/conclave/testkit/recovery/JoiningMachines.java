@@ -157,10 +157,8 @@ final class JoiningMachines {
     return volume
         .pins
         .newestWrite(volume.log(), volume.snapshotTree, volume.restoreFlags)
-        .map(
-            mark ->
-                Conflict.open(
-                    volume.member, volume.incarnation.low(), Machines.address(place), mark));
+        .map(mark ->
+            Conflict.open(volume.member, volume.incarnation.low(), Machines.address(place), mark));
   }
 
   Map<String, JoinReport> survey(int place) {
@@ -257,7 +255,7 @@ final class JoiningMachines {
       }
       case Step.RenewTicket() -> process.self = newReport(place, false);
       case Step.JoinManually() -> throw new IllegalStateException("all members have the flag");
-      case Step.Hold unused -> {
+      case Step.Hold _ -> {
         return;
       }
     }

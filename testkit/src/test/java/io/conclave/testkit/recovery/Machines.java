@@ -142,10 +142,9 @@ final class Machines {
         released.contains(from.place) || released.contains(to)
             ? asReleased(envelope, released.contains(to))
             : Optional.of(envelope);
-    soon(
-        () ->
-            sent.filter(unused -> running.containsKey(to) && connects(from.place, to))
-                .ifPresent(arrived -> running.get(to).receive(from, lane, decoded(arrived))));
+    soon(() ->
+        sent.filter(_ -> running.containsKey(to) && connects(from.place, to))
+            .ifPresent(arrived -> running.get(to).receive(from, lane, decoded(arrived))));
   }
 
   /** Passes refusals and notes through their codec, which leaves out a part of the evidence. */

@@ -103,13 +103,12 @@ final class MemberRun implements MemberPort, AgreementPort, PeerHandshakes.Effec
   }
 
   void soon(Consumer<MemberLoop> input) {
-    machines.soon(
-        () -> {
-          if (machines.running.get(place) == this) {
-            input.accept(loop);
-            loop.flush();
-          }
-        });
+    machines.soon(() -> {
+      if (machines.running.get(place) == this) {
+        input.accept(loop);
+        loop.flush();
+      }
+    });
   }
 
   KeySpace tree() {
@@ -194,23 +193,21 @@ final class MemberRun implements MemberPort, AgreementPort, PeerHandshakes.Effec
 
   @Override
   public void apply(List<Attached<Proposer>> entries) {
-    soon(
-        member -> {
-          for (Attached<Proposer> each : entries) {
-            Outcome outcome = applied.apply(List.of(each.entry())).outcomes().getFirst();
-            each.reply().ifPresent(proposer -> proposer.applied(outcome, applied.position()));
-          }
-          member.applied(applied.tree(), applied.position());
-        });
+    soon(member -> {
+      for (Attached<Proposer> each : entries) {
+        Outcome outcome = applied.apply(List.of(each.entry())).outcomes().getFirst();
+        each.reply().ifPresent(proposer -> proposer.applied(outcome, applied.position()));
+      }
+      member.applied(applied.tree(), applied.position());
+    });
   }
 
   @Override
   public void replace(KeySpace tree, LogPosition position) {
-    soon(
-        member -> {
-          applied.replace(tree, position);
-          member.applied(tree, position);
-        });
+    soon(member -> {
+      applied.replace(tree, position);
+      member.applied(tree, position);
+    });
   }
 
   @Override
@@ -225,11 +222,9 @@ final class MemberRun implements MemberPort, AgreementPort, PeerHandshakes.Effec
 
   @Override
   public void findSnapshot(SnapshotMeta saved, MemberId to) {
-    soon(
-        member ->
-            member.snapshotFound(
-                volume.snapshot.filter(saved::equals).map(meta -> new SnapshotOffer(meta, 1, 0)),
-                to));
+    soon(member ->
+        member.snapshotFound(
+            volume.snapshot.filter(saved::equals).map(meta -> new SnapshotOffer(meta, 1, 0)), to));
   }
 
   @Override
@@ -286,7 +281,7 @@ final class MemberRun implements MemberPort, AgreementPort, PeerHandshakes.Effec
 
   @Override
   public void hash(KeySpace tree, Consumer<OptionalLong> done) {
-    soon(unused -> done.accept(OptionalLong.of(StateHash.of(tree))));
+    soon(_ -> done.accept(OptionalLong.of(StateHash.of(tree))));
   }
 
   @Override
@@ -297,7 +292,7 @@ final class MemberRun implements MemberPort, AgreementPort, PeerHandshakes.Effec
   @Override
   public void recordCopy(boolean isCopy, Consumer<Boolean> done) {
     volume.isCopy = isCopy;
-    soon(unused -> done.accept(true));
+    soon(_ -> done.accept(true));
   }
 
   @Override
@@ -305,7 +300,7 @@ final class MemberRun implements MemberPort, AgreementPort, PeerHandshakes.Effec
     if (volume.inspection.isEmpty() || !volume.isCopy) {
       volume.inspection = Optional.of(volume.copy());
     }
-    soon(unused -> done.accept(true));
+    soon(_ -> done.accept(true));
   }
 
   @Override

@@ -38,7 +38,7 @@ final class TakeoverHistory {
   private TakeoverHistory(TakeoverPlan plan) {
     this.plan = plan;
     Machines past =
-        SET_UPS.computeIfAbsent(List.of(plan.voters(), plan.learners()), unused -> setUp(plan));
+        SET_UPS.computeIfAbsent(List.of(plan.voters(), plan.learners()), _ -> setUp(plan));
     this.machines =
         new Machines(
             past.volumes.stream().map(Volume::copy).toList(),

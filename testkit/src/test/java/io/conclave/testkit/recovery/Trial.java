@@ -29,7 +29,7 @@ final class Trial {
   /** A cluster that was stopped and copied, and then acknowledged {@link Oracle#LAST_WRITE}. */
   record Past(List<Volume> copies, List<Volume> current, long bootstrapHash, long nanos) {
     static Past of(int size, boolean wasRestored) {
-      return PASTS.computeIfAbsent(size + " " + wasRestored, unused -> run(size, wasRestored));
+      return PASTS.computeIfAbsent(size + " " + wasRestored, _ -> run(size, wasRestored));
     }
 
     private static Past run(int size, boolean wasRestored) {

@@ -45,7 +45,7 @@ class DifferingMemberTest {
   void aMemberThatDiffersGetsTheMajoritysDataAsFollowerAndAsLeader() throws Exception {
     var command = LaunchCommand.member(List.of("-Dconclave.raft.snapshot.growth-max=0"));
     cluster = ProcessCluster.prepare(command, 3, home);
-    try (var unused = cluster) {
+    try (var _ = cluster) {
       cluster.form(SNAPSHOTS);
       MemberProcess member = cluster.others(cluster.awaitLeader()).getFirst();
       send(member, WireRequest.form("PUT", KEY, "value=" + RIGHT));

@@ -52,15 +52,14 @@ interface Channel extends AutoCloseable {
   /** Fails the channel after the timeout, unless the result is completed with false before. */
   default CompletableFuture<Boolean> failAfter(Duration timeout) {
     var timer = new CompletableFuture<Boolean>();
-    var unused =
+    var _ =
         timer
             .completeOnTimeout(true, timeout.toNanos(), TimeUnit.NANOSECONDS)
-            .thenAccept(
-                expired -> {
-                  if (expired) {
-                    fail(new SocketTimeoutException(NO_RESPONSE));
-                  }
-                });
+            .thenAccept(expired -> {
+              if (expired) {
+                fail(new SocketTimeoutException(NO_RESPONSE));
+              }
+            });
     return timer;
   }
 

@@ -107,7 +107,7 @@ final class MemberPlan {
     surplus.sort(Comparator.comparing(Entry::responds).thenComparing(Entry::votes));
     surplus.forEach(member -> steps.add(new Remove(member)));
     missing.forEach((name, urls) -> steps.add(new Add(name, urls)));
-    return steps;
+    return List.copyOf(steps);
   }
 
   private static List<Entry> respondingQuorum(List<Entry> voters) throws Failure {

@@ -69,7 +69,7 @@ final class UpgradeCheck {
               .formatted(target));
     }
     notes.add(RollingRestart.note(members));
-    return notes;
+    return List.copyOf(notes);
   }
 
   /**

@@ -229,7 +229,7 @@ final class EtcdutlTest {
   }
 
   private ImportOptions options() {
-    return EtcdImport.options(false, Optional.empty(), home, unused -> {});
+    return EtcdImport.options(false, Optional.empty(), home, _ -> {});
   }
 
   private void restore(String flags) throws Failure {

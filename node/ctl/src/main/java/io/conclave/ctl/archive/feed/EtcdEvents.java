@@ -13,7 +13,7 @@ public final class EtcdEvents {
     KeyValue state = event.kvOrEmpty();
     boolean isDelete = event.eventType() == Event.EventType.DELETE;
     // etcd reports the state before the revision, even if the revision has deleted the key since.
-    Optional<KeyValue> previous = event.prevKv().filter(unused -> isDelete || state.version() > 1);
+    Optional<KeyValue> previous = event.prevKv().filter(_ -> isDelete || state.version() > 1);
     return new Change()
         .revision(state.modRevision())
         .time(timeMillis)

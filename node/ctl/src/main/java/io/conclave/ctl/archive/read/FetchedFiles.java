@@ -144,7 +144,7 @@ public final class FetchedFiles implements ArchiveFiles {
         }
       }
       for (String name : batch) {
-        var unused = threads.submit(() -> download(name));
+        var _ = threads.submit(() -> download(name));
       }
     } catch (IOException failed) {
       // As after a failed download, fetch tries again and reports the cause.
