@@ -84,6 +84,7 @@ final class MetricsTest {
 
   /** Returns the names of all possible samples, without labels. */
   private Set<String> names() {
+    var _ = metrics.toString(); // The first rendering adds the metrics of the JVM.
     Set<String> names = new TreeSet<>();
     for (MetricSnapshot metric : metrics.registry.scrape()) {
       String name = metric.getMetadata().getPrometheusName();

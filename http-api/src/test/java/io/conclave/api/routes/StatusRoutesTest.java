@@ -220,12 +220,16 @@ final class StatusRoutesTest {
 
   @Test
   void statisticsOfTheStoreCount() throws IOException {
-    long setsBefore = storeCounter("setsSuccess");
-    long getsBefore = storeCounter("getsSuccess");
-    WireConnection.askForm(port, "PUT", "/v2/keys/counted", "value=x");
-    WireConnection.ask(port, "GET", "/v2/keys/counted");
-    assertEquals(setsBefore + 1, storeCounter("setsSuccess"));
-    assertEquals(getsBefore + 1, storeCounter("getsSuccess"));
+    // Once another test has changed the users, each request counts as a successful read.
+    try (TestServer fresh = TestServer.start()) {
+      int own = fresh.clientPort();
+      long setsBefore = storeCounter(own, "setsSuccess");
+      long getsBefore = storeCounter(own, "getsSuccess");
+      WireConnection.askForm(own, "PUT", "/v2/keys/counted", "value=x");
+      WireConnection.ask(own, "GET", "/v2/keys/counted");
+      assertEquals(setsBefore + 1, storeCounter(own, "setsSuccess"));
+      assertEquals(getsBefore + 1, storeCounter(own, "getsSuccess"));
+    }
     assertEquals(
         "getsSuccess getsFail setsSuccess setsFail deleteSuccess deleteFail updateSuccess"
             + " updateFail createSuccess createFail compareAndSwapSuccess compareAndSwapFail"
@@ -364,7 +368,7 @@ final class StatusRoutesTest {
     assertEquals("cdf818194e3a8c32", enabled.header("X-Etcd-Cluster-Id"));
   }
 
-  private static long storeCounter(String name) throws IOException {
+  private static long storeCounter(int port, String name) throws IOException {
     String body = WireConnection.ask(port, "GET", "/v2/stats/store").text();
     return Long.parseLong(body.replaceAll(".*\"" + name + "\":(\\d+).*", "$1"));
   }

@@ -55,9 +55,14 @@ final class ClusterCallsTest {
     view.set(
         new MemberView(
             led.self(), led.clusterId(), Role.FOLLOWER, 3, MemberId.NONE, 0, 0, 0, true));
-    assertEquals("14", V3.client().exchange(ClusterService.MEMBER_LIST, linearizable).status());
-    assertEquals(
-        1, V3.client().call(ClusterService.MEMBER_LIST, new MemberListRequest()).members().size());
+    try {
+      assertEquals("14", V3.client().exchange(ClusterService.MEMBER_LIST, linearizable).status());
+      assertEquals(
+          1,
+          V3.client().call(ClusterService.MEMBER_LIST, new MemberListRequest()).members().size());
+    } finally {
+      view.set(led);
+    }
   }
 
   @Test
