@@ -47,7 +47,7 @@
     <netty.version>4.2.22.Final</netty.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <aws.sdk.version>2.61.10</aws.sdk.version>
-    <jackson.version>2.23.1</jackson.version>
+    <jackson.version>3.3.1</jackson.version>
     <config.version>1.4.10</config.version>
     <junit.version>5.14.5</junit.version>
     <slf4j.version>2.0.20</slf4j.version>
@@ -56,6 +56,7 @@
     <leveldb.version>0.12</leveldb.version>
     <guava.version>33.8.0-jre</guava.version>
     <snakeyaml.version>2.7</snakeyaml.version>
+    <snakeyaml.engine.version>3.2</snakeyaml.engine.version>
     <prometheus.version>1.10.0</prometheus.version>
     <picocli.version>4.7.7</picocli.version>
     <bcrypt.version>0.10.2</bcrypt.version>
@@ -171,7 +172,7 @@
         <scope>import</scope>
       </dependency>
       <dependency>
-        <groupId>com.fasterxml.jackson</groupId>
+        <groupId>tools.jackson</groupId>
         <artifactId>jackson-bom</artifactId>
         <version>${jackson.version}</version>
         <type>pom</type>

@@ -1,7 +1,3 @@
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -14,6 +10,10 @@ import java.util.HexFormat;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Turns Maven's CycloneDX list of the command line's libraries into the SBOM of one package. A
@@ -33,8 +33,8 @@ final class Sbom {
     Path jars = Path.of(arguments[1]);
     // Maven knows the hashes of our own jars only if the same run has built them.
     for (JsonNode library : bom.withArray("components")) {
-      if (library.path("group").asText().equals("io.conclave")) {
-        String name = library.path("name").asText() + "-" + library.path("version").asText();
+      if (library.path("group").asString().equals("io.conclave")) {
+        String name = library.path("name").asString() + "-" + library.path("version").asString();
         putHash((ObjectNode) library, hash(jars.resolve("lib/" + name + ".jar")));
       }
     }
@@ -71,7 +71,7 @@ final class Sbom {
     component.put("description", description);
     putHash(component, hash(jar));
     for (JsonNode edges : bom.withArray("dependencies")) {
-      if (edges.required("ref").asText().equals(PRODUCT)) {
+      if (edges.required("ref").asString().equals(PRODUCT)) {
         edges.withArrayProperty("dependsOn").add(name);
       }
     }
@@ -106,11 +106,11 @@ final class Sbom {
   }
 
   private static void removeDanglingReferences(ObjectNode bom) {
-    Set<String> known = new HashSet<>(bom.findValuesAsText("bom-ref"));
+    Set<String> known = new HashSet<>(bom.findValuesAsString("bom-ref"));
     ArrayNode dependencies = bom.withArray("dependencies");
-    dependencies.removeIf(edges -> !known.contains(edges.required("ref").asText()));
+    dependencies.removeIf(edges -> !known.contains(edges.required("ref").asString()));
     for (JsonNode edges : dependencies) {
-      edges.withArrayProperty("dependsOn").removeIf(target -> !known.contains(target.asText()));
+      edges.withArrayProperty("dependsOn").removeIf(target -> !known.contains(target.asString()));
     }
   }
 
@@ -120,8 +120,8 @@ final class Sbom {
 
   private static String listedHash(JsonNode component) {
     for (JsonNode hash : component.path("hashes")) {
-      if (hash.required("alg").asText().equals(ALGORITHM)) {
-        return hash.required("content").asText();
+      if (hash.required("alg").asString().equals(ALGORITHM)) {
+        return hash.required("content").asString();
       }
     }
     return "";

@@ -1,10 +1,12 @@
 package io.conclave.diagnosis;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParser;
 import io.conclave.client.ClusterClient.Response;
+import io.conclave.json.JsonFactories;
 import java.io.IOException;
 import java.util.Optional;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.ObjectReadContext;
 
 /**
  * The part of a member's diagnosis that says what anonymous clients may do despite authentication.
@@ -20,12 +22,16 @@ public final class AccessWarning {
     if (diagnosis.status() != 200) {
       return Optional.empty();
     }
-    try (JsonParser json = new JsonFactory().createParser(diagnosis.body().unsafeArray())) {
+    try (JsonParser json =
+        JsonFactories.create()
+            .createParser(ObjectReadContext.empty(), diagnosis.body().unsafeArray())) {
       while (json.nextToken() != null) {
         if (FIELD.equals(json.currentName())) {
-          return Optional.of("Warning: " + json.nextTextValue());
+          return Optional.of("Warning: " + json.nextStringValue());
         }
       }
+    } catch (JacksonException malformed) {
+      throw JsonFactories.checked(malformed);
     }
     return Optional.empty();
   }

@@ -1,10 +1,8 @@
 package io.conclave.diagnosis;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.conclave.cluster.ClientSummary;
 import io.conclave.cluster.ClientUse;
 import io.conclave.cluster.MemberStatus;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -12,6 +10,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
+import tools.jackson.core.JsonGenerator;
 
 /**
  * The clients of all members, as {@code conclavectl clients}, {@code top} and {@code /ui} show
@@ -63,21 +62,21 @@ public record ClusterClients(List<Row> rows, List<String> gaps) {
   }
 
   /** Writes the fields {@code clients} and {@code clientGaps} into an open object. */
-  public void writeTo(JsonGenerator json) throws IOException {
-    json.writeArrayFieldStart("clients");
+  public void writeTo(JsonGenerator json) {
+    json.writeArrayPropertyStart("clients");
     for (Row row : rows) {
       json.writeStartObject();
-      json.writeStringField("name", row.client.name());
-      json.writeStringField("address", row.client.address());
-      json.writeStringField("member", row.member.title());
-      json.writeStringField("memberId", row.member.id());
+      json.writeStringProperty("name", row.client.name());
+      json.writeStringProperty("address", row.client.address());
+      json.writeStringProperty("member", row.member.title());
+      json.writeStringProperty("memberId", row.member.id());
       for (ClientUse.Column column : ClientUse.Column.values()) {
-        json.writeNumberField(column.key(), row.client.get(column));
+        json.writeNumberProperty(column.key(), row.client.get(column));
       }
       json.writeEndObject();
     }
     json.writeEndArray();
-    json.writeFieldName("clientGaps");
+    json.writeName("clientGaps");
     json.writeArray(gaps.toArray(String[]::new), 0, gaps.size());
   }
 }

@@ -1,26 +1,28 @@
 package io.conclave.display;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParseException;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
 import io.conclave.base.Bytes;
 import io.conclave.display.Structure.Fields;
 import io.conclave.display.Structure.Items;
 import io.conclave.display.Structure.Literal;
 import io.conclave.display.Structure.Text;
-import java.io.IOException;
+import io.conclave.json.JsonFactories;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.exc.StreamReadException;
+import tools.jackson.core.json.JsonFactory;
 
 /** Reads a JSON object or array. Numbers keep their spelling, so no digit is lost. */
 final class JsonDecoder {
   /** Without a table of names, the factory retains nothing of the values that it has read. */
   private static final JsonFactory FACTORY =
-      JsonFactory.builder().disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES).build();
+      JsonFactories.builder().disable(JsonFactory.Feature.CANONICALIZE_PROPERTY_NAMES).build();
 
   private final JsonParser parser;
   private int nodes;
@@ -31,21 +33,21 @@ final class JsonDecoder {
 
   /** Returns empty for other text, for repeated names, and beyond the limits of a structure. */
   static Optional<Structure> decode(Bytes value) {
-    try (JsonParser parser = FACTORY.createParser(value.utf8())) {
+    try (JsonParser parser = FACTORY.createParser(ObjectReadContext.empty(), value.utf8())) {
       JsonToken first = parser.nextToken();
       if (first == null || !first.isStructStart()) {
         return Optional.empty();
       }
       Structure content = new JsonDecoder(parser).read(0);
       return parser.nextToken() == null ? Optional.of(content) : Optional.empty();
-    } catch (IOException otherText) {
+    } catch (JacksonException otherText) {
       return Optional.empty();
     }
   }
 
-  private Structure read(int depth) throws IOException {
+  private Structure read(int depth) {
     if (depth > Structure.DEPTH_MAX || ++nodes > Structure.NODES_MAX) {
-      throw new JsonParseException(parser, "too deep or too large");
+      throw new StreamReadException(parser, "too deep or too large");
     }
     return switch (parser.currentToken()) {
       case START_OBJECT -> {
@@ -54,7 +56,7 @@ final class JsonDecoder {
           String name = parser.currentName();
           parser.nextToken();
           if (fields.put(name, read(depth + 1)) != null) {
-            throw new JsonParseException(parser, "a repeated name would hide a value");
+            throw new StreamReadException(parser, "a repeated name would hide a value");
           }
         }
         yield new Fields(fields);
@@ -66,8 +68,8 @@ final class JsonDecoder {
         }
         yield new Items(items, false);
       }
-      case VALUE_STRING -> new Text(parser.getText());
-      default -> new Literal(parser.getText());
+      case VALUE_STRING -> new Text(parser.getString());
+      default -> new Literal(parser.getString());
     };
   }
 }

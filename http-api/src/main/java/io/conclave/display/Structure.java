@@ -1,9 +1,9 @@
 package io.conclave.display;
 
-import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import tools.jackson.core.io.JsonStringEncoder;
 
 /** The content of a JSON document or of a Kubernetes object. */
 sealed interface Structure {

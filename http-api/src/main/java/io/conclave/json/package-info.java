@@ -1,2 +1,5 @@
-/** Writes JSON byte for byte as etcd does. The APIs and the log share it. */
+/**
+ * Writes JSON byte for byte as etcd does, and configures Jackson for all other JSON. The APIs, the
+ * log and the commands share it.
+ */
 package io.conclave.json;

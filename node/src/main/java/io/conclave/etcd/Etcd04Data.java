@@ -3,18 +3,18 @@ package io.conclave.etcd;
 import static io.conclave.etcd.format.StoredMessages.decode;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.conclave.base.Bytes;
 import io.conclave.base.MalformedData;
 import io.conclave.etcd.EtcdStore.Comparison;
 import io.conclave.etcd.EtcdStore.Node;
+import io.conclave.json.JsonFactories;
+import io.conclave.json.JsonMappers;
 import io.conclave.net.grpc.Etcd04Entry;
 import io.conclave.persistence.disk.DurableFiles;
 import io.conclave.raft.core.LogPosition;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.math.BigInteger;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -27,6 +27,10 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.zip.CRC32;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Reads the data of etcd 0.4: a snapshot that holds the store in Base64, and a log of named store
@@ -36,7 +40,7 @@ import java.util.zip.CRC32;
  * @see "etcd 0.4.9 store/, server/*_command.go; goraft log_entry.go, snapshot.go"
  */
 final class Etcd04Data {
-  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final ObjectMapper JSON = JsonMappers.create();
   private static final Pattern SNAPSHOT = Pattern.compile("(\\d{1,18})_(\\d{1,18})\\.ss");
   private static final String MACHINES = "/_etcd/machines";
   private static final String CONFIG = "/_etcd/config";
@@ -55,7 +59,11 @@ final class Etcd04Data {
   static EtcdData read(Path snapshots, Path log) throws IOException {
     Etcd04Data member = new Etcd04Data();
     member.readSnapshot(snapshots);
-    member.readLog(log);
+    try {
+      member.readLog(log);
+    } catch (JacksonException malformed) {
+      throw JsonFactories.checked(malformed);
+    }
     long end = member.store.end(Files.getLastModifiedTime(log).toMillis());
     return EtcdData.of(member.store, "/", member.position, "0.4", 0, 0, end);
   }
@@ -77,6 +85,8 @@ final class Etcd04Data {
         return;
       } catch (IOException damaged) {
         problem = problem == null ? damaged : problem;
+      } catch (JacksonException malformed) {
+        problem = problem == null ? JsonFactories.checked(malformed) : problem;
       }
     }
     if (problem != null) {
@@ -135,21 +145,22 @@ final class Etcd04Data {
     }
   }
 
-  private void apply(String name, JsonNode command) throws IOException {
+  private void apply(String name, JsonNode command) {
     Bytes key = text(command, "key");
     Bytes value = text(command, "value");
-    boolean directory = command.path("dir").asBoolean();
-    long expires = EtcdSnapshot.nanos(command.path("expireTime").asText(""));
-    var comparison = new Comparison(text(command, "prevValue"), command.path("prevIndex").asLong());
+    boolean directory = command.path("dir").asBoolean(false);
+    long expires = EtcdSnapshot.nanos(command.path("expireTime").asString(""));
+    var comparison = new Comparison(text(command, "prevValue"), integer(command, "prevIndex"));
     switch (name) {
       case "etcd:set" -> store.set(key, directory, value, expires, false);
       case "etcd:create" ->
-          store.create(key, directory, value, expires, command.path("unique").asBoolean());
+          store.create(key, directory, value, expires, command.path("unique").asBoolean(false));
       case "etcd:update" -> store.update(key, value, expires, false);
-      case "etcd:delete" -> store.delete(key, directory, command.path("recursive").asBoolean());
+      case "etcd:delete" ->
+          store.delete(key, directory, command.path("recursive").asBoolean(false));
       case "etcd:compareAndSwap" -> store.compareAndSwap(key, comparison, value, expires, false);
       case "etcd:compareAndDelete" -> store.compareAndDelete(key, comparison);
-      case "etcd:sync" -> store.expire(EtcdSnapshot.nanos(command.path("time").asText("")));
+      case "etcd:sync" -> store.expire(EtcdSnapshot.nanos(command.path("time").asString("")));
       case "etcd:join" -> join(command);
       case "etcd:remove" ->
           store.delete(Bytes.utf8(MACHINES + "/" + text(command, "name").utf8()), false, false);
@@ -160,14 +171,19 @@ final class Etcd04Data {
   }
 
   private static Bytes text(JsonNode command, String field) {
-    return Bytes.utf8(command.path(field).asText(""));
+    return Bytes.utf8(command.path(field).asString(""));
+  }
+
+  /** Returns the low 64 bits of a number, because etcd's indexes are unsigned. */
+  private static long integer(JsonNode command, String field) {
+    return command.path(field).asBigInteger(BigInteger.ZERO).longValue();
   }
 
   private void configure(JsonNode requested) {
     ObjectNode config = JSON.createObjectNode();
-    config.put("activeSize", Math.max(3, requested.path("activeSize").asInt()));
-    config.put("removeDelay", Math.max(2, requested.path("removeDelay").asDouble()));
-    config.put("syncInterval", Math.max(1, requested.path("syncInterval").asDouble()));
+    config.put("activeSize", Math.max(3, (int) integer(requested, "activeSize")));
+    config.put("removeDelay", Math.max(2, requested.path("removeDelay").asDouble(0)));
+    config.put("syncInterval", Math.max(1, requested.path("syncInterval").asDouble(0)));
     store.set(Bytes.utf8(CONFIG), false, Bytes.utf8(config.toString()), EtcdStore.NEVER, false);
   }
 
@@ -175,8 +191,8 @@ final class Etcd04Data {
    * Applies a join command. A new machine is ignored if another one has its URL, or the cluster is
    * full.
    */
-  private void join(JsonNode command) throws IOException {
-    String raft = command.path("raftURL").asText();
+  private void join(JsonNode command) {
+    String raft = command.path("raftURL").asString("");
     Map<Bytes, Map<String, String>> machines = new HashMap<>();
     Node known = store.find(MACHINES);
     if (known != null) {
@@ -186,7 +202,7 @@ final class Etcd04Data {
     int most =
         config == null
             ? MACHINES_MAX
-            : JSON.readTree(config.value.utf8()).path("activeSize").asInt();
+            : JSON.readTree(config.value.utf8()).path("activeSize").asInt(0);
     Bytes name = text(command, "name");
     Bytes key = Bytes.utf8(MACHINES + "/" + name.utf8());
     if (machines.containsKey(name)) {
@@ -195,7 +211,7 @@ final class Etcd04Data {
       }
     } else if (machines.values().stream().noneMatch(urls -> raft.equals(urls.get("raft")))
         && machines.size() < Math.max(1, most)) {
-      Bytes urls = query(command.path("etcdURL").asText(), raft);
+      Bytes urls = query(command.path("etcdURL").asString(""), raft);
       store.create(key, false, urls, EtcdStore.NEVER, false);
     }
   }

@@ -1,6 +1,5 @@
 package io.conclave.etcd;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.conclave.api.v2.AuthJsonReader.GivenRole;
 import io.conclave.api.v2.AuthJsonReader.GivenUser;
 import io.conclave.auth.AuthState;
@@ -35,6 +34,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
+import tools.jackson.databind.JsonNode;
 
 /**
  * The contents of an etcd member's data directory or snapshot file, converted to a Conclave key
@@ -348,9 +348,9 @@ public record EtcdData(
         List<String> urls = new ArrayList<>();
         for (Bytes value : values(member)) {
           JsonNode attributes = EtcdEntries.json(value);
-          name = attributes.path("name").asText(name);
-          learner |= attributes.path("isLearner").asBoolean();
-          attributes.path("peerURLs").forEach(url -> urls.add(url.asText()));
+          name = attributes.path("name").asString(name);
+          learner |= attributes.path("isLearner").asBoolean(false);
+          attributes.path("peerURLs").forEach(url -> urls.add(url.asString("")));
         }
         members.add(new Member(id, name, urls, learner));
       }

@@ -2,14 +2,11 @@ package io.conclave.etcd;
 
 import static io.conclave.etcd.format.StoredMessages.decode;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.conclave.base.Bytes;
 import io.conclave.etcd.EtcdStore.Comparison;
 import io.conclave.etcd.EtcdStore.Node;
 import io.conclave.etcd.format.BoltFile;
+import io.conclave.json.JsonMappers;
 import io.conclave.net.grpc.ConfChange;
 import io.conclave.net.grpc.LoggedAttributes;
 import io.conclave.net.grpc.LoggedMember;
@@ -24,6 +21,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Applies the log entries of etcd 2 or 3 to an {@link EtcdStore}: v2 requests, and membership
@@ -36,7 +37,7 @@ final class EtcdEntries {
   static final String VERSION = "/0/version";
 
   private static final String REMOVED = "/0/removed_members/";
-  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final ObjectMapper JSON = JsonMappers.create();
   private static final Bytes VERSION_KEY = Bytes.utf8(VERSION);
   private static final Pattern ATTRIBUTES =
       Pattern.compile("/0/members/([0-9a-f]{1,16})/attributes");
@@ -194,14 +195,14 @@ final class EtcdEntries {
         change.context().isEmpty() ? JSON.createObjectNode() : json(change.context());
     ObjectNode raft = JSON.createObjectNode();
     raft.set("peerURLs", context.path("peerURLs"));
-    if (context.path("isLearner").asBoolean()) {
+    if (context.path("isLearner").asBoolean(false)) {
       raft.put("isLearner", true);
     }
     Bytes attributes = Bytes.utf8(member + "/raftAttributes");
     boolean isFree = Collections.disjoint(urls(context), peerUrls(id));
     switch (change.action()) {
       case ADD, ADD_LEARNER -> {
-        if (context.path("isPromote").asBoolean()) {
+        if (context.path("isPromote").asBoolean(false)) {
           if (known) {
             ObjectNode promoted = (ObjectNode) json(store.find(member + "/raftAttributes").value);
             promoted.remove("isLearner");
@@ -244,14 +245,14 @@ final class EtcdEntries {
 
   private static List<String> urls(JsonNode member) {
     List<String> urls = new ArrayList<>();
-    member.path("peerURLs").forEach(url -> urls.add(url.asText()));
+    member.path("peerURLs").forEach(url -> urls.add(url.asString("")));
     return urls;
   }
 
   static JsonNode json(Bytes value) throws IOException {
     try {
       return JSON.readTree(value.unsafeArray());
-    } catch (JsonProcessingException strange) {
+    } catch (JacksonException strange) {
       throw new IOException("a member's attributes in the log can't be parsed");
     }
   }

@@ -3,17 +3,13 @@ package io.conclave.etcd;
 import static io.conclave.etcd.format.StoredMessages.decode;
 import static java.nio.file.StandardOpenOption.READ;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.core.StreamReadConstraints;
-import com.fasterxml.jackson.core.StreamWriteConstraints;
 import io.conclave.base.BinaryReader;
 import io.conclave.base.Bytes;
 import io.conclave.base.MalformedData;
 import io.conclave.etcd.EtcdStore.Event;
 import io.conclave.etcd.EtcdStore.Node;
 import io.conclave.etcd.EtcdStore.View;
+import io.conclave.json.JsonFactories;
 import io.conclave.keyspace.command.KeyEvent.Action;
 import io.conclave.keyspace.state.StoreStats.Counter;
 import io.conclave.net.grpc.SnapMetadata;
@@ -32,6 +28,13 @@ import java.time.OffsetDateTime;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.zip.CRC32C;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.StreamReadConstraints;
+import tools.jackson.core.StreamWriteConstraints;
+import tools.jackson.core.json.JsonFactory;
 
 /**
  * A snapshot file of etcd 2 or 3: the v2 store as JSON, inside two protobuf messages. It may be
@@ -46,7 +49,7 @@ record EtcdSnapshot(Path file, LogPosition position, long store) {
    * depth.
    */
   static final JsonFactory JSON =
-      JsonFactory.builder()
+      JsonFactories.builder()
           .streamReadConstraints(
               StreamReadConstraints.builder()
                   .maxNestingDepth(Integer.MAX_VALUE)
@@ -145,7 +148,14 @@ record EtcdSnapshot(Path file, LogPosition position, long store) {
 
   /** Loads the JSON of a store, and ignores any bytes after it. */
   static void load(InputStream json, EtcdStore into) throws IOException {
-    JsonParser parser = JSON.createParser(json);
+    try {
+      store(JSON.createParser(ObjectReadContext.empty(), json), into);
+    } catch (JacksonException unreadable) {
+      throw JsonFactories.checked(unreadable);
+    }
+  }
+
+  private static void store(JsonParser parser, EtcdStore into) {
     Node root = null;
     expect(parser.nextToken() == JsonToken.START_OBJECT);
     while (parser.nextToken() != JsonToken.END_OBJECT) {
@@ -170,7 +180,7 @@ record EtcdSnapshot(Path file, LogPosition position, long store) {
   }
 
   /** Parses the node tree without recursion, because it may be too deep for the stack. */
-  private static Node tree(JsonParser json, EtcdStore into) throws IOException {
+  private static Node tree(JsonParser json, EtcdStore into) {
     expect(json.currentToken() == JsonToken.START_OBJECT);
     StoredNode node = new StoredNode(null, Bytes.EMPTY);
     boolean amongChildren = false;
@@ -192,7 +202,7 @@ record EtcdSnapshot(Path file, LogPosition position, long store) {
         node = new StoredNode(node, name);
         amongChildren = false;
       } else {
-        expect(token == JsonToken.FIELD_NAME);
+        expect(token == JsonToken.PROPERTY_NAME);
         amongChildren = node.read(json);
       }
     }
@@ -219,14 +229,14 @@ record EtcdSnapshot(Path file, LogPosition position, long store) {
      *
      * @return whether the children follow
      */
-    private boolean read(JsonParser json) throws IOException {
+    private boolean read(JsonParser json) {
       String field = json.currentName();
       JsonToken token = json.nextToken();
       switch (field) {
         case "CreatedIndex" -> created = json.getLongValue();
         case "ModifiedIndex" -> modified = json.getLongValue();
-        case "ExpireTime" -> expires = nanos(json.getText());
-        case "Value" -> value = Bytes.utf8(json.getText());
+        case "ExpireTime" -> expires = nanos(json.getString());
+        case "Value" -> value = Bytes.utf8(json.getString());
         case "Children" -> {
           directory = token == JsonToken.START_OBJECT;
           if (directory) {
@@ -254,7 +264,7 @@ record EtcdSnapshot(Path file, LogPosition position, long store) {
     }
   }
 
-  private static void counts(JsonParser json, EtcdStore into) throws IOException {
+  private static void counts(JsonParser json, EtcdStore into) {
     while (json.nextToken() != JsonToken.END_OBJECT) {
       String name = json.currentName();
       json.nextToken();
@@ -270,7 +280,7 @@ record EtcdSnapshot(Path file, LogPosition position, long store) {
    * Reads the event history: every object in an array at any depth is an event, and unused slots
    * are null.
    */
-  private static void events(JsonParser json, EtcdStore into) throws IOException {
+  private static void events(JsonParser json, EtcdStore into) {
     int depth = 1;
     while (depth > 0) {
       JsonToken token = json.nextToken();
@@ -289,7 +299,7 @@ record EtcdSnapshot(Path file, LogPosition position, long store) {
     }
   }
 
-  private static Event event(JsonParser json) throws IOException {
+  private static Event event(JsonParser json) {
     String action = "";
     View node = null;
     View before = null;
@@ -298,7 +308,7 @@ record EtcdSnapshot(Path file, LogPosition position, long store) {
       String field = json.currentName();
       JsonToken token = json.nextToken();
       switch (field) {
-        case "action" -> action = json.getText();
+        case "action" -> action = json.getString();
         case "refresh" -> refresh = token == JsonToken.VALUE_TRUE;
         case "node" -> node = view(json);
         case "prevNode" -> before = token == JsonToken.VALUE_NULL ? null : view(json);
@@ -316,7 +326,7 @@ record EtcdSnapshot(Path file, LogPosition position, long store) {
         known, known == Action.EXPIRE ? node.withoutDirectory() : node, before, refresh);
   }
 
-  private static View view(JsonParser json) throws IOException {
+  private static View view(JsonParser json) {
     Bytes key = Bytes.EMPTY;
     Bytes value = null;
     boolean directory = false;
@@ -328,11 +338,11 @@ record EtcdSnapshot(Path file, LogPosition position, long store) {
       String field = json.currentName();
       JsonToken token = json.nextToken();
       switch (field) {
-        case "key" -> key = Bytes.utf8(json.getText());
-        case "value" -> value = token == JsonToken.VALUE_NULL ? null : Bytes.utf8(json.getText());
+        case "key" -> key = Bytes.utf8(json.getString());
+        case "value" -> value = token == JsonToken.VALUE_NULL ? null : Bytes.utf8(json.getString());
         case "dir" -> directory = token == JsonToken.VALUE_TRUE;
         case "expiration" ->
-            expires = token == JsonToken.VALUE_NULL ? EtcdStore.NEVER : nanos(json.getText());
+            expires = token == JsonToken.VALUE_NULL ? EtcdStore.NEVER : nanos(json.getString());
         case "ttl" -> ttl = json.getLongValue();
         case "modifiedIndex" -> modified = json.getLongValue();
         case "createdIndex" -> created = json.getLongValue();

@@ -1,6 +1,5 @@
 package io.conclave.etcd;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.conclave.auth.AuthState;
 import io.conclave.auth.Role;
 import io.conclave.auth.Role.Names;
@@ -9,6 +8,7 @@ import io.conclave.auth.User;
 import io.conclave.base.Bytes;
 import io.conclave.etcd.EtcdWriter.Version;
 import io.conclave.etcd.v3.V3Auth;
+import io.conclave.json.JsonFactories;
 import io.conclave.keyspace.command.KeyEvent;
 import io.conclave.keyspace.command.NodeView;
 import io.conclave.keyspace.state.ClusterMember;
@@ -23,6 +23,9 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.ObjectWriteContext;
 
 /**
  * Writes a key space as the JSON that a snapshot of etcd holds: one tree for keys, members, users
@@ -57,28 +60,30 @@ final class EtcdStoreJson {
    */
   static long write(KeySpace tree, List<ClusterMember> members, Version version, OutputStream out)
       throws IOException {
-    try (JsonGenerator json = EtcdSnapshot.JSON.createGenerator(out)) {
+    try (JsonGenerator json = EtcdSnapshot.JSON.createGenerator(ObjectWriteContext.empty(), out)) {
       KeySpace content = version == Version.THREE_SIX ? KeySpace.initial(EtcdStore.HISTORY) : tree;
       var writer = new EtcdStoreJson(content, version, json);
       writer.write(members);
       return writer.onlyInV3;
+    } catch (JacksonException failed) {
+      throw JsonFactories.checked(failed);
     }
   }
 
   /** Returns a member as the database of etcd 3 stores it. */
-  static String member(ClusterMember member) throws IOException {
+  static String member(ClusterMember member) {
     return text(
         object -> {
-          object.writeFieldName("id");
+          object.writeName("id");
           object.writeNumber(Long.toUnsignedString(member.id().value()));
           list(object, "peerURLs", member.peerUrls());
           attributes(object, member);
         });
   }
 
-  private void write(List<ClusterMember> members) throws IOException {
+  private void write(List<ClusterMember> members) {
     json.writeStartObject();
-    json.writeFieldName("Root");
+    json.writeName("Root");
     paths.push("");
     node("/", 0, 0, EtcdSnapshot.ZERO_TIME, "", true);
     open("0");
@@ -100,13 +105,13 @@ final class EtcdStoreJson {
     }
     close();
     events();
-    json.writeNumberField("CurrentIndex", tree.index());
-    json.writeObjectFieldStart("Stats");
+    json.writeNumberProperty("CurrentIndex", tree.index());
+    json.writeObjectPropertyStart("Stats");
     for (Counter counter : Counter.values()) {
-      json.writeNumberField(counter.json(), tree.stats().get(counter));
+      json.writeNumberProperty(counter.json(), tree.stats().get(counter));
     }
     json.writeEndObject();
-    json.writeNumberField("CurrentVersion", 2);
+    json.writeNumberProperty("CurrentVersion", 2);
     json.writeEndObject();
   }
 
@@ -114,7 +119,7 @@ final class EtcdStoreJson {
    * Writes the keys depth first, and skips those that v2 cannot name. If there is a v3 store, it
    * also skips keys with a lease, which would never expire here, and values that JSON would change.
    */
-  private void keys() throws IOException {
+  private void keys() {
     int top = paths.size() - 1;
     int depthMax = Integer.MAX_VALUE;
     for (Iterator<StoredNode> nodes = tree.storedNodes(); nodes.hasNext(); ) {
@@ -140,7 +145,7 @@ final class EtcdStoreJson {
               ? time(node.deadline() + tree.stamp().wallOffset())
               : EtcdSnapshot.ZERO_TIME;
       String name = node.name().utf8();
-      json.writeFieldName(name);
+      json.writeName(name);
       String path = paths.element() + "/" + name;
       boolean directory = node.directory();
       node(path, node.createdIndex(), node.modifiedIndex(), expires, value, directory);
@@ -163,49 +168,49 @@ final class EtcdStoreJson {
 
   /** Writes a node. The JSON object of a directory is left open for its children. */
   private void node(
-      String path, long created, long modified, String expires, String value, boolean directory)
-      throws IOException {
+      String path, long created, long modified, String expires, String value, boolean directory) {
     json.writeStartObject();
-    json.writeStringField("Path", path);
-    json.writeNumberField("CreatedIndex", created);
-    json.writeNumberField("ModifiedIndex", modified);
-    json.writeStringField("ExpireTime", expires);
-    json.writeStringField("Value", value);
+    json.writeStringProperty("Path", path);
+    json.writeNumberProperty("CreatedIndex", created);
+    json.writeNumberProperty("ModifiedIndex", modified);
+    json.writeStringProperty("ExpireTime", expires);
+    json.writeStringProperty("Value", value);
     if (directory) {
-      json.writeObjectFieldStart("Children");
+      json.writeObjectPropertyStart("Children");
     } else {
-      json.writeNullField("Children");
+      json.writeNullProperty("Children");
       json.writeEndObject();
     }
   }
 
-  private void open(String name) throws IOException {
-    json.writeFieldName(name);
+  private void open(String name) {
+    json.writeName(name);
     String path = paths.element() + "/" + name;
     node(path, 0, 0, EtcdSnapshot.ZERO_TIME, "", true);
     paths.push(path);
   }
 
-  private void close() throws IOException {
+  private void close() {
     json.writeEndObject();
     json.writeEndObject();
     paths.pop();
   }
 
-  private void leaf(String name, String value) throws IOException {
-    json.writeFieldName(name);
+  private void leaf(String name, String value) {
+    json.writeName(name);
     String path = paths.element() + "/" + name;
     node(path, tree.index(), tree.index(), EtcdSnapshot.ZERO_TIME, value, false);
   }
 
   private interface Fields {
-    void write(JsonGenerator object) throws IOException;
+    void write(JsonGenerator object);
   }
 
   /** Serializes a JSON object to a string, for use as a node's value. */
-  private static String text(Fields fields) throws IOException {
+  private static String text(Fields fields) {
     var text = new StringWriter();
-    try (JsonGenerator object = EtcdSnapshot.JSON.createGenerator(text)) {
+    try (JsonGenerator object =
+        EtcdSnapshot.JSON.createGenerator(ObjectWriteContext.empty(), text)) {
       object.writeStartObject();
       fields.write(object);
       object.writeEndObject();
@@ -213,21 +218,20 @@ final class EtcdStoreJson {
     return text.toString();
   }
 
-  private static void attributes(JsonGenerator object, ClusterMember member) throws IOException {
-    object.writeStringField("name", member.name());
+  private static void attributes(JsonGenerator object, ClusterMember member) {
+    object.writeStringProperty("name", member.name());
     list(object, "clientURLs", member.clientUrls());
   }
 
-  private static void list(JsonGenerator object, String field, List<String> texts)
-      throws IOException {
-    object.writeArrayFieldStart(field);
+  private static void list(JsonGenerator object, String field, List<String> texts) {
+    object.writeArrayPropertyStart(field);
     for (String text : texts) {
       object.writeString(text);
     }
     object.writeEndArray();
   }
 
-  private void users(AuthState auth) throws IOException {
+  private void users(AuthState auth) {
     open("2");
     leaf("enabled", Boolean.toString(auth.isEnabled()));
     open("roles");
@@ -243,24 +247,23 @@ final class EtcdStoreJson {
     close();
   }
 
-  private static void user(JsonGenerator object, User user) throws IOException {
-    object.writeStringField("user", user.name().utf8());
-    object.writeStringField("password", user.bcryptHash().utf8());
+  private static void user(JsonGenerator object, User user) {
+    object.writeStringProperty("user", user.name().utf8());
+    object.writeStringProperty("password", user.bcryptHash().utf8());
     names(object, "roles", user.roles());
   }
 
-  private static void role(JsonGenerator object, Role role) throws IOException {
-    object.writeStringField("role", role.name().utf8());
+  private static void role(JsonGenerator object, Role role) {
+    object.writeStringProperty("role", role.name().utf8());
     permissions(object, "permissions", role.permissions());
     permissions(object, "grant", role.grant());
     permissions(object, "revoke", role.revoke());
   }
 
-  private static void permissions(JsonGenerator object, String field, Permissions permissions)
-      throws IOException {
+  private static void permissions(JsonGenerator object, String field, Permissions permissions) {
     if (permissions.given()) {
-      object.writeObjectFieldStart(field);
-      object.writeObjectFieldStart("kv");
+      object.writeObjectPropertyStart(field);
+      object.writeObjectPropertyStart("kv");
       names(object, "read", permissions.read());
       names(object, "write", permissions.write());
       object.writeEndObject();
@@ -268,11 +271,11 @@ final class EtcdStoreJson {
     }
   }
 
-  private static void names(JsonGenerator object, String field, Names names) throws IOException {
+  private static void names(JsonGenerator object, String field, Names names) {
     if (names.given()) {
       list(object, field, names.list().stream().map(Bytes::utf8).toList());
     } else {
-      object.writeNullField(field);
+      object.writeNullProperty(field);
     }
   }
 
@@ -280,14 +283,14 @@ final class EtcdStoreJson {
    * Writes the history as etcd's ring buffer, starting at slot 0. etcd finds an event by its offset
    * from the start.
    */
-  private void events() throws IOException {
+  private void events() {
     long newest = tree.index();
     long oldest = Math.max(tree.history().oldestCompleteIndex(), newest - EtcdStore.HISTORY + 1);
     int size = (int) (newest - oldest + 1);
-    json.writeObjectFieldStart("WatcherHub");
-    json.writeObjectFieldStart("EventHistory");
-    json.writeObjectFieldStart("Queue");
-    json.writeArrayFieldStart("Events");
+    json.writeObjectPropertyStart("WatcherHub");
+    json.writeObjectPropertyStart("EventHistory");
+    json.writeObjectPropertyStart("Queue");
+    json.writeArrayPropertyStart("Events");
     for (long index = oldest; index <= newest; index++) {
       event(index);
     }
@@ -295,53 +298,53 @@ final class EtcdStoreJson {
       json.writeNull();
     }
     json.writeEndArray();
-    json.writeNumberField("Size", size);
-    json.writeNumberField("Front", 0);
-    json.writeNumberField("Back", size % EtcdStore.HISTORY);
-    json.writeNumberField("Capacity", EtcdStore.HISTORY);
+    json.writeNumberProperty("Size", size);
+    json.writeNumberProperty("Front", 0);
+    json.writeNumberProperty("Back", size % EtcdStore.HISTORY);
+    json.writeNumberProperty("Capacity", EtcdStore.HISTORY);
     json.writeEndObject();
-    json.writeNumberField("StartIndex", oldest);
-    json.writeNumberField("LastIndex", newest);
+    json.writeNumberProperty("StartIndex", oldest);
+    json.writeNumberProperty("LastIndex", newest);
     json.writeEndObject();
     json.writeEndObject();
   }
 
-  private void event(long index) throws IOException {
+  private void event(long index) {
     KeyEvent event = tree.history().eventAt(index).orElse(null);
     json.writeStartObject();
-    json.writeStringField("action", event == null ? "set" : event.action().json());
-    json.writeObjectFieldStart("node");
+    json.writeStringProperty("action", event == null ? "set" : event.action().json());
+    json.writeObjectPropertyStart("node");
     if (event == null) {
-      json.writeStringField("key", PLACEHOLDER_KEY);
-      json.writeNumberField("modifiedIndex", index);
-      json.writeNumberField("createdIndex", index);
+      json.writeStringProperty("key", PLACEHOLDER_KEY);
+      json.writeNumberProperty("modifiedIndex", index);
+      json.writeNumberProperty("createdIndex", index);
     } else {
       view(event, event.node(), index);
     }
     json.writeEndObject();
     if (event == null) {
-      json.writeBooleanField("refresh", true);
+      json.writeBooleanProperty("refresh", true);
     } else if (event.prevNodeOrNull() != null) {
-      json.writeObjectFieldStart("prevNode");
+      json.writeObjectPropertyStart("prevNode");
       view(event, event.prevNodeOrNull(), event.prevNodeOrNull().modifiedIndex());
       json.writeEndObject();
     }
     json.writeEndObject();
   }
 
-  private void view(KeyEvent event, NodeView node, long modified) throws IOException {
-    json.writeStringField("key", "/1" + event.key());
+  private void view(KeyEvent event, NodeView node, long modified) {
+    json.writeStringProperty("key", "/1" + event.key());
     if (node.hasValue()) {
-      json.writeStringField("value", node.value().utf8());
+      json.writeStringProperty("value", node.value().utf8());
     }
     if (node.dir()) {
-      json.writeBooleanField("dir", true);
+      json.writeBooleanProperty("dir", true);
     }
     if (node.hasExpiration()) {
-      json.writeStringField("expiration", time(node.expiration()));
-      json.writeNumberField("ttl", node.ttl());
+      json.writeStringProperty("expiration", time(node.expiration()));
+      json.writeNumberProperty("ttl", node.ttl());
     }
-    json.writeNumberField("modifiedIndex", modified);
-    json.writeNumberField("createdIndex", node.createdIndex());
+    json.writeNumberProperty("modifiedIndex", modified);
+    json.writeNumberProperty("createdIndex", node.createdIndex());
   }
 }

@@ -1,8 +1,8 @@
 package io.conclave.proxy;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.conclave.base.Bytes;
 import io.conclave.client.AnyAddress;
+import io.conclave.json.JsonMappers;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.node.bootstrap.RemoteCluster;
 import io.conclave.node.flags.StartRefused;
@@ -26,6 +26,8 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.ObjectMapper;
 
 /**
  * The proxy's list of the members' client addresses. A thread of its own refreshes the list from
@@ -35,7 +37,7 @@ import org.slf4j.LoggerFactory;
  */
 final class Endpoints implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Endpoints.class);
-  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final ObjectMapper JSON = JsonMappers.create();
   private static final String FILE = "cluster";
   private static final String PEER_URLS = "PeerURLs";
 
@@ -86,7 +88,7 @@ final class Endpoints implements AutoCloseable {
       List<String> urls = new ArrayList<>();
       JSON.readTree(Files.readAllBytes(file))
           .path(PEER_URLS)
-          .forEach(url -> urls.add(url.asText()));
+          .forEach(url -> urls.add(url.asString("")));
       List<MemberUrl> valid = MemberUrl.parseReachable(urls);
       if (valid.isEmpty()) {
         throw StartRefused.because(
@@ -98,6 +100,8 @@ final class Endpoints implements AutoCloseable {
       return Optional.empty();
     } catch (IOException unreadable) {
       throw StartRefused.because("cannot read %s: %s", file, StartRefused.reason(unreadable));
+    } catch (JacksonException malformed) {
+      throw StartRefused.because("cannot read %s: %s", file, malformed.getMessage());
     }
   }
 

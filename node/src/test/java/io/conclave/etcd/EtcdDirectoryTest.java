@@ -4,12 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.conclave.api.v2.V2Json;
 import io.conclave.etcd.v3.ImportOptions;
+import io.conclave.json.JsonMappers;
 import io.conclave.keyspace.command.KeyEvent;
 import io.conclave.keyspace.command.Lookup;
 import io.conclave.keyspace.key.KeyPath;
@@ -26,10 +23,14 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /** Each sample holds data directories of real servers, and their responses before they stopped. */
 class EtcdDirectoryTest {
-  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final ObjectMapper JSON = JsonMappers.create();
 
   @TempDir Path scratch;
 
@@ -94,11 +95,7 @@ class EtcdDirectoryTest {
   }
 
   private static JsonNode json(KeyEvent event) {
-    try {
-      return JSON.readTree(V2Json.event(event).utf8String());
-    } catch (IOException e) {
-      throw new AssertionError(e);
-    }
+    return JSON.readTree(V2Json.event(event).utf8String());
   }
 
   /**
@@ -119,13 +116,13 @@ class EtcdDirectoryTest {
       switch (field.getKey()) {
         case "ttl" -> {}
         case "expiration" -> {
-          var time = OffsetDateTime.parse(field.getValue().asText()).toInstant();
+          var time = OffsetDateTime.parse(field.getValue().asString()).toInstant();
           all.put(
               "expiration",
               Math.ceilDiv(time.getNano() - 1, 1_000_000) + time.getEpochSecond() * 1000);
         }
         case "key" -> {
-          if (!field.getValue().asText().equals("/")) {
+          if (!field.getValue().asString().equals("/")) {
             all.set("key", field.getValue());
           }
         }
@@ -156,11 +153,11 @@ class EtcdDirectoryTest {
     for (JsonNode field : expected.path("not-to-be-trusted-in-events")) {
       for (String part : List.of("node", "prevNode")) {
         if (event.path(part) instanceof ObjectNode node) {
-          node.remove(field.asText());
+          node.remove(field.asString());
         }
       }
     }
-    if (event.path("action").asText().equals("expire")) {
+    if (event.path("action").asString().equals("expire")) {
       ((ObjectNode) event.path("node")).remove("dir");
     }
     return event;
@@ -177,9 +174,9 @@ class EtcdDirectoryTest {
 
   private static void compareUsers(JsonNode expected, EtcdData data) {
     List<String> users = new ArrayList<>();
-    expected.path("users").path("users").forEach(user -> users.add(user.path("user").asText()));
+    expected.path("users").path("users").forEach(user -> users.add(user.path("user").asString()));
     List<String> roles = new ArrayList<>();
-    expected.path("roles").path("roles").forEach(role -> roles.add(role.path("role").asText()));
+    expected.path("roles").path("roles").forEach(role -> roles.add(role.path("role").asString()));
     roles.remove("root");
     assertEquals(
         users, data.tree().auth().users().stream().map(user -> user.name().utf8()).toList());

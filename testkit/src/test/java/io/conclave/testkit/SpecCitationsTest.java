@@ -4,8 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,6 +22,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.dataformat.yaml.YAMLMapper;
 
 /** Checks that every citation and link in the sources and the manual can be resolved. */
 final class SpecCitationsTest {
@@ -209,7 +209,7 @@ final class SpecCitationsTest {
     try (var files = Files.newDirectoryStream(ROOT.resolve("deploy/prometheus"))) {
       for (Path file : files) {
         for (JsonNode rule : new YAMLMapper().readTree(file.toFile()).findParents("alert")) {
-          linked.put(rule.get("alert").asText(), rule.at("/annotations/runbook_url").asText());
+          linked.put(rule.get("alert").asString(), rule.at("/annotations/runbook_url").asString());
         }
       }
     }

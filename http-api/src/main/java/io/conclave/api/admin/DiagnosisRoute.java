@@ -1,6 +1,5 @@
 package io.conclave.api.admin;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.conclave.api.LocalReports;
 import io.conclave.api.MemberGateways;
 import io.conclave.auth.AnonymousAccess;
@@ -29,7 +28,6 @@ import io.conclave.metrics.Metrics;
 import io.conclave.net.http.Responses;
 import io.conclave.raft.core.MemberId;
 import io.conclave.settings.v3.V3Settings;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -41,6 +39,7 @@ import org.apache.pekko.http.javadsl.model.HttpHeader;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 import org.apache.pekko.util.ByteString;
+import tools.jackson.core.JsonGenerator;
 
 /**
  * Serves {@code GET /v2/stats/cluster}: the {@link Diagnosis} of the cluster, and the status of
@@ -123,7 +122,7 @@ public final class DiagnosisRoute {
     }
   }
 
-  private void writeCluster(JsonGenerator json, boolean isForRoot) throws IOException {
+  private void writeCluster(JsonGenerator json, boolean isForRoot) {
     MemberView view = gateways.published().view().get();
     KeySpace tree = gateways.published().tree().get();
     List<ClusterMember> members = tree.members();
@@ -139,8 +138,8 @@ public final class DiagnosisRoute {
     long now = gateways.published().now().get().at(System.nanoTime()).clusterTime();
     List<String> prefixFindings = FullPrefixes.findings(tree, now, mayName);
     Diagnosis diagnosis = Diagnosis.of(reports).with(List.of(), prefixFindings);
-    json.writeStringField("state", diagnosis.stateName());
-    json.writeStringField("headline", diagnosis.headline());
+    json.writeStringProperty("state", diagnosis.stateName());
+    json.writeStringProperty("headline", diagnosis.headline());
     JsonDocument.writeStrings(json, "findings", diagnosis.findings());
     JsonDocument.writeStrings(json, "notes", diagnosis.notes());
     JsonDocument.writeStrings(json, Diagnosis.PREFIX_FINDINGS, prefixFindings);
@@ -148,22 +147,22 @@ public final class DiagnosisRoute {
       ClusterClients.of(reports).writeTo(json);
     }
     if (anonymousAccess.isPresent()) {
-      json.writeStringField(AccessWarning.FIELD, anonymousAccess.get());
+      json.writeStringProperty(AccessWarning.FIELD, anonymousAccess.get());
     }
-    json.writeStringField("conventions", settings.conventionsNote());
+    json.writeStringProperty("conventions", settings.conventionsNote());
     JsonDocument.writeStrings(json, "ignoredFlags", ignoredFlags.labels());
-    json.writeBooleanField("v2Directories", tree.hasDirectoryOfV2(TOP_LEVEL_KEYS_MAX));
-    json.writeStringField("self", view.self().toString());
-    json.writeNumberField("term", view.term());
+    json.writeBooleanProperty("v2Directories", tree.hasDirectoryOfV2(TOP_LEVEL_KEYS_MAX));
+    json.writeStringProperty("self", view.self().toString());
+    json.writeNumberProperty("term", view.term());
     // Earlier releases report this field, so scripts may read it.
-    json.writeBooleanField(
+    json.writeBooleanProperty(
         "hiddenLocks", tree.get(KeyPath.of("/_locks"), false, true, 0) instanceof Lookup.Found);
-    json.writeArrayFieldStart("members");
+    json.writeArrayPropertyStart("members");
     for (int i = 0; i < members.size(); i++) {
       json.writeStartObject();
       writeMember(json, reports.get(i), reports, view.leader());
       if (tree.membership().isStandby(members.get(i).id())) {
-        json.writeBooleanField("isStandby", true);
+        json.writeBooleanProperty("isStandby", true);
       }
       JsonDocument.writeStrings(json, "clientURLs", members.get(i).clientUrls());
       json.writeEndObject();
@@ -181,51 +180,49 @@ public final class DiagnosisRoute {
         : statuses.of(member);
   }
 
-  private static void writeLinks(JsonGenerator json, Map<String, Fitness.Link> links)
-      throws IOException {
-    json.writeObjectFieldStart("links");
+  private static void writeLinks(JsonGenerator json, Map<String, Fitness.Link> links) {
+    json.writeObjectPropertyStart("links");
     for (var link : links.entrySet()) {
-      json.writeObjectFieldStart(link.getKey());
-      json.writeStringField("quality", link.getValue().quality().text());
+      json.writeObjectPropertyStart(link.getKey());
+      json.writeStringProperty("quality", link.getValue().quality().text());
       if (link.getValue().isInterrupted()) {
-        json.writeBooleanField("isInterrupted", true);
+        json.writeBooleanProperty("isInterrupted", true);
       }
-      json.writeStringField("error", link.getValue().error());
-      json.writeNumberField("roundTripMicros", link.getValue().roundTripMicros());
+      json.writeStringProperty("error", link.getValue().error());
+      json.writeNumberProperty("roundTripMicros", link.getValue().roundTripMicros());
       json.writeEndObject();
     }
     json.writeEndObject();
   }
 
   private static void writeMember(
-      JsonGenerator json, MemberReport member, List<MemberReport> all, MemberId leader)
-      throws IOException {
-    json.writeStringField("id", member.id());
-    json.writeStringField("name", member.name());
-    json.writeStringField("role", role(member, leader));
+      JsonGenerator json, MemberReport member, List<MemberReport> all, MemberId leader) {
+    json.writeStringProperty("id", member.id());
+    json.writeStringProperty("name", member.name());
+    json.writeStringProperty("role", role(member, leader));
     if (member.isLearner()) {
-      json.writeBooleanField("isLearner", true);
+      json.writeBooleanProperty("isLearner", true);
     }
     if (member.isStuck()) {
-      json.writeBooleanField("isStuck", true);
+      json.writeBooleanProperty("isStuck", true);
     }
     if (Margin.impaired(all).contains(member)) {
-      json.writeBooleanField("isImpaired", true);
+      json.writeBooleanProperty("isImpaired", true);
     }
     if (!member.links().isEmpty()) {
       writeLinks(json, member.links());
     }
-    json.writeStringField("version", member.version());
+    json.writeStringProperty("version", member.version());
     DiskState disk = DiskState.of(member);
     if (disk.isFaulty()) {
-      json.writeStringField("diskFault", disk.text());
+      json.writeStringProperty("diskFault", disk.text());
     }
     writeIfKnown(json, "behind", Diagnosis.lag(member, all));
     writeIfKnown(json, "behindSeconds", member.behindSeconds());
     writeIfKnown(json, "diskFree", member.lastKnown(Figure.DISK_FREE));
     writeIfKnown(json, "memory", member.lastKnown(Figure.MEMORY));
     if (member.status().isPresent()) {
-      json.writeObjectFieldStart("status");
+      json.writeObjectPropertyStart("status");
       writeStatus(json, member.status().get());
       json.writeEndObject();
     }
@@ -244,51 +241,50 @@ public final class DiagnosisRoute {
     return member.isLearner() ? "learner" : "follower";
   }
 
-  private static void writeStatus(JsonGenerator json, KnownStatus known) throws IOException {
+  private static void writeStatus(JsonGenerator json, KnownStatus known) {
     MemberStatus status = known.status();
-    json.writeNumberField("ageMillis", known.age().toMillis());
-    json.writeStringField("role", status.role().text());
+    json.writeNumberProperty("ageMillis", known.age().toMillis());
+    json.writeStringProperty("role", status.role().text());
     for (Figure figure : Figure.values()) {
       writeIfKnown(json, figure.key(), status.get(figure));
     }
     if (status.clients().isPresent()) {
       writeClients(json, status.clients().get());
     }
-    json.writeObjectFieldStart("transfers");
+    json.writeObjectPropertyStart("transfers");
     for (Map.Entry<MemberId, Headway> transfer : status.transfers().entrySet()) {
-      json.writeObjectFieldStart(transfer.getKey().toString());
-      json.writeNumberField("doneBytes", transfer.getValue().doneBytes());
-      json.writeNumberField("totalBytes", transfer.getValue().totalBytes());
-      json.writeNumberField("secondsLeft", transfer.getValue().secondsLeft());
+      json.writeObjectPropertyStart(transfer.getKey().toString());
+      json.writeNumberProperty("doneBytes", transfer.getValue().doneBytes());
+      json.writeNumberProperty("totalBytes", transfer.getValue().totalBytes());
+      json.writeNumberProperty("secondsLeft", transfer.getValue().secondsLeft());
       json.writeEndObject();
     }
     json.writeEndObject();
-    json.writeObjectFieldStart("peerLag");
+    json.writeObjectPropertyStart("peerLag");
     for (Map.Entry<MemberId, Long> lag : status.peerLag().entrySet()) {
-      json.writeNumberField(lag.getKey().toString(), lag.getValue());
+      json.writeNumberProperty(lag.getKey().toString(), lag.getValue());
     }
     json.writeEndObject();
   }
 
-  private static void writeClients(JsonGenerator json, ClientSummary clients) throws IOException {
-    json.writeNumberField("clientCount", clients.count());
-    json.writeArrayFieldStart("nearLimits");
+  private static void writeClients(JsonGenerator json, ClientSummary clients) {
+    json.writeNumberProperty("clientCount", clients.count());
+    json.writeArrayPropertyStart("nearLimits");
     for (ClientSummary.NearLimit near : clients.nearLimits()) {
       json.writeStartObject();
-      json.writeStringField("limit", near.limit());
-      json.writeStringField("client", near.client());
-      json.writeNumberField("heldPercent", near.heldPercent());
-      json.writeNumberField("usedPercent", near.usedPercent());
-      json.writeBooleanField("wasRefused", near.wasRefused());
+      json.writeStringProperty("limit", near.limit());
+      json.writeStringProperty("client", near.client());
+      json.writeNumberProperty("heldPercent", near.heldPercent());
+      json.writeNumberProperty("usedPercent", near.usedPercent());
+      json.writeBooleanProperty("wasRefused", near.wasRefused());
       json.writeEndObject();
     }
     json.writeEndArray();
   }
 
-  private static void writeIfKnown(JsonGenerator json, String name, OptionalLong value)
-      throws IOException {
+  private static void writeIfKnown(JsonGenerator json, String name, OptionalLong value) {
     if (value.isPresent()) {
-      json.writeNumberField(name, value.getAsLong());
+      json.writeNumberProperty(name, value.getAsLong());
     }
   }
 }

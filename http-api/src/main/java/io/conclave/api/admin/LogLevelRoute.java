@@ -1,15 +1,11 @@
 package io.conclave.api.admin;
 
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.ObjectReader;
 import io.conclave.base.Bytes;
+import io.conclave.json.JsonMappers;
 import io.conclave.net.http.MessageErrors;
 import io.conclave.net.http.RequestBodies;
 import io.conclave.net.http.RequestBody;
 import io.conclave.net.http.Responses;
-import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -19,14 +15,16 @@ import java.util.function.Consumer;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.slf4j.event.Level;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectReader;
 
 /** Serves {@code PUT /config/local/log}, which sets the log level (spec v2-cluster §11). */
 public final class LogLevelRoute {
   private static final int BODY_BYTES_MAX = 64 << 10;
 
   /** Reads one JSON value and ignores anything after it. */
-  private static final ObjectReader JSON =
-      new ObjectMapper().reader().without(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
+  private static final ObjectReader JSON = JsonMappers.create().reader();
 
   private final Consumer<Level> levels;
   private final RequestBodies bodies;
@@ -72,14 +70,14 @@ public final class LogLevelRoute {
       String level = "";
       for (Map.Entry<String, JsonNode> field : json.properties()) {
         if (field.getKey().equalsIgnoreCase("level") && !field.getValue().isNull()) {
-          if (!field.getValue().isTextual()) {
+          if (!field.getValue().isString()) {
             return Optional.empty();
           }
-          level = field.getValue().textValue();
+          level = field.getValue().stringValue();
         }
       }
       return Optional.of(level);
-    } catch (IOException malformed) {
+    } catch (JacksonException malformed) {
       return Optional.empty();
     }
   }

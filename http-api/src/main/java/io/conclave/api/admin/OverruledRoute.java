@@ -41,11 +41,11 @@ public final class OverruledRoute {
         Responses.JSON,
         JsonDocument.of(
             json -> {
-              json.writeArrayFieldStart("overruled");
+              json.writeArrayPropertyStart("overruled");
               for (Conflict conflict : conflicts) {
                 json.writeStartObject();
-                json.writeStringField("id", conflict.member().toString());
-                json.writeStringField(
+                json.writeStringProperty("id", conflict.member().toString());
+                json.writeStringProperty(
                     "address",
                     conflict.address().isEmpty() ? "" : PeerAddress.forDisplay(conflict.address()));
                 json.writeEndObject();

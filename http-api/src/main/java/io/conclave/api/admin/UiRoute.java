@@ -199,13 +199,13 @@ public final class UiRoute {
     return respond(
         JsonDocument.of(
             json -> {
-              json.writeBooleanField("enabled", enabled);
-              json.writeStringField("user", name);
-              json.writeStringField("token", token.orElse(""));
-              json.writeBooleanField("v2", settings.access().v2());
-              json.writeBooleanField("v3", settings.v3());
+              json.writeBooleanProperty("enabled", enabled);
+              json.writeStringProperty("user", name);
+              json.writeStringProperty("token", token.orElse(""));
+              json.writeBooleanProperty("v2", settings.access().v2());
+              json.writeBooleanProperty("v3", settings.v3());
               if (settings.ui() == UiMode.EDIT) {
-                json.writeBooleanField("edit", true);
+                json.writeBooleanProperty("edit", true);
               }
             }));
   }
@@ -216,14 +216,14 @@ public final class UiRoute {
     return respond(
         JsonDocument.of(
             json -> {
-              json.writeNumberField("intervalSeconds", RecentRates.INTERVAL.toSeconds());
-              json.writeNumberField("samplesMax", RecentRates.SAMPLES_MAX);
-              json.writeNumberField("waitingWrites", metrics.proposalsPending.current().sum());
-              json.writeNumberField(
+              json.writeNumberProperty("intervalSeconds", RecentRates.INTERVAL.toSeconds());
+              json.writeNumberProperty("samplesMax", RecentRates.SAMPLES_MAX);
+              json.writeNumberProperty("waitingWrites", metrics.proposalsPending.current().sum());
+              json.writeNumberProperty(
                   "watches", metrics.watchers.current().sum() + metrics.v3.watches.current().sum());
-              json.writeNumberField("slowWatches", metrics.watchesSlow.current().sum());
+              json.writeNumberProperty("slowWatches", metrics.watchesSlow.current().sum());
               for (Map.Entry<String, List<RecentRates.Sample>> series : all.entrySet()) {
-                json.writeArrayFieldStart(series.getKey());
+                json.writeArrayPropertyStart(series.getKey());
                 for (RecentRates.Sample sample : series.getValue()) {
                   json.writeStartArray();
                   json.writeNumber((float) sample.perSecond());

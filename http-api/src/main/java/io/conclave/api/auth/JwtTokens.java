@@ -2,14 +2,11 @@ package io.conclave.api.auth;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.auth.AuthState;
 import io.conclave.auth.EtcdTokens;
 import io.conclave.base.Bytes;
-import java.io.IOException;
+import io.conclave.json.JsonMappers;
 import java.net.InetAddress;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -23,6 +20,10 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * The tokens of {@code --auth-token jwt}: JSON Web Tokens (RFC 7519) with etcd's claims {@code
@@ -50,7 +51,7 @@ public final class JwtTokens implements Tokens {
   private static final Caller STRANGER = new Caller.InvalidCredentials();
   private static final Base64.Encoder BASE64 = Base64.getUrlEncoder().withoutPadding();
 
-  private final ObjectMapper json = new ObjectMapper();
+  private final ObjectMapper json = JsonMappers.create();
   private final JwtKey key;
   private final Duration ttl;
   private final InstantSource clock;
@@ -162,25 +163,33 @@ public final class JwtTokens implements Tokens {
     try {
       byte[] signed = (parts[0] + "." + parts[1]).getBytes(US_ASCII);
       if (!key.verifies(signed, base64.decode(parts[2]))
-          || !json.readTree(base64.decode(parts[0])).path("alg").asText().equals(key.method())) {
+          || !json.readTree(base64.decode(parts[0]))
+              .path("alg")
+              .asString("")
+              .equals(key.method())) {
         return Optional.empty();
       }
       return claimsOf(json.readTree(base64.decode(parts[1])));
-    } catch (IllegalArgumentException | IOException malformed) {
+    } catch (IllegalArgumentException | JacksonException malformed) {
       return Optional.empty();
     }
   }
 
   private static Optional<Claims> claimsOf(JsonNode claims) {
-    return Optional.ofNullable(claims.path("username").textValue())
+    JsonNode password = claims.path("pwd");
+    // A null is a digest that matches no password, and not the absence of one.
+    String passwordDigest = password.isNull() ? "null" : password.asString("");
+    return claims
+        .path("username")
+        .stringValueOpt()
         .map(
             user ->
                 new Claims(
                     Bytes.utf8(user),
-                    claims.path("pwd").asText(),
-                    Math.max(0, claims.path("revision").asDouble()),
-                    claims.path("nbf").asDouble(),
-                    claims.has("exp") ? claims.get("exp").asDouble() : Double.MAX_VALUE));
+                    passwordDigest,
+                    Math.max(0, claims.path("revision").asDouble(0)),
+                    claims.path("nbf").asDouble(0),
+                    claims.has("exp") ? claims.get("exp").asDouble(0) : Double.MAX_VALUE));
   }
 
   private synchronized void cache(String token, Claims claims) {

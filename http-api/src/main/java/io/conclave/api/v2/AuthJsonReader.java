@@ -1,18 +1,17 @@
 package io.conclave.api.v2;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.ObjectReader;
 import io.conclave.auth.Role.Names;
 import io.conclave.auth.Role.Permissions;
 import io.conclave.base.Bytes;
+import io.conclave.json.JsonMappers;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.function.BiConsumer;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectReader;
 
 /**
  * Parses users and roles from JSON as Go does: field names are case-insensitive, the last duplicate
@@ -20,8 +19,7 @@ import java.util.function.BiConsumer;
  * Requests and etcd's store use the same format.
  */
 public final class AuthJsonReader {
-  private static final ObjectReader JSON =
-      new ObjectMapper().reader().without(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
+  private static final ObjectReader JSON = JsonMappers.create().reader();
 
   private AuthJsonReader() {}
 
@@ -126,7 +124,7 @@ public final class AuthJsonReader {
         eachField(json, fields);
       }
       return true;
-    } catch (JsonProcessingException | Malformed invalid) {
+    } catch (JacksonException | Malformed invalid) {
       return false;
     }
   }
@@ -150,10 +148,10 @@ public final class AuthJsonReader {
     if (json.isNull()) {
       return before;
     }
-    if (!json.isTextual()) {
+    if (!json.isString()) {
       throw new Malformed();
     }
-    return Bytes.utf8(json.textValue());
+    return Bytes.utf8(json.stringValue());
   }
 
   private static Names names(JsonNode json) {

@@ -1,17 +1,17 @@
 package io.conclave.api.v2;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.io.JsonEOFException;
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.ObjectReader;
 import io.conclave.base.Bytes;
-import java.io.IOException;
+import io.conclave.json.JsonMappers;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.exc.JacksonIOException;
+import tools.jackson.core.exc.UnexpectedEndOfInputException;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectReader;
 
 /**
  * The parsed body of a request that adds or updates a member: {@code {"peerURLs":["http://…",…]}}.
@@ -34,7 +34,7 @@ sealed interface PeerUrlsBody {
   /** The parser behind {@link PeerUrlsBody#read}. */
   final class Reader {
     private static final ObjectReader JSON =
-        new ObjectMapper().reader().with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
+        JsonMappers.create().reader().with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
 
     private static final String NAME = "peerURLs";
     private static final String ENDS_EARLY = "unexpected end of JSON input";
@@ -45,12 +45,12 @@ sealed interface PeerUrlsBody {
       try {
         JsonNode json = JSON.readTree(body.unsafeArray());
         return json.isMissingNode() ? new Malformed(ENDS_EARLY) : ofObject(json);
-      } catch (JsonEOFException early) {
+      } catch (UnexpectedEndOfInputException early) {
         return new Malformed(ENDS_EARLY);
-      } catch (JsonProcessingException malformed) {
-        return new Malformed(problem(body, malformed));
-      } catch (IOException undecodable) { // Zero bytes make Jackson guess UTF-32.
+      } catch (JacksonIOException undecodable) { // Zero bytes make Jackson guess UTF-32.
         return new Malformed("the request body is not valid JSON in UTF-8");
+      } catch (JacksonException malformed) {
+        return new Malformed(problem(body, malformed));
       }
     }
 
@@ -58,7 +58,7 @@ sealed interface PeerUrlsBody {
      * Describes a syntax error. A body that is invalid from its first character, a common mistake
      * of clients, gets etcd's message.
      */
-    private static String problem(Bytes body, JsonProcessingException malformed) {
+    private static String problem(Bytes body, JacksonException malformed) {
       String text = body.utf8().stripLeading();
       if (!text.isEmpty() && "{[\"-0123456789tfn".indexOf(text.charAt(0)) < 0) {
         return "invalid character '%s' looking for beginning of value"
@@ -95,10 +95,10 @@ sealed interface PeerUrlsBody {
       }
       List<String> given = new ArrayList<>(array.size());
       for (JsonNode url : array) {
-        if (!url.isTextual() && !url.isNull()) {
+        if (!url.isString() && !url.isNull()) {
           return new Malformed("found %s instead of a URL in %s".formatted(kind(url), NAME));
         }
-        given.add(url.isNull() ? "" : url.textValue());
+        given.add(url.isNull() ? "" : url.stringValue());
       }
       return new Urls(given);
     }

@@ -2,15 +2,10 @@ package io.conclave.net.grpc;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.core.StreamReadConstraints;
 import io.conclave.base.Bytes;
+import io.conclave.json.JsonFactories;
 import io.conclave.net.grpc.MessageType.Field;
 import io.conclave.net.grpc.MessageType.Kind;
-import java.io.IOException;
 import java.math.BigDecimal;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -19,6 +14,12 @@ import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.exc.JacksonIOException;
+import tools.jackson.core.json.JsonFactory;
 
 /**
  * Parses messages from the JSON form of etcd's gateway: field names as in the schema, 64-bit
@@ -29,9 +30,8 @@ public final class MessageJson {
   private static final int LONG_BYTES = 1 << 20;
 
   private static final JsonFactory JSON =
-      JsonFactory.builder()
-          .streamReadConstraints(
-              StreamReadConstraints.builder().maxStringLength(LONG_BYTES).build())
+      JsonFactories.builder()
+          .streamReadConstraints(JsonFactories.limits().maxStringLength(LONG_BYTES).build())
           .build();
 
   /** Longer numbers with a fraction or exponent are refused, because their parser is quadratic. */
@@ -61,9 +61,12 @@ public final class MessageJson {
     return read(type, text, 1, limits).stream().findFirst().orElseGet(type::create);
   }
 
-  /** Reads the object at the parser's current token, without the limit on the number of fields. */
-  public static Message readResponse(MessageType type, JsonParser parser)
-      throws IOException, MalformedMessage {
+  /**
+   * Reads the object at the parser's current token, without the limit on the number of fields.
+   *
+   * @throws JacksonException if the parser's input fails or is not JSON
+   */
+  public static Message readResponse(MessageType type, JsonParser parser) throws MalformedMessage {
     return new MessageJson(true).readMessage(parser, Bytes.EMPTY, type, ReadLimits.trusted(), 0);
   }
 
@@ -81,30 +84,30 @@ public final class MessageJson {
       throws MalformedMessage {
     List<Message> messages = new ArrayList<>();
     Bytes source = Bytes.adopt(text.unsafeArray()); // A view would be copied for each field.
-    try (JsonParser parser = JSON.createParser(source.unsafeArray())) {
+    try (JsonParser parser = JSON.createParser(ObjectReadContext.empty(), source.unsafeArray())) {
       while (messages.size() < messagesMax && parser.nextToken() != null) {
         limits.count();
         boolean isNull = parser.currentToken() == JsonToken.VALUE_NULL;
         messages.add(isNull ? type.create() : readMessage(parser, source, type, limits, 0));
       }
       return messages;
-    } catch (JsonProcessingException malformed) {
-      throw new MalformedMessage("invalid JSON: " + malformed.getOriginalMessage());
-    } catch (IOException unreadable) {
+    } catch (JacksonIOException undecodable) {
       throw new MalformedMessage("invalid JSON");
+    } catch (JacksonException malformed) {
+      throw new MalformedMessage("invalid JSON: " + malformed.getOriginalMessage());
     }
   }
 
   /** The {@code source} is the parser's whole input, or empty if that is a stream. */
   private Message readMessage(
       JsonParser parser, Bytes source, MessageType type, ReadLimits limits, int depth)
-      throws IOException, MalformedMessage {
+      throws MalformedMessage {
     limits.checkDepth(depth);
     if (parser.currentToken() != JsonToken.START_OBJECT) {
       throw new MalformedMessage("json: expected an object for " + type.name());
     }
     Message message = type.create();
-    while (parser.nextToken() == JsonToken.FIELD_NAME) {
+    while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
       Optional<Field> field = type.field(parser.currentName());
       JsonToken value = parser.nextToken();
       if (field.isEmpty()) {
@@ -121,7 +124,7 @@ public final class MessageJson {
 
   private void readField(
       JsonParser parser, Bytes source, Message message, Field field, ReadLimits limits, int depth)
-      throws IOException, MalformedMessage {
+      throws MalformedMessage {
     if (!field.repeated()) {
       limits.count();
       if (!isSkipped(parser, field)) {
@@ -140,16 +143,16 @@ public final class MessageJson {
     }
   }
 
-  private boolean isSkipped(JsonParser parser, Field field) throws IOException {
+  private boolean isSkipped(JsonParser parser, Field field) {
     return skipsUnknownEnums
         && field.kind() == Kind.ENUM
         && parser.currentToken() == JsonToken.VALUE_STRING
-        && !field.values().contains(parser.getText());
+        && !field.values().contains(parser.getString());
   }
 
   private Object readValue(
       JsonParser parser, Bytes source, Field field, ReadLimits limits, int depth)
-      throws IOException, MalformedMessage {
+      throws MalformedMessage {
     if (field.kind() == Kind.MESSAGE) {
       return readMessage(parser, source, Schema.type(field.type()), limits, depth + 1);
     }
@@ -160,7 +163,7 @@ public final class MessageJson {
     if (field.kind() == Kind.BYTES && token == JsonToken.VALUE_STRING) {
       return bytes(field, parser, source);
     }
-    String text = parser.getText();
+    String text = parser.getString();
     return switch (field.kind()) {
       case BOOL -> token == JsonToken.VALUE_TRUE ? 1L : 0L;
       case BYTES -> throw wrongType(field, token);
@@ -191,12 +194,11 @@ public final class MessageJson {
    * Decodes the base64 of the current string. It is taken from the source if possible, because the
    * parser's text would take six times its length.
    */
-  private static Bytes bytes(Field field, JsonParser parser, Bytes source)
-      throws IOException, MalformedMessage {
+  private static Bytes bytes(Field field, JsonParser parser, Bytes source) throws MalformedMessage {
     int quote =
         source.length() < LONG_BYTES ? -1 : (int) parser.currentTokenLocation().getByteOffset();
     try {
-      byte[] text = quote < 0 ? parser.getText().getBytes(ISO_8859_1) : unescaped(source, quote);
+      byte[] text = quote < 0 ? parser.getString().getBytes(ISO_8859_1) : unescaped(source, quote);
       // Go skips the line ends that MIME encoders write. Java's MIME decoder would skip any junk.
       int length = 0;
       boolean isUrlSafe = false;

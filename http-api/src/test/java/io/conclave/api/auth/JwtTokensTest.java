@@ -190,4 +190,27 @@ final class JwtTokensTest {
     now = now.plusSeconds(1);
     assertEquals(ANN, tokens.check(second, HERE, auth, 0));
   }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      value = {
+        "{'username':'ann','revision':'x','nbf':[]} | true",
+        "{'username':'ann','pwd':null} | false",
+        "{'username':'ann','exp':{}} | false",
+        "{'username':7} | false",
+        "{} | false",
+        "{'username':'ann' | false"
+      })
+  void signedClaimsOfOtherTypesCauseNoFailure(String claims, boolean counts) throws Exception {
+    String signed =
+        base64("{\"alg\":\"RS256\"}".getBytes(UTF_8))
+            + "."
+            + base64(claims.replace('\'', '"').getBytes(UTF_8));
+    JwtKey key = JwtKey.read("RS256", keys.resolve("rsa.key").toString(), "");
+    String token = signed + "." + base64(key.sign(signed.getBytes(UTF_8)).orElseThrow());
+    JwtTokens tokens = tokens("jwt,sign-method=RS256,priv-key=rsa.key");
+    assertEquals(counts ? ANN : STRANGER, tokens.check(token, HERE, annWith("h1"), 0));
+  }
 }

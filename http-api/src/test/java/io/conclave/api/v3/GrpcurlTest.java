@@ -3,8 +3,7 @@ package io.conclave.api.v3;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
+import io.conclave.json.JsonMappers;
 import io.conclave.net.grpc.Service;
 import io.conclave.programs.Needs;
 import io.conclave.programs.Program;
@@ -17,6 +16,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import tools.jackson.databind.JsonNode;
 
 /** Uses the shipped {@code .proto} files with the grpcurl that {@code .ci/run} provides. */
 @Tag("slow")
@@ -40,7 +40,7 @@ final class GrpcurlTest {
 
     assertEquals(1, history.path("changes").size(), history::toString);
     assertEquals(put.requiredAt("/header/revision"), history.at("/changes/0/revision"));
-    assertEquals("MQ==", history.at("/changes/0/kv/value").asText());
+    assertEquals("MQ==", history.at("/changes/0/kv/value").asString());
   }
 
   @Test
@@ -60,7 +60,7 @@ final class GrpcurlTest {
 
   private static JsonNode call(String file, String method, String request) throws Exception {
     String address = "127.0.0.1:" + V3.server().clientPort();
-    return new ObjectMapper()
+    return JsonMappers.create()
         .readTree(
             grpcurl(
                 List.of(

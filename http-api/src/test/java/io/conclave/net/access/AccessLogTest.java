@@ -4,9 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.conclave.base.Bytes;
+import io.conclave.json.JsonMappers;
 import io.conclave.keyspace.key.KeyRange;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -18,9 +17,11 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 final class AccessLogTest implements AccessLog.Output {
-  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final ObjectMapper JSON = JsonMappers.create();
 
   private final List<String> written = new CopyOnWriteArrayList<>();
   private volatile boolean isFull;
@@ -68,8 +69,8 @@ final class AccessLogTest implements AccessLog.Output {
 
     assertTrue(formatted.matches("[ -~\u00e4\ufffd\ud83d\ude00]*\n"), formatted);
     JsonNode parsed = JSON.readTree(formatted);
-    assertEquals(text, parsed.path("user").asText());
-    assertEquals(text, parsed.at("/keys/0/key").asText());
+    assertEquals(text, parsed.path("user").asString());
+    assertEquals(text, parsed.at("/keys/0/key").asString());
     assertArrayEquals(all, parsed.at("/keys/0/range_end_base64").binaryValue());
   }
 
@@ -149,7 +150,7 @@ final class AccessLogTest implements AccessLog.Output {
     log.add(line);
     log.close();
     JsonNode json = JSON.readTree(written.getFirst());
-    assertEquals(List.of("/secret"), json.path("keys").findValuesAsText("key"));
+    assertEquals(List.of("/secret"), json.path("keys").findValuesAsString("key"));
     assertEquals(1, json.path("omitted_keys").asInt());
   }
 

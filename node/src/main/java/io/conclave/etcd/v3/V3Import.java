@@ -1,6 +1,5 @@
 package io.conclave.etcd.v3;
 
-import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import io.conclave.auth.EtcdTokens;
 import io.conclave.base.Bytes;
 import io.conclave.base.LaterVersion;
@@ -30,6 +29,7 @@ import java.util.concurrent.FutureTask;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import tools.jackson.core.io.JsonStringEncoder;
 
 /**
  * Imports the v3 store of etcd, and joins it with a v2 store. Large values stay in the database
@@ -274,6 +274,6 @@ public final class V3Import {
 
   private static String quoted(Bytes key) {
     String shown = key.slice(0, Math.min(key.length(), KEY_BYTES_SHOWN)).utf8();
-    return "key \"" + new String(JsonStringEncoder.getInstance().quoteAsString(shown)) + '"';
+    return "key \"" + new String(JsonStringEncoder.getInstance().quoteAsCharArray(shown)) + '"';
   }
 }

@@ -1,13 +1,8 @@
 package io.conclave.node.autojoin;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.MapperFeature;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.json.JsonMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
 import io.conclave.base.Bytes;
+import io.conclave.json.JsonMappers;
 import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.member.recovery.Admissions.Candidate;
 import io.conclave.member.recovery.JoinReport;
@@ -38,6 +33,11 @@ import java.util.stream.Stream;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Encodes and fetches the reports at {@value #PATH} of the peer URLs. A request changes nothing. It
@@ -56,10 +56,11 @@ final class JoinProtocol {
   private static final Duration TIMEOUT = Duration.ofSeconds(3);
   private static final String MAC = "HmacSHA256";
   private static final ObjectMapper JSON =
-      JsonMapper.builder()
+      JsonMappers.builder()
           .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
           .enable(DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES)
-          .disable(MapperFeature.AUTO_DETECT_IS_GETTERS)
+          .disable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
+          .changeDefaultVisibility(checker -> checker.withIsGetterVisibility(Visibility.NONE))
           .build();
 
   private final NodeSettings settings;
@@ -242,9 +243,9 @@ final class JoinProtocol {
       }
       return json.hasNonNull("empty")
           ? new Signed(
-              JSON.treeToValue(json.get("empty"), Empty.class), json.path("signature").asText())
+              JSON.treeToValue(json.get("empty"), Empty.class), json.path("signature").asString(""))
           : foreign;
-    } catch (JsonProcessingException malformed) {
+    } catch (JacksonException malformed) {
       return foreign;
     }
   }

@@ -2,14 +2,13 @@ package io.conclave.node.bootstrap;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.conclave.base.Bytes;
 import io.conclave.client.ClusterClient;
 import io.conclave.client.ClusterClient.Request;
 import io.conclave.client.ClusterClient.Response;
 import io.conclave.client.Exchange;
 import io.conclave.client.HttpProxy;
+import io.conclave.json.JsonMappers;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.persistence.disk.DurableFiles;
@@ -31,6 +30,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /**
  * Client of etcd's discovery protocol, by which the founders of a new cluster find each other. Each
@@ -39,7 +41,7 @@ import java.util.function.Consumer;
  * #newToken} creates the directory. Any cluster with the v2 API can be the service.
  */
 public final class Discovery {
-  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final ObjectMapper JSON = JsonMappers.create();
   private static final String REGISTRY = "/v2/keys/_etcd/registry/";
   private static final String PLAIN = "quorum=false&recursive=false&sorted=false";
   private static final String FORM = "application/x-www-form-urlencoded";
@@ -97,11 +99,11 @@ public final class Discovery {
    */
   private record Registration(String id, String urls, long createdIndex) {
     static Registration of(JsonNode node) {
-      String key = node.path("key").asText();
+      String key = node.path("key").asString("");
       return new Registration(
           key.substring(key.lastIndexOf('/') + 1),
-          node.path("value").asText(),
-          node.path("createdIndex").asLong());
+          node.path("value").asString(""),
+          node.path("createdIndex").asLong(0));
     }
 
     String name() {
@@ -260,7 +262,7 @@ public final class Discovery {
   }
 
   private Listing list() throws IOException, StartRefused {
-    String size = node(getFollowingRedirects("/_config/size")).path("value").asText();
+    String size = node(getFollowingRedirects("/_config/size")).path("value").asString("");
     if (!size.matches("[1-9]\\d?") || Integer.parseInt(size) > Membership.MEMBERS_MAX) {
       throw new Refusal(0, "discovery: size key is bad");
     }
@@ -314,13 +316,13 @@ public final class Discovery {
       long index =
           node(service.send(put(key + "?prevExist=false", own.urls())))
               .path("createdIndex")
-              .asLong();
+              .asLong(0);
       node(get("/" + own.id() + "?recursive=false&wait=true&waitIndex=" + index));
     } catch (Refusal refusal) {
       if (refusal.code != KEY_EXISTS && refusal.code != EVENTS_CLEARED) {
         throw refusal;
       }
-      String known = node(get("/" + own.id() + "?" + PLAIN)).path("value").asText();
+      String known = node(get("/" + own.id() + "?" + PLAIN)).path("value").asString("");
       if (!known.equals(own.urls())) {
         throw registeredBefore(own, known);
       }
@@ -364,7 +366,7 @@ public final class Discovery {
         return text(founders);
       }
       JsonNode event = nextEvent(next);
-      next = event.path("modifiedIndex").asLong() + 1;
+      next = event.path("modifiedIndex").asLong(0) + 1;
       Registration one = Registration.of(event);
       boolean known = founders.stream().anyMatch(founder -> founder.id().equals(one.id()));
       if (known && one.urls().isEmpty()) { // members that list later will not see it
@@ -430,19 +432,19 @@ public final class Discovery {
     }
     JsonNode json;
     try {
-      json = Optional.ofNullable(JSON.readTree(body)).orElseThrow(IOException::new);
-    } catch (IOException notJson) {
+      json = JSON.readTree(body);
+    } catch (JacksonException notJson) {
       throw new Refusal(0, "discovery: bad discovery endpoint");
     }
     if (json.has("errorCode")) {
-      int code = json.path("errorCode").asInt();
+      int code = json.path("errorCode").asInt(0);
       String text =
           "failed to join discovery cluster (%d: %s (%s) [%s])"
               .formatted(
                   code,
-                  json.path("message").asText(),
-                  json.path("cause").asText(),
-                  json.path("index").asText());
+                  json.path("message").asString(""),
+                  json.path("cause").asString(""),
+                  json.path("index").asString(""));
       String hint = code == KEY_NOT_FOUND ? ": the token does not exist or has expired" : "";
       throw new Refusal(code, text + hint);
     }

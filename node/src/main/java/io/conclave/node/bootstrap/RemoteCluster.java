@@ -1,19 +1,18 @@
 package io.conclave.node.bootstrap;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.conclave.api.Probes;
 import io.conclave.client.ClusterClient;
 import io.conclave.client.ClusterClient.NoResponse;
 import io.conclave.client.ClusterClient.Response;
 import io.conclave.client.Failover;
+import io.conclave.json.JsonMappers;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.node.directory.PeerUrls;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.node.flags.TlsSettings;
 import io.conclave.raft.core.MemberId;
 import java.io.IOException;
+import java.math.BigInteger;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,6 +21,9 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import javax.net.ssl.SSLContext;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /**
  * The id and members of a running cluster, as returned by {@code /members} on the peer port (spec
@@ -30,7 +32,7 @@ import javax.net.ssl.SSLContext;
  * @param clusterId the cluster id, unsigned
  */
 public record RemoteCluster(long clusterId, List<Member> members) {
-  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final ObjectMapper JSON = JsonMappers.create();
 
   /** Maximum size of a response. A list of 64 members with 64 URLs each is smaller. */
   private static final int RESPONSE_BYTES_MAX = 4 << 20;
@@ -135,8 +137,8 @@ public record RemoteCluster(long clusterId, List<Member> members) {
   public record Member(MemberId id, String name, List<String> peerUrls, List<String> clientUrls) {
     private static Member of(JsonNode node) {
       return new Member(
-          new MemberId(node.path("id").bigIntegerValue().longValue()),
-          node.path("name").asText(""),
+          new MemberId(node.path("id").bigIntegerValue(BigInteger.ZERO).longValue()),
+          node.path("name").asString(""),
           texts(node.path("peerURLs")),
           texts(node.path("clientURLs")));
     }
@@ -186,7 +188,7 @@ public record RemoteCluster(long clusterId, List<Member> members) {
   private static String version(Response response) throws IOException {
     return response.status() == NOT_FOUND
         ? "2.0.0" // this version had no /version path
-        : json(response).path("etcdcluster").asText();
+        : json(response).path("etcdcluster").asString("");
   }
 
   /**
@@ -196,7 +198,7 @@ public record RemoteCluster(long clusterId, List<Member> members) {
   private static JsonNode json(Response response) throws IOException {
     try {
       return JSON.readTree(response.body().toArray());
-    } catch (JsonProcessingException text) {
+    } catch (JacksonException text) {
       String body = response.body().utf8().strip();
       throw new IOException(
           "the response is not JSON: "
@@ -240,7 +242,7 @@ public record RemoteCluster(long clusterId, List<Member> members) {
 
   private static List<String> texts(JsonNode array) {
     var texts = new ArrayList<String>();
-    array.forEach(text -> texts.add(text.asText()));
+    array.forEach(text -> texts.add(text.asString("")));
     return texts;
   }
 

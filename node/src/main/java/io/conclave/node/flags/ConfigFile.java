@@ -1,10 +1,6 @@
 package io.conclave.node.flags;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.dataformat.yaml.YAMLAnchorReplayingFactory;
+import io.conclave.json.JsonFactories;
 import io.conclave.node.log.StartupLog;
 import java.io.IOException;
 import java.io.InputStream;
@@ -22,7 +18,15 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.yaml.snakeyaml.error.MarkedYAMLException;
+import org.snakeyaml.engine.v2.exceptions.MarkedYamlEngineException;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.TokenStreamFactory;
+import tools.jackson.dataformat.yaml.YAMLAnchorReplayingFactory;
+import tools.jackson.dataformat.yaml.YAMLReadFeature;
+import tools.jackson.dataformat.yaml.YAMLSchema;
 
 /**
  * Reads etcd's configuration file, in YAML or JSON, and translates its keys to {@link Flag}s. Most
@@ -104,23 +108,35 @@ final class ConfigFile {
   private void parse(String text) throws StartRefused {
     if (text.stripLeading().startsWith("{")) {
       try {
-        parse(new JsonFactory(), text);
+        parse(JsonFactories.create(), text);
         return;
       } catch (StartRefused notJson) {
         entries.clear();
         try {
-          parse(new YAMLAnchorReplayingFactory(), text);
+          parse(yaml(), text);
         } catch (StartRefused notYamlEither) {
           throw notJson;
         }
       }
     } else {
-      parse(new YAMLAnchorReplayingFactory(), text);
+      parse(yaml(), text);
     }
   }
 
-  private void parse(JsonFactory format, String text) throws StartRefused {
-    try (JsonParser parser = format.createParser(text)) {
+  /**
+   * Only the core schema takes {@code ~} for null. Values are used as text, so {@code 08} must not
+   * be refused as a wrong octal number.
+   */
+  private static TokenStreamFactory yaml() {
+    return YAMLAnchorReplayingFactory.builder()
+        .yamlSchema(YAMLSchema.CORE)
+        .disable(YAMLReadFeature.PARSE_OCTAL_NUMBERS)
+        .streamReadConstraints(JsonFactories.limits().build())
+        .build();
+  }
+
+  private void parse(TokenStreamFactory format, String text) throws StartRefused {
+    try (JsonParser parser = format.createParser(ObjectReadContext.empty(), text)) {
       for (JsonToken document = parser.nextToken();
           document != null;
           document = parser.nextToken()) {
@@ -132,24 +148,22 @@ final class ConfigFile {
               "expected lines of the form 'key: value', with an ordinary space after the colon");
         }
       }
-    } catch (JsonProcessingException e) {
-      if (e.getCause() instanceof MarkedYAMLException yaml && yaml.getProblemMark() != null) {
+    } catch (JacksonException e) {
+      if (e.getCause() instanceof MarkedYamlEngineException yaml
+          && yaml.getProblemMark().isPresent()) {
         String context =
-            yaml.getContextMark() == null
-                ? ""
-                : " (%s in line %d)"
-                    .formatted(yaml.getContext(), yaml.getContextMark().getLine() + 1);
-        throw malformed(yaml.getProblemMark().getLine() + 1, yaml.getProblem() + context);
+            yaml.getContextMark()
+                .map(mark -> " (%s in line %d)".formatted(yaml.getContext(), mark.getLine() + 1))
+                .orElse("");
+        throw malformed(yaml.getProblemMark().get().getLine() + 1, yaml.getProblem() + context);
       }
       int line = e.getLocation() == null ? 1 : e.getLocation().getLineNr();
       throw malformed(line, e.getOriginalMessage().lines().findFirst().orElse("not YAML or JSON"));
-    } catch (IOException e) {
-      throw malformed(1, e.getMessage());
     }
   }
 
-  private void readMapping(JsonParser parser, String section) throws IOException, StartRefused {
-    while (parser.nextToken() == JsonToken.FIELD_NAME) {
+  private void readMapping(JsonParser parser, String section) throws StartRefused {
+    while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
       String key = parser.currentName().toLowerCase(Locale.ROOT); // Go ignores the case of keys
       int line = line(parser);
       JsonToken value = parser.nextToken();
@@ -176,7 +190,7 @@ final class ConfigFile {
     }
   }
 
-  private String readValue(JsonParser parser, String key) throws IOException, StartRefused {
+  private String readValue(JsonParser parser, String key) throws StartRefused {
     if (parser.currentToken() != JsonToken.START_ARRAY) {
       return readScalar(parser, key);
     }
@@ -188,11 +202,11 @@ final class ConfigFile {
     return String.join(",", items);
   }
 
-  private String readScalar(JsonParser parser, String key) throws IOException, StartRefused {
+  private String readScalar(JsonParser parser, String key) throws StartRefused {
     if (!parser.currentToken().isScalarValue()) {
       throw malformed(line(parser), key + " must be a single value or a list of values");
     }
-    return isEmpty(parser) ? "" : parser.getText().strip();
+    return isEmpty(parser) ? "" : parser.getString().strip();
   }
 
   private GivenFlags settings() throws StartRefused {
@@ -274,9 +288,9 @@ final class ConfigFile {
         .map(BigDecimal::toPlainString);
   }
 
-  private static boolean isEmpty(JsonParser parser) throws IOException {
+  private static boolean isEmpty(JsonParser parser) {
     return parser.currentToken() == JsonToken.VALUE_NULL
-        || parser.currentToken() == JsonToken.VALUE_STRING && parser.getText().isBlank();
+        || parser.currentToken() == JsonToken.VALUE_STRING && parser.getString().isBlank();
   }
 
   private static int line(JsonParser parser) {

@@ -1,8 +1,6 @@
 package io.conclave.node.flags;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
+import io.conclave.json.JsonMappers;
 import io.conclave.node.log.LogFile.Rotation;
 import io.conclave.node.log.LogFormat;
 import io.conclave.node.log.LogLevels;
@@ -16,6 +14,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
 
 /** Translates the flags for the log into its format, level and outputs. */
 public final class LogFlags {
@@ -112,13 +112,13 @@ public final class LogFlags {
     Map<String, JsonNode> fields = new HashMap<>();
     String text = values.text(Flag.LOG_ROTATION_CONFIG_JSON);
     try {
-      JsonNode json = new ObjectMapper().readTree(text.isBlank() ? "{}" : text);
+      JsonNode json = JsonMappers.create().readTree(text.isBlank() ? "{}" : text);
       if (!json.isObject()) {
         warn(log, "this is not a JSON object, so the defaults apply");
       }
       json.properties()
           .forEach(field -> fields.put(field.getKey().toLowerCase(Locale.ROOT), field.getValue()));
-    } catch (JsonProcessingException malformed) {
+    } catch (JacksonException malformed) {
       warn(log, "the JSON is malformed, so the defaults apply: " + malformed.getOriginalMessage());
     }
     long megabytes = number(fields, "maxsize", log);
@@ -147,7 +147,7 @@ public final class LogFlags {
     if (value != null && !value.isBoolean()) {
       warn(log, key + " must be true or false, so its default applies");
     }
-    return value != null && value.booleanValue();
+    return value != null && value.booleanValue(false);
   }
 
   private static void warn(StartupLog log, String problem) {

@@ -2,7 +2,7 @@ package io.conclave.node.autojoin;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
+import io.conclave.json.JsonMappers;
 import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.member.recovery.Ancestry;
 import io.conclave.member.recovery.Conflict;
@@ -169,12 +169,21 @@ final class JoinProtocolTest {
   }
 
   private static void assertJson(String expected, HttpResponse response) throws IOException {
-    var json = new ObjectMapper();
+    var json = JsonMappers.create();
 
     assertEquals(json.readTree(expected), json.readTree(body(response)));
   }
 
   private static String body(HttpResponse response) {
     return ((HttpEntity.Strict) response.entity()).getData().utf8String();
+  }
+
+  @Test
+  void aMissingOrNullPrimitiveHasItsDefault() {
+    var report = new JoinReport.Empty("a", List.of(), new MemberId(7), "", false);
+    String start = "{'empty': {'name': 'a', 'peerUrls': [], 'ticket': {'value': 7}, 'plan': ''";
+    for (String end : List.of("}}", ", 'founds': null}}")) {
+      assertEquals(report, JoinProtocol.decode((start + end).replace('\'', '"')).report());
+    }
   }
 }

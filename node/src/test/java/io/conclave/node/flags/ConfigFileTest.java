@@ -252,4 +252,44 @@ final class ConfigFileTest {
     assertEquals("default=http://localhost:2380", settings.initialCluster().toString());
     assertEquals("[http://localhost:2379]", settings.advertiseClientUrls().toString());
   }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"08", "0o17", "0x1F", "1_000", "1:30", "1e3", "no", "${HOME}"})
+  void aValueKeepsItsSpelling(String name) throws Exception {
+    assertEquals(Map.of(Flag.NAME, name), read("name: " + name));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"~", "null", "Null", "NULL"})
+  void everySpellingOfNullLeavesAKeyUnset(String nothing) throws Exception {
+    assertEquals(Map.of(), read("name: " + nothing));
+  }
+
+  @Test
+  void aSectionMayBeMergedAndTheLastOfARepeatedKeyCounts() throws Exception {
+    String text =
+        """
+        client-transport-security: &tls
+          cert-file: a.crt
+          key-file: a.key
+        peer-transport-security:
+          <<: *tls
+          key-file: b.key
+        """;
+    assertEquals(
+        Map.of(
+            Flag.CERT_FILE, "a.crt",
+            Flag.KEY_FILE, "a.key",
+            Flag.PEER_CERT_FILE, "a.crt",
+            Flag.PEER_KEY_FILE, "b.key"),
+        read(text));
+  }
+
+  /** SnakeYAML Engine 3.0.1 fails if its buffer ends inside a surrogate pair. */
+  @Test
+  void anEmojiMayStandAnywhere() throws Exception {
+    for (int column = 1_020; column < 1_030; column++) {
+      assertEquals(Map.of(Flag.NAME, "a"), read("#".repeat(column) + "\ud83d\ude00\nname: a"));
+    }
+  }
 }

@@ -1,6 +1,7 @@
 package io.conclave.testkit.faults;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
+import io.conclave.json.JsonFactories;
+import io.conclave.json.JsonMappers;
 import io.conclave.testkit.process.GoProgram;
 import io.conclave.testkit.process.LaunchCommand;
 import java.io.BufferedReader;
@@ -11,6 +12,8 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.ObjectMapper;
 
 /**
  * Measures what an application notices of one member's fault, if its client knows all three
@@ -23,7 +26,7 @@ public final class ClientFaultRun {
   private static final String SOURCE = "testkit/src/main/go/client_load.go";
   private static final String PROGRAM = "client_load";
   private static final String CLIENT_LOG = "client.log";
-  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final ObjectMapper JSON = JsonMappers.create();
 
   private final HostedCluster cluster;
 
@@ -88,9 +91,13 @@ public final class ClientFaultRun {
     for (Path directory : plans.keySet()) {
       results.add(new ArrayList<>());
       for (String name : names) {
-        results
-            .getLast()
-            .add(JSON.readValue(directory.resolve(name + ".json").toFile(), Counts.class));
+        try {
+          results
+              .getLast()
+              .add(JSON.readValue(directory.resolve(name + ".json").toFile(), Counts.class));
+        } catch (JacksonException failed) {
+          throw JsonFactories.checked(failed);
+        }
       }
     }
     return results;

@@ -1,6 +1,7 @@
 package io.conclave.testkit.faults;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
+import io.conclave.json.JsonFactories;
+import io.conclave.json.JsonMappers;
 import io.conclave.testkit.process.LaunchCommand;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -11,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
+import tools.jackson.core.JacksonException;
 
 /**
  * Runs rows of the table of faults against some servers, all at the same time.
@@ -50,17 +52,21 @@ public record FaultTable(List<String> rows, int members, int clusters, boolean c
       }
     }
     runIsolated(RowRun.class, plans);
-    var json = new ObjectMapper();
+    var json = JsonMappers.create();
     List<List<RowResult>> results = new ArrayList<>();
     for (int server = 0; server < servers.size(); server++) {
       results.add(new ArrayList<>());
       for (int row = 0; row < rows.size(); row++) {
-        results
-            .getLast()
-            .add(
-                json.readValue(
-                    directory(home, server, row).resolve(rows.get(row) + ".json").toFile(),
-                    RowResult.class));
+        try {
+          results
+              .getLast()
+              .add(
+                  json.readValue(
+                      directory(home, server, row).resolve(rows.get(row) + ".json").toFile(),
+                      RowResult.class));
+        } catch (JacksonException failed) {
+          throw JsonFactories.checked(failed);
+        }
       }
     }
     return results;
@@ -75,8 +81,12 @@ public record FaultTable(List<String> rows, int members, int clusters, boolean c
     try {
       for (var plan : plans.entrySet()) {
         Path directory = Files.createDirectories(plan.getKey());
-        new ObjectMapper()
-            .writeValue(directory.resolve(RowRun.Plan.FILE).toFile(), plan.getValue());
+        try {
+          JsonMappers.create()
+              .writeValue(directory.resolve(RowRun.Plan.FILE).toFile(), plan.getValue());
+        } catch (JacksonException failed) {
+          throw JsonFactories.checked(failed);
+        }
         runs.put(
             directory,
             Network.isolated(main, directory)

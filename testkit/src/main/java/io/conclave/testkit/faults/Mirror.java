@@ -1,6 +1,5 @@
 package io.conclave.testkit.faults;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.conclave.testkit.wire.JsonLines;
 import io.conclave.testkit.wire.JsonResponse;
 import io.conclave.testkit.wire.V3Requests;
@@ -13,6 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
+import tools.jackson.databind.JsonNode;
 
 /**
  * A cache of the keys' revisions, as Kubernetes keeps one. It resumes its watch at any member, and
@@ -51,9 +51,9 @@ final class Mirror implements AutoCloseable {
     }
     Map<String, Long> keys = new HashMap<>();
     for (JsonNode kv : response.body().path("kvs")) {
-      keys.put(V3Requests.decode(kv.path("key")), kv.path("mod_revision").asLong());
+      keys.put(V3Requests.decode(kv.path("key")), kv.path("mod_revision").asLong(0));
     }
-    return new Listing(response.body().at("/header/revision").asLong(), keys);
+    return new Listing(response.body().at("/header/revision").asLong(0), keys);
   }
 
   private void follow() {
@@ -85,16 +85,16 @@ final class Mirror implements AutoCloseable {
         new JsonLines(WireConnection.open(host.url(Host.CLIENT_PORT), SILENCE), request)) {
       for (Optional<JsonNode> line = lines.next(); line.isPresent(); line = lines.next()) {
         JsonNode json = line.get();
-        if (json.at("/result/compact_revision").asLong() > 0
-            || json.path("errorCode").asInt() == JsonResponse.EVENT_INDEX_CLEARED) {
+        if (json.at("/result/compact_revision").asLong(0) > 0
+            || json.path("errorCode").asInt(0) == JsonResponse.EVENT_INDEX_CLEARED) {
           seen = 0;
           return;
         }
         for (JsonNode event : json.at("/result/events")) {
-          put(V3Requests.decode(event.at("/kv/key")), event.at("/kv/mod_revision").asLong());
+          put(V3Requests.decode(event.at("/kv/key")), event.at("/kv/mod_revision").asLong(0));
         }
         if (json.has("node")) {
-          put(json.at("/node/key").asText(), json.at("/node/modifiedIndex").asLong());
+          put(json.at("/node/key").asString(""), json.at("/node/modifiedIndex").asLong(0));
         }
       }
     }

@@ -1,6 +1,6 @@
 package io.conclave.testkit.faults;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
+import io.conclave.json.JsonMappers;
 import io.conclave.testkit.process.LaunchCommand;
 import io.conclave.testkit.process.Polling;
 import java.nio.file.Path;
@@ -41,7 +41,7 @@ public final class RowRun {
   /** Follows the plan in the given directory, and writes the result of each row beside it. */
   public static void main(String[] arguments) throws Exception {
     Path home = Path.of(arguments[0]);
-    var json = new ObjectMapper();
+    var json = JsonMappers.create();
     Plan plan = json.readValue(home.resolve(Plan.FILE).toFile(), Plan.class);
     try (var cluster = new HostedCluster(plan.server, plan.members, home)) {
       var run = new RowRun(cluster, plan.checks);

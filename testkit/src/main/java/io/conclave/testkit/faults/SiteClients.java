@@ -114,7 +114,7 @@ final class SiteClients implements AutoCloseable {
               .orElseThrow()
               .body()
               .path("ID")
-              .asText();
+              .asString();
       failures.set(0);
       longestPauseNanos = 0;
       listsBefore = lists();

@@ -1,7 +1,7 @@
 package io.conclave.testkit.faults;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.conclave.ctl.connection.Json;
+import io.conclave.json.JsonMappers;
 import io.conclave.testkit.process.LaunchCommand;
 import io.conclave.testkit.process.Polling;
 import io.conclave.testkit.wire.WireRequest;
@@ -43,7 +43,7 @@ public final class SiteRun {
   public static void main(String[] arguments) throws Exception {
     Path home = Path.of(arguments[0]);
     SiteTorture plan =
-        new ObjectMapper().readValue(home.resolve(SiteTorture.FILE).toFile(), SiteTorture.class);
+        JsonMappers.create().readValue(home.resolve(SiteTorture.FILE).toFile(), SiteTorture.class);
     try (var cluster = new HostedCluster(plan.server(), 6, home, ROUND_TRIP_MILLIS)) {
       new SiteRun(cluster, plan.seed()).run(plan);
     }

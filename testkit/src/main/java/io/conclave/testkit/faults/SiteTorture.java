@@ -1,6 +1,7 @@
 package io.conclave.testkit.faults;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
+import io.conclave.json.JsonFactories;
+import io.conclave.json.JsonMappers;
 import io.conclave.testkit.process.LaunchCommand;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -8,6 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Consumer;
+import tools.jackson.core.JacksonException;
 
 /**
  * A torture of two sites, each with three members on hosts of their own. It needs what the {@link
@@ -23,7 +25,11 @@ public record SiteTorture(LaunchCommand server, List<String> actions, long secon
   /** Runs the torture, and returns whether all checks held. The logs stay in {@code home}. */
   public boolean run(Path home, Consumer<String> progress)
       throws IOException, InterruptedException {
-    new ObjectMapper().writeValue(home.resolve(FILE).toFile(), this);
+    try {
+      JsonMappers.create().writeValue(home.resolve(FILE).toFile(), this);
+    } catch (JacksonException failed) {
+      throw JsonFactories.checked(failed);
+    }
     Process run = Network.isolated(SiteRun.class, home.toAbsolutePath()).start();
     Runtime.getRuntime().addShutdownHook(new Thread(run::destroy));
     try (BufferedReader lines = run.inputReader(StandardCharsets.UTF_8)) {

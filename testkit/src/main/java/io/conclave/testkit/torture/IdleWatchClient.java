@@ -1,6 +1,5 @@
 package io.conclave.testkit.torture;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.conclave.testkit.wire.JsonStream;
 import io.conclave.testkit.wire.V3Requests;
 import io.conclave.testkit.wire.WireRequest;
@@ -14,6 +13,7 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.LongSupplier;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Watches a key that is never written, at one member. Such a watch is never behind, so a compaction
@@ -65,7 +65,7 @@ final class IdleWatchClient implements Runnable {
   /** Records one line of the stream, and returns whether the watch continues. */
   boolean receive(JsonNode line, long snapshotsBefore) {
     V3Response.checkLine(line);
-    boolean canceled = line.path("result").path("canceled").asBoolean();
+    boolean canceled = line.path("result").path("canceled").asBoolean(false);
     WrongResponse.check(
         !line.path("result").has("events")
             && (!canceled || line.path("result").has("compact_revision")),

@@ -1,6 +1,5 @@
 package io.conclave.testkit.torture;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.conclave.testkit.wire.JsonResponse;
 import io.conclave.testkit.wire.WireRequest;
 import io.conclave.testkit.wire.WrongResponse;
@@ -19,6 +18,7 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
+import tools.jackson.databind.JsonNode;
 
 /**
  * A workload that adds in-order keys (POST) to directories. At the end, each acknowledged element
@@ -149,8 +149,8 @@ final class InOrderSets implements Workload {
       }
       for (JsonNode node : response.body().path("node").path("nodes")) {
         stored
-            .computeIfAbsent(node.path("key").asText(), unused -> new ArrayList<>())
-            .add(node.path("value").asText());
+            .computeIfAbsent(node.path("key").asString(""), unused -> new ArrayList<>())
+            .add(node.path("value").asString(""));
       }
     }
     List<String> keys = List.copyOf(stored.keySet());

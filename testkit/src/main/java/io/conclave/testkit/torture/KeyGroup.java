@@ -1,12 +1,12 @@
 package io.conclave.testkit.torture;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.conclave.testkit.wire.V3Requests;
 import io.conclave.testkit.wire.WireRequest;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Three v3 keys in one directory that clients only change together: one transaction sets all to the
@@ -30,7 +30,7 @@ record KeyGroup(String directory) {
       return new Entry(
           V3Requests.decode(keyValue.path("key")),
           V3Requests.decode(keyValue.path("value")),
-          keyValue.path("mod_revision").asLong());
+          keyValue.path("mod_revision").asLong(0));
     }
 
     static List<Entry> ofRange(JsonNode response) {

@@ -1,6 +1,5 @@
 package io.conclave.testkit.torture;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.conclave.base.Bytes;
 import io.conclave.testkit.wire.JsonResponse;
 import io.conclave.testkit.wire.V3Requests;
@@ -15,6 +14,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeoutException;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Removes, adds and updates members through the members API. Requests go to each member in turn,
@@ -59,8 +59,9 @@ final class MemberChanges {
                 .body()
                 .path("members")
                 .valueStream()
-                .filter(found -> found.path("peerURLs").path(0).asText().equals(peerUrl.toString()))
-                .map(found -> found.path("id").asText())
+                .filter(
+                    found -> found.path("peerURLs").path(0).asString("").equals(peerUrl.toString()))
+                .map(found -> found.path("id").asString(""))
                 .filter(id -> !removedIds.contains(id))
                 .findFirst());
   }
@@ -105,7 +106,7 @@ final class MemberChanges {
           return list.path("members")
               .valueStream()
               .filter(entry -> entry.path("ID").equals(list.path("header").path("member_id")))
-              .filter(entry -> !entry.path("isLearner").asBoolean())
+              .filter(entry -> !entry.path("isLearner").asBoolean(false))
               .findFirst();
         });
   }

@@ -1,6 +1,5 @@
 package io.conclave.testkit.torture;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.conclave.testkit.wire.JsonResponse;
 import io.conclave.testkit.wire.V3Requests;
 import io.conclave.testkit.wire.WireConnection;
@@ -13,6 +12,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Writes numbered keys through v2 and v3, and knows which of them a cluster must hold and may hold,

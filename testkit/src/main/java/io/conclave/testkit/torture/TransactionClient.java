@@ -1,6 +1,5 @@
 package io.conclave.testkit.torture;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.conclave.net.grpc.EtcdError;
 import io.conclave.testkit.linear.Operation.Action;
 import io.conclave.testkit.linear.Operation.Result;
@@ -12,6 +11,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import tools.jackson.databind.JsonNode;
 
 /**
  * A v3 client of the registers in one slot. Each register is a {@link KeyGroup}. The client sends
@@ -140,14 +140,15 @@ final class TransactionClient implements Runnable {
               .<Result>map(Result.Value::new)
               .orElseGet(Result.Absent::new);
       case Action.Set unused -> new Result.Done();
-      case Action.CompareAndSet unused when body.path("succeeded").asBoolean() -> new Result.Done();
+      case Action.CompareAndSet unused when body.path("succeeded").asBoolean(false) ->
+          new Result.Done();
       case Action.CompareAndSet unused ->
           read(group, response.revision(), body.path("responses").path(0).path("response_range"))
                   .isPresent()
               ? new Result.Mismatch()
               : new Result.Absent();
       case Action.Delete unused -> {
-        int deleted = body.path("deleted").asInt();
+        int deleted = body.path("deleted").asInt(0);
         if (deleted != 0 && deleted != KeyGroup.SIZE) {
           registers.violate("a deletion of " + group + " removed " + deleted + " keys");
         }

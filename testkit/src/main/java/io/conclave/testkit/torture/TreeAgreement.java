@@ -1,7 +1,5 @@
 package io.conclave.testkit.torture;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.conclave.testkit.process.ProcessCluster;
 import io.conclave.testkit.wire.JsonResponse;
 import io.conclave.testkit.wire.V3Requests;
@@ -21,6 +19,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /** Checks that all members hold the same keys after the writes have stopped. */
 final class TreeAgreement {

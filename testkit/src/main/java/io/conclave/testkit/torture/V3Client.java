@@ -1,6 +1,5 @@
 package io.conclave.testkit.torture;
 
-import com.fasterxml.jackson.databind.node.MissingNode;
 import io.conclave.net.grpc.EtcdError;
 import io.conclave.testkit.torture.V3Response.Outcome;
 import io.conclave.testkit.wire.JsonResponse;
@@ -13,6 +12,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import tools.jackson.databind.node.MissingNode;
 
 /**
  * The connections of one v3 client to all members. Each request goes over gRPC or through the JSON

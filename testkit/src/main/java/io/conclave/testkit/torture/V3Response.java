@@ -1,6 +1,5 @@
 package io.conclave.testkit.torture;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.conclave.member.MemberAccess;
 import io.conclave.net.grpc.EtcdError;
 import io.conclave.testkit.wire.JsonResponse;
@@ -8,6 +7,7 @@ import io.conclave.testkit.wire.WrongResponse;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
+import tools.jackson.databind.JsonNode;
 
 /**
  * The outcome of one v3 request, as far as the client can know it.
@@ -45,7 +45,7 @@ record V3Response(Outcome outcome, JsonNode body) {
     }
     boolean refused =
         isTemporaryRefusal(body)
-            || body.has("code") && !UNDECIDED_CODES.contains(body.path("code").asInt());
+            || body.has("code") && !UNDECIDED_CODES.contains(body.path("code").asInt(0));
     return new V3Response(refused ? Outcome.FAIL : Outcome.UNKNOWN, body);
   }
 
@@ -73,7 +73,7 @@ record V3Response(Outcome outcome, JsonNode body) {
 
   /** Returns this response, or throws if it is a rejection with another than these errors. */
   V3Response expect(EtcdError... errors) {
-    String message = body.path("message").asText();
+    String message = body.path("message").asString("");
     if (isRejected() && Arrays.stream(errors).noneMatch(error -> error.isIn(message))) {
       throw new WrongResponse("a valid request was rejected: " + body);
     }
@@ -85,11 +85,11 @@ record V3Response(Outcome outcome, JsonNode body) {
   }
 
   boolean isHandedBack() {
-    return EtcdError.HANDED_BACK.isIn(body.path("message").asText());
+    return EtcdError.HANDED_BACK.isIn(body.path("message").asString(""));
   }
 
   boolean hasCode(int code) {
-    return body.path("code").asInt() == code;
+    return body.path("code").asInt(0) == code;
   }
 
   /** Whether the member blames the request itself, which no fault explains. */
@@ -102,17 +102,17 @@ record V3Response(Outcome outcome, JsonNode body) {
 
   /** The revision in the header. */
   long revision() {
-    return body.path("header").path("revision").asLong();
+    return body.path("header").path("revision").asLong(0);
   }
 
   private static boolean isUnavailable(JsonNode body) {
     JsonNode error = body.path("error").isObject() ? body.path("error") : body;
-    int code = error.path(error.has("grpc_code") ? "grpc_code" : "code").asInt();
+    int code = error.path(error.has("grpc_code") ? "grpc_code" : "code").asInt(0);
     return isTemporaryRefusal(error)
-        || WrongResponse.isUnavailableCode(code, error.path("message").asText());
+        || WrongResponse.isUnavailableCode(code, error.path("message").asString(""));
   }
 
   private static boolean isTemporaryRefusal(JsonNode error) {
-    return REFUSALS.stream().anyMatch(error.path("message").asText()::contains);
+    return REFUSALS.stream().anyMatch(error.path("message").asString("")::contains);
   }
 }

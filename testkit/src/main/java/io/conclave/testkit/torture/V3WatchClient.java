@@ -1,6 +1,5 @@
 package io.conclave.testkit.torture;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.conclave.testkit.torture.KeyGroup.Entry;
 import io.conclave.testkit.wire.JsonStream;
 import io.conclave.testkit.wire.V3Requests;
@@ -13,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.function.Consumer;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Watches all {@link KeyGroup}s and resumes at its revision on a random member, both when the
@@ -70,12 +70,12 @@ final class V3WatchClient implements Runnable {
   boolean receive(JsonNode line) {
     V3Response.checkLine(line);
     JsonNode response = line.path("result");
-    long compacted = response.path("compact_revision").asLong();
+    long compacted = response.path("compact_revision").asLong(0);
     if (compacted > log.next()) {
       log.beginRun(compacted);
       return false;
     }
-    if (response.path("canceled").asBoolean()) {
+    if (response.path("canceled").asBoolean(false)) {
       violations.accept(
           "a watch that needs revision %d was canceled: %s".formatted(log.next(), response));
       log.end();
@@ -83,8 +83,8 @@ final class V3WatchClient implements Runnable {
     }
     if (response.has("events")) {
       receiveEvents(response.path("events"));
-    } else if (!response.path("created").asBoolean()) {
-      log.advancePast(response.path("header").path("revision").asLong());
+    } else if (!response.path("created").asBoolean(false)) {
+      log.advancePast(response.path("header").path("revision").asLong(0));
     }
     return !response.isMissingNode();
   }
@@ -94,7 +94,7 @@ final class V3WatchClient implements Runnable {
     List<List<Entry>> revisions = new ArrayList<>();
     for (JsonNode event : events) {
       Entry change = Entry.of(event.path("kv"));
-      if (event.path("type").asText().equals("DELETE") != change.value().isEmpty()) {
+      if (event.path("type").asString("").equals("DELETE") != change.value().isEmpty()) {
         violations.accept("an event has the wrong type: " + event);
       }
       if (revisions.isEmpty() || revisions.getLast().getFirst().revision() != change.revision()) {

@@ -1,6 +1,5 @@
 package io.conclave.testkit.torture;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.conclave.testkit.wire.JsonLines;
 import io.conclave.testkit.wire.JsonResponse;
 import io.conclave.testkit.wire.WireConnection;
@@ -12,6 +11,7 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
+import tools.jackson.databind.JsonNode;
 
 /**
  * A v2 client that watches the directory of {@link Watches}. When its member is silent for a while,
@@ -96,8 +96,8 @@ final class WatchClient implements Runnable {
   /** Records an event. Returns false if the body is not an event. */
   private boolean take(JsonResponse response) {
     JsonNode body = response.body();
-    if (body.path("errorCode").asInt() == JsonResponse.EVENT_INDEX_CLEARED) {
-      log.beginRun(body.path("index").asLong() + 1);
+    if (body.path("errorCode").asInt(0) == JsonResponse.EVENT_INDEX_CLEARED) {
+      log.beginRun(body.path("index").asLong(0) + 1);
       return false;
     }
     if (!response.expect().isDone()) {

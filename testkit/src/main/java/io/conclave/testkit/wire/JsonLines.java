@@ -1,9 +1,9 @@
 package io.conclave.testkit.wire;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.conclave.base.Bytes;
 import java.io.IOException;
 import java.util.Optional;
+import tools.jackson.databind.JsonNode;
 
 /** Reads a streamed response that has one JSON document on each line. */
 public final class JsonLines implements JsonStream {

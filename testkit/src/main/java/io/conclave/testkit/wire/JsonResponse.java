@@ -1,9 +1,10 @@
 package io.conclave.testkit.wire;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
+import io.conclave.json.JsonMappers;
 import java.util.Arrays;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /**
  * A member's response, with its body parsed as JSON.
@@ -12,7 +13,7 @@ import java.util.Arrays;
  * @param body the parsed body; a missing node if it is not JSON
  */
 public record JsonResponse(int status, long index, JsonNode body) {
-  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final ObjectMapper JSON = JsonMappers.create();
 
   /** The key does not exist. */
   public static final int KEY_NOT_FOUND = 100;
@@ -31,7 +32,7 @@ public record JsonResponse(int status, long index, JsonNode body) {
   public static JsonNode parse(String text) {
     try {
       return JSON.readTree(text);
-    } catch (JsonProcessingException notJson) {
+    } catch (JacksonException notJson) {
       return JSON.missingNode();
     }
   }
@@ -65,18 +66,18 @@ public record JsonResponse(int status, long index, JsonNode body) {
   }
 
   public int errorCode() {
-    return body.path("errorCode").asInt();
+    return body.path("errorCode").asInt(0);
   }
 
   public String value() {
-    return body.path("node").path("value").asText();
+    return body.path("node").path("value").asString("");
   }
 
   public String key() {
-    return body.path("node").path("key").asText();
+    return body.path("node").path("key").asString("");
   }
 
   public long modifiedIndex() {
-    return body.path("node").path("modifiedIndex").asLong();
+    return body.path("node").path("modifiedIndex").asLong(0);
   }
 }

@@ -1,8 +1,8 @@
 package io.conclave.testkit.wire;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.util.Optional;
+import tools.jackson.databind.JsonNode;
 
 /** A streamed response on a connection of its own, as a sequence of JSON documents. */
 public interface JsonStream extends AutoCloseable {

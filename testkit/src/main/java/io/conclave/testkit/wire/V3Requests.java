@@ -1,11 +1,11 @@
 package io.conclave.testkit.wire;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.conclave.base.Bytes;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
+import tools.jackson.databind.JsonNode;
 
 /** Builds requests for the JSON gateway of the v3 API. The templates use ' for ". */
 public final class V3Requests {
@@ -35,6 +35,6 @@ public final class V3Requests {
 
   /** The text of a field in base64; empty if the field is missing. */
   public static String decode(JsonNode field) {
-    return new String(Base64.getDecoder().decode(field.asText()), StandardCharsets.UTF_8);
+    return new String(Base64.getDecoder().decode(field.asString("")), StandardCharsets.UTF_8);
   }
 }

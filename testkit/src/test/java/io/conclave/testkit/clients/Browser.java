@@ -1,8 +1,6 @@
 package io.conclave.testkit.clients;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.conclave.json.JsonMappers;
 import io.conclave.waiting.Deadline;
 import java.io.IOException;
 import java.net.URI;
@@ -22,13 +20,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * A headless Chromium with one page, driven over its DevTools protocol. Every host name resolves to
  * this machine, so it contacts only the test's servers.
  */
 final class Browser implements AutoCloseable {
-  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final ObjectMapper JSON = JsonMappers.create();
   private static final long PATIENCE_SECONDS = 60;
 
   private final Process process;
@@ -82,8 +84,8 @@ final class Browser implements AutoCloseable {
     var deadline = Deadline.after(Duration.ofSeconds(PATIENCE_SECONDS));
     while (!deadline.hasPassed()) {
       for (JsonNode target : JSON.readTree(client.send(list, BodyHandlers.ofString()).body())) {
-        if (target.path("type").asText().equals("page")) {
-          return target.path("id").asText();
+        if (target.path("type").asString().equals("page")) {
+          return target.path("id").asString();
         }
       }
       TimeUnit.MILLISECONDS.sleep(50);
@@ -106,7 +108,8 @@ final class Browser implements AutoCloseable {
     if (answer.has("exceptionDetails")) {
       throw new IOException(answer.path("exceptionDetails").toString());
     }
-    return answer.at("/result/value").asText();
+    JsonNode value = answer.at("/result/value");
+    return value.isNull() ? "null" : value.asString("");
   }
 
   /** As {@link #ask}; nothing while another page takes the place of this one. */
@@ -174,7 +177,7 @@ final class Browser implements AutoCloseable {
 
   /** Returns the addresses that the frames have loaded. One that was blocked has an error page. */
   String frameAddresses() throws Exception {
-    return command("Page.getFrameTree", Map.of()).findValuesAsText("url").toString();
+    return command("Page.getFrameTree", Map.of()).findValuesAsString("url").toString();
   }
 
   /**
@@ -230,7 +233,7 @@ final class Browser implements AutoCloseable {
   }
 
   void photograph(Path file) throws Exception {
-    String data = command("Page.captureScreenshot", Map.of()).path("data").asText();
+    String data = command("Page.captureScreenshot", Map.of()).path("data").asString();
     Files.write(file, Base64.getDecoder().decode(data));
   }
 
@@ -270,7 +273,7 @@ final class Browser implements AutoCloseable {
           if (reply != null) {
             reply.complete(message);
           }
-        } catch (IOException impossible) {
+        } catch (JacksonException impossible) {
           onError(socket, impossible);
         }
         text.setLength(0);

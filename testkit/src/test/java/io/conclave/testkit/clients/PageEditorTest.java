@@ -5,9 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.sun.net.httpserver.HttpServer;
+import io.conclave.json.JsonMappers;
 import io.conclave.junit.ConclaveCluster;
 import io.conclave.junit.Fault;
 import io.conclave.programs.Needs;
@@ -35,6 +34,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
+import tools.jackson.databind.JsonNode;
 
 /** The page with {@code --ui edit}, in a real browser. It leaves pictures in {@code target}. */
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
@@ -158,7 +158,7 @@ final class PageEditorTest {
     put("/setting", "good", "");
     put("/unrelated", "1", "");
     put("/unrelated", "2", "");
-    String revision = get("/unrelated").path("mod_revision").asText();
+    String revision = get("/unrelated").path("mod_revision").asString();
     send("POST", "/v3/kv/compaction", "{\"revision\":" + revision + ",\"physical\":true}");
     put("/setting", "mistaken", "");
     open("/setting");
@@ -379,7 +379,7 @@ final class PageEditorTest {
     edit("/ttl%20%C3%A4", "a+b & ä");
     confirm();
     JsonNode node = send("GET", "/v2/keys/ttl%20%C3%A4", "").path("node");
-    assertEquals("a+b & ä", node.path("value").asText());
+    assertEquals("a+b & ä", node.path("value").asString());
     assertTrue(node.path("ttl").asInt() > 600 && node.path("ttl").asInt() <= 900, node::toString);
   }
 
@@ -564,7 +564,7 @@ final class PageEditorTest {
   }
 
   private static String valueOf(String key) throws IOException {
-    return new String(Base64.getDecoder().decode(get(key).path("value").asText()), UTF_8);
+    return new String(Base64.getDecoder().decode(get(key).path("value").asString()), UTF_8);
   }
 
   private static JsonNode send(String method, String path, String body, WireHeader... more)
@@ -574,7 +574,7 @@ final class PageEditorTest {
     headers.addAll(List.of(more));
     var request = new WireRequest(method, path, headers, form.body());
     URI member = cluster.member(0).clientEndpoint();
-    return new ObjectMapper()
+    return JsonMappers.create()
         .readTree(WireConnection.exchange(member, request, Duration.ofMinutes(1)).body().utf8());
   }
 }

@@ -4,8 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
+import io.conclave.json.JsonMappers;
 import io.conclave.junit.ConclaveExtension;
 import io.conclave.testkit.commands.Etcdctl.Printed;
 import io.conclave.testkit.process.Polling;
@@ -21,6 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Tests {@code conclavectl du}, {@code quota} and {@code clients}, and what {@code doctor} says
@@ -68,7 +68,7 @@ class DiskUsageTest {
         () -> ctl(0, "clients", "-w", "json").contains("\"refusals\":4"));
 
     assertTrue(ctl(0, "du", "/q/").endsWith(ctl(0, "quota", "list")));
-    JsonNode usage = new ObjectMapper().readTree(ctl(0, "du", "/q/", "-w", "json"));
+    JsonNode usage = JsonMappers.create().readTree(ctl(0, "du", "/q/", "-w", "json"));
     assertEquals(usage.required("live_bytes"), usage.at("/quotas/0/used_bytes"));
     assertTrue(
         body(WireRequest.get("/metrics"))
@@ -117,8 +117,8 @@ class DiskUsageTest {
     assertEquals(List.of("total"), labels("du", "/gone/", "--live-only"));
     assertTrue(
         ctl(0, "du", "/registry").matches("(?s).* 8 +7[89]\\d KiB .* 8  /registry/events/\n.*"));
-    JsonNode gone = new ObjectMapper().readTree(ctl(0, "du", "-w", "json")).at("/children/1");
-    assertEquals("/gone/", gone.get("name").asText());
+    JsonNode gone = JsonMappers.create().readTree(ctl(0, "du", "-w", "json")).at("/children/1");
+    assertEquals("/gone/", gone.get("name").asString());
     assertEquals(0, gone.get("keys").asLong());
     assertEquals(2, gone.get("recent_writes").asLong());
     assertTrue(gone.get("history_bytes").asLong() > 20_000);

@@ -6,12 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.conclave.ctl.history.Expiring;
 import io.conclave.ctl.history.Store;
 import io.conclave.ctl.history.StoreFailure;
 import io.conclave.ctl.history.Undo;
+import io.conclave.json.JsonMappers;
 import io.conclave.net.grpc.Change;
 import io.conclave.net.grpc.CompactionRequest;
 import io.conclave.net.grpc.KeyValue;
@@ -29,6 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
+import tools.jackson.databind.JsonNode;
 
 /** The tests share a member and run in turn, because some of them compact its history. */
 @Tag("campaign")
@@ -59,9 +59,16 @@ final class HistoryAndUndoTest extends HistoryFixture {
     assertPrinted("    -one\n    +two\n");
     assertEquals(1, rows().size());
     assertEquals(0, ctl("history " + prefix + " --prefix --oldest-first --by root -w json"));
-    JsonNode first = new ObjectMapper().readTree(printed().lines().findFirst().orElseThrow());
+    JsonNode first = JsonMappers.create().readTree(printed().lines().findFirst().orElseThrow());
     assertEquals(prefix + "a", new String(first.path("key").binaryValue(), UTF_8));
     assertEquals(3, first.path("value_size").asInt());
+  }
+
+  @Test
+  void theJsonOfTheHistoryHasOnlyPrintableAscii() throws Exception {
+    put("a", "\177\u009b");
+    assertEquals(0, ctl("history " + prefix + "a --diff -w json"));
+    assertPrinted("+\\u007F\\u009B");
   }
 
   @Test

@@ -3,7 +3,7 @@ package io.conclave.testkit.commands;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
+import io.conclave.json.JsonMappers;
 import io.conclave.junit.ConclaveCluster;
 import io.conclave.junit.Member;
 import io.conclave.testkit.process.Keys;
@@ -53,7 +53,7 @@ final class SnapshotSaveTest {
         OutputStream out = Files.newOutputStream(file)) {
       var response = client.send(request, BodyHandlers.ofString());
       assertEquals(200, response.statusCode(), response::body);
-      var json = new ObjectMapper();
+      var json = JsonMappers.create();
       for (String line : response.body().lines().toList()) {
         out.write(json.readTree(line).at("/result/blob").binaryValue());
       }

@@ -5,11 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.conclave.client.ClusterClient.Credentials;
 import io.conclave.ctl.connection.CallOptions;
 import io.conclave.ctl.connection.ConnectionSettings;
 import io.conclave.ctl.grpc.Client;
+import io.conclave.json.JsonMappers;
 import io.conclave.junit.ConclaveCluster;
 import io.conclave.net.grpc.AuthService;
 import io.conclave.net.grpc.AuthenticateRequest;
@@ -374,10 +374,10 @@ class V3CommandLineTest {
   void doctorUsesASocketAndPrintsJson() throws Exception {
     Outcome doctor = run("doctor -w json", "ETCDCTL_ENDPOINTS=unix://" + home.resolve("socket"));
     assertTrue(
-        new ObjectMapper()
+        JsonMappers.create()
             .readTree(doctor.out())
             .path("headline")
-            .asText()
+            .asString()
             .contains("a single member"),
         doctor::out);
     assertTrue(run("--help", "ETCDCTL_API=3").out().contains("\n  doctor "));

@@ -5,17 +5,18 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
+import io.conclave.json.JsonMappers;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /** Follows the access log of a member, across a rotation by another program too. */
 final class AccessLines {
-  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final ObjectMapper JSON = JsonMappers.create();
 
   private final Path file;
   private int taken;
@@ -32,7 +33,7 @@ final class AccessLines {
       JsonNode parsed = JSON.readTree(line);
       if (!parsed
           .path("call")
-          .asText()
+          .asString()
           .matches("GET /(health|version|metrics|v2/members/leader|v2/stats/self)")) {
         lines.add(parsed);
       }
@@ -46,7 +47,7 @@ final class AccessLines {
     JsonNode line = all().get(taken++);
     assertEquals(
         List.of(call, result),
-        List.of(line.path("call").asText(), line.path("result").asText()),
+        List.of(line.path("call").asString(), line.path("result").asString()),
         line::toString);
     for (String field : List.of("time", "user", "address", "keys", "status", "revision")) {
       assertTrue(line.has(field), () -> field + " of " + line);
@@ -58,7 +59,7 @@ final class AccessLines {
   void skipThrough(String call) throws Exception {
     do {
       await("a line for " + call, () -> all().size() > taken);
-    } while (!all().get(taken++).path("call").asText().equals(call));
+    } while (!all().get(taken++).path("call").asString().equals(call));
   }
 
   /** Returns the keys of a line, as "op key" or "op key..end". */
@@ -67,10 +68,10 @@ final class AccessLines {
         .valueStream()
         .map(
             keys ->
-                keys.path("op").asText()
+                keys.path("op").asString()
                     + " "
-                    + keys.path("key").asText()
-                    + (keys.has("range_end") ? ".." + keys.path("range_end").asText() : ""))
+                    + keys.path("key").asString()
+                    + (keys.has("range_end") ? ".." + keys.path("range_end").asString() : ""))
         .toList();
   }
 }

@@ -4,7 +4,6 @@ import static io.conclave.testkit.flags.FlaggedMember.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.conclave.net.grpc.AuthRoleAddRequest;
 import io.conclave.net.grpc.AuthService;
 import io.conclave.net.grpc.DeleteRangeRequest;
@@ -32,6 +31,7 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.JsonNode;
 
 /** The flags and the file of the access log, with a real member. */
 @Tag("campaign")
@@ -79,7 +79,7 @@ final class AccessLogFileTest {
     assertEquals(
         List.of(List.of(), List.of("put /c/1"), List.of("delete /../b")),
         new AccessLines(file).all().stream().map(AccessLines::keys).toList());
-    assertEquals("r", new AccessLines(file).all().getFirst().path("role").asText());
+    assertEquals("r", new AccessLines(file).all().getFirst().path("role").asString());
   }
 
   @Test

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.conclave.base.Bytes;
 import io.conclave.json.JsonBytes;
 import io.conclave.net.grpc.AlarmRequest;
@@ -117,6 +116,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
 
 /** Makes every call of the three APIs as root and with false credentials, and reads its line. */
 @Tag("campaign")
@@ -177,8 +177,8 @@ final class EveryCallLoggedTest {
     JsonNode line = log.next(method.path(), "ok");
     assertEquals(List.of(keys), AccessLines.keys(line), line::toString);
     assertEquals(
-        method.equals(AuthService.AUTH_DISABLE) ? line.path("user").asText() : "root",
-        line.path("user").asText());
+        method.equals(AuthService.AUTH_DISABLE) ? line.path("user").asString() : "root",
+        line.path("user").asString());
     return response;
   }
 
@@ -241,7 +241,7 @@ final class EveryCallLoggedTest {
             .success(List.of(new RequestOp().requestPut(put), new RequestOp().requestTxn(nested)))
             .failure(List.of(new RequestOp().requestRange(range)));
     call(KvService.TXN, txn, "compare /c", "put /a/1", "delete /b", "get /a/../a0");
-    assertEquals("success.failure", log.all().getLast().at("/keys/2/branch").asText());
+    assertEquals("success.failure", log.all().getLast().at("/keys/2/branch").asString());
     var watch = new WatchRequest().createRequest(new WatchCreateRequest().key("/w"));
     call(WatchService.WATCH, watch, "watch /w");
     call(HistoryService.CHANGE_LIST, new ChangeListRequest().key("/a/1").values(true), "get /a/1");
@@ -278,7 +278,7 @@ final class EveryCallLoggedTest {
 
   private void leasesAndLocks() throws Exception {
     call(LeaseService.LEASE_GRANT, new LeaseGrantRequest().id(LEASE).ttl(600));
-    assertEquals("0000000000000abc", log.all().getLast().path("id").asText());
+    assertEquals("0000000000000abc", log.all().getLast().path("id").asString());
     Bytes held =
         call(LockService.LOCK, new LockRequest().name("/l").lease(LEASE), "put /l/../l0").key();
     call(LeaseService.LEASE_KEEP_ALIVE, new LeaseKeepAliveRequest().id(LEASE));
@@ -343,12 +343,12 @@ final class EveryCallLoggedTest {
     call(AuthService.AUTH_STATUS, new AuthStatusRequest());
     call(AuthService.AUTH_ENABLE, new AuthEnableRequest());
     call(AuthService.USER_ADD, new AuthUserAddRequest().name("u").password(SECRET));
-    assertEquals("u", log.all().getLast().path("name").asText());
+    assertEquals("u", log.all().getLast().path("name").asString());
     call(
         AuthService.USER_CHANGE_PASSWORD,
         new AuthUserChangePasswordRequest().name("u").password(SECRET));
     refuse(AuthService.AUTHENTICATE, new AuthenticateRequest().name("u").password(SECRET + "!"));
-    assertEquals("u", log.all().getLast().path("name").asText());
+    assertEquals("u", log.all().getLast().path("name").asString());
     root.call(AuthService.AUTHENTICATE, new AuthenticateRequest().name("u").password(SECRET));
     log.next(AuthService.AUTHENTICATE.path(), "ok");
     call(AuthService.USER_GET, new AuthUserGetRequest().name("u"));
@@ -377,10 +377,10 @@ final class EveryCallLoggedTest {
   private void request(String call, String rest, String body, String... keys) throws Exception {
     String[] words = call.split(" ", -1);
     assertEquals(401, http(words[0], words[1] + rest, basic(SECRET + "!"), body), call);
-    assertEquals("root", log.next(call, "refused").path("name").asText());
+    assertEquals("root", log.next(call, "refused").path("name").asString());
     assertTrue(http(words[0], words[1] + rest, basic(SECRET), body) < 300, call);
     JsonNode line = log.next(call, "ok");
-    assertEquals("root", line.path("user").asText());
+    assertEquals("root", line.path("user").asString());
     assertEquals(List.of(keys), AccessLines.keys(line));
   }
 
@@ -396,7 +396,7 @@ final class EveryCallLoggedTest {
     request("GET /v2/keys", "/d", "", "get /d", "get /d/../d0");
     request("GET /v2/keys", "/d?wait=true&recursive=true", "", "watch /d", "watch /d/../d0");
     http("PUT", "/v2/keys/d/a?prevValue=other", basic(SECRET), value);
-    assertEquals("Compare failed", log.next("PUT /v2/keys", "failed").path("error").asText());
+    assertEquals("Compare failed", log.next("PUT /v2/keys", "failed").path("error").asString());
     request("POST /v1/keys", "/d/b", value, "put /d/b");
     request("PUT /v1/keys", "/d/b", value, "put /d/b");
     request("GET /v1/keys", "/d/b", "", "get /d/b");
@@ -429,7 +429,7 @@ final class EveryCallLoggedTest {
       log.next("GET " + path, "ok");
     }
     http("POST", "/v3/kv/range", token, "{\"key\":\"YQ==\"}");
-    assertEquals("root", log.next(KvService.RANGE.path(), "ok").path("user").asText());
+    assertEquals("root", log.next(KvService.RANGE.path(), "ok").path("user").asString());
     http("POST", "/v3/kv/put", token, "{\"value\":" + SECRET);
     log.next("POST /v3/kv/put", "failed");
     request("DELETE /v2/auth/enable", "", "");

@@ -3,8 +3,7 @@ package io.conclave.testkit.flags;
 import static io.conclave.testkit.process.ProcessCluster.PATIENCE;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
+import io.conclave.json.JsonMappers;
 import io.conclave.node.ManualTime;
 import io.conclave.node.RunningMember;
 import io.conclave.node.flags.StartRefused;
@@ -22,10 +21,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /** A member in this JVM that a test starts with flags and then observes as a client. */
 public final class FlaggedMember implements AutoCloseable {
-  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final ObjectMapper JSON = JsonMappers.create();
 
   public final ManualTime time = new ManualTime();
   final Path data;

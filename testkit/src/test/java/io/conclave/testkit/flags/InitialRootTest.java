@@ -67,6 +67,6 @@ final class InitialRootTest {
   private static WireHeader logIn(FlaggedMember member, String password) throws Exception {
     await("the member is ready", () -> member.get("/readyz").status() == 200);
     var login = member.call("auth/authenticate", "{'name':'root','password':'" + password + "'}");
-    return new WireHeader("Authorization", login.required("token").asText());
+    return new WireHeader("Authorization", login.required("token").asString());
   }
 }

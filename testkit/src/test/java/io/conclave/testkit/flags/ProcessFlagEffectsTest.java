@@ -7,9 +7,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.sun.net.httpserver.HttpServer;
+import io.conclave.json.JsonMappers;
 import io.conclave.programs.Needs;
 import io.conclave.programs.Program;
 import io.conclave.testkit.process.Certificates;
@@ -35,6 +34,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
 
 /** Observes the flags of the log and of the proxy, which only a process of its own obeys. */
 @Tag("campaign")
@@ -76,11 +76,11 @@ final class ProcessFlagEffectsTest {
       assertEquals(2, files.count());
     }
     Set<String> informing = new TreeSet<>();
-    var json = new ObjectMapper();
+    var json = JsonMappers.create();
     for (String text : Files.readAllLines(file)) {
       JsonNode line = json.readTree(text);
-      if (line.required("level").asText().equals("info")) {
-        informing.add(line.required("caller").asText());
+      if (line.required("level").asString().equals("info")) {
+        informing.add(line.required("caller").asString());
       }
     }
     assertEquals(Set.of("raft"), informing);

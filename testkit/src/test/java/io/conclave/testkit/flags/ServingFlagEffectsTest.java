@@ -121,7 +121,7 @@ final class ServingFlagEffectsTest {
     member.call("auth/role/add", "{'name':'root'}");
     member.call("auth/user/grant", "{'user':'root','role':'root'}");
     member.call("auth/enable", "{}");
-    return member.call("auth/authenticate", root).required("token").asText();
+    return member.call("auth/authenticate", root).required("token").asString();
   }
 
   @Test

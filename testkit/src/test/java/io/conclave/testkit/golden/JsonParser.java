@@ -1,14 +1,16 @@
 package io.conclave.testkit.golden;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.core.StreamReadConstraints;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.StreamReadConstraints;
+import tools.jackson.core.json.JsonFactory;
 
 /**
  * Reads JSON values out of a text, one after another. Recordings have placeholders such as {@code
@@ -62,18 +64,19 @@ public final class JsonParser {
    * @throws IllegalArgumentException when there is none
    */
   Json next() {
-    try (var tokens = JACKSON.createParser(shown, at, shown.length - at)) {
+    try (var tokens =
+        JACKSON.createParser(ObjectReadContext.empty(), shown, at, shown.length - at)) {
       tokens.nextToken();
       Json value = value(tokens);
       boolean isLeaf = tokens.currentToken().isScalarValue();
       at = start(tokens) + (isLeaf ? value.text().length() : 1);
       return value;
-    } catch (IOException noJson) {
+    } catch (IOException | JacksonException noJson) {
       throw new IllegalArgumentException(noJson.getMessage(), noJson);
     }
   }
 
-  private Json value(com.fasterxml.jackson.core.JsonParser tokens) throws IOException {
+  private Json value(tools.jackson.core.JsonParser tokens) throws IOException {
     return switch (tokens.currentToken()) {
       case null -> throw new IOException("value expected at " + at);
       case START_OBJECT -> {
@@ -92,18 +95,18 @@ public final class JsonParser {
         }
         yield new Json.Arr(elements);
       }
-      case FIELD_NAME, VALUE_STRING -> {
-        String meant = tokens.getText();
+      case PROPERTY_NAME, VALUE_STRING -> {
+        String meant = tokens.getString();
         Matcher spelled = STRING_OR_PLACEHOLDER.matcher(text);
         spelled.find(start(tokens));
         yield new Json.Str(spelled.group(), meant);
       }
       default ->
-          new Json.Literal(text.substring(start(tokens), start(tokens) + tokens.getTextLength()));
+          new Json.Literal(text.substring(start(tokens), start(tokens) + tokens.getStringLength()));
     };
   }
 
-  private int start(com.fasterxml.jackson.core.JsonParser tokens) {
+  private int start(tools.jackson.core.JsonParser tokens) {
     return at + (int) tokens.currentTokenLocation().getCharOffset();
   }
 }

@@ -3,7 +3,7 @@ package io.conclave.testkit.membership;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.abort;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
+import io.conclave.json.JsonMappers;
 import io.conclave.testkit.commands.Etcdctl;
 import io.conclave.testkit.process.Keys;
 import io.conclave.testkit.process.LaunchCommand;
@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.ObjectMapper;
 
 /**
  * Tests a member whose clock is set to another hour, which libfaketime simulates for one process.
@@ -28,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("campaign")
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 final class ClockJumpTest {
-  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final ObjectMapper JSON = JsonMappers.create();
   private static final int SHORT_SECONDS = 10;
   private static final int LONG_SECONDS = 1_000;
 

@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.conclave.diagnosis.Diagnosis;
+import io.conclave.json.JsonMappers;
 import io.conclave.persistence.disk.DurableFiles;
 import io.conclave.testkit.commands.Etcdctl;
 import io.conclave.testkit.process.Keys;
@@ -30,12 +30,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.ObjectMapper;
 
 /** Tests the recovery procedures of docs/recovery.md for a permanently lost quorum. */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("campaign")
 class LostQuorumTest {
-  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final ObjectMapper JSON = JsonMappers.create();
   private static final int WRITES = 20;
   private static final long JUMP = 100_000_000;
 

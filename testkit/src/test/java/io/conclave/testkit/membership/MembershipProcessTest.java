@@ -3,8 +3,7 @@ package io.conclave.testkit.membership;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
+import io.conclave.json.JsonMappers;
 import io.conclave.persistence.disk.DurableFiles;
 import io.conclave.testkit.process.Keys;
 import io.conclave.testkit.process.LaunchCommand;
@@ -15,7 +14,6 @@ import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
 import io.conclave.testkit.wire.WireResponse;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,6 +29,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /** Tests how a cluster reports its state, grows and shrinks (spec v2-cluster §3 to §10). */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
@@ -39,7 +39,7 @@ class MembershipProcessTest {
   /** The statuses of a removal that succeeded now, or in an attempt whose response was lost. */
   private static final List<Integer> REMOVED = List.of(204, 410);
 
-  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final ObjectMapper JSON = JsonMappers.create();
   private static final String NOT_ENOUGH =
       "re-configuration failed due to not enough started members: ";
 
@@ -189,7 +189,7 @@ class MembershipProcessTest {
       cluster.awaitFact(
           "a majority to answer in time",
           () -> ProcessCluster.ask(member, "/health").startsWith("{\"health\": \"true\"}"));
-      assertEquals("3.5.0", json("/version", member).path("etcdcluster").asText());
+      assertEquals("3.5.0", json("/version", member).path("etcdcluster").asString());
       statisticsAreThoseOf(member, leader);
     }
   }
@@ -201,7 +201,7 @@ class MembershipProcessTest {
       URI nobody = URI.create("http://127.0.0.1:" + (added.size() + 1));
       WireResponse answer = Members.of(member).tryAdd(nobody);
       assertEquals(201, answer.head().status(), answer.body()::utf8);
-      added.add(JSON.readTree(answer.body().utf8()).path("id").asText());
+      added.add(JSON.readTree(answer.body().utf8()).path("id").asString());
     }
     for (MemberProcess member : cluster.members()) {
       Keys.of(member).set("among-" + member.name(), "x");
@@ -213,9 +213,9 @@ class MembershipProcessTest {
 
   private static void statisticsAreThoseOf(MemberProcess member, String leader) throws IOException {
     JsonNode self = json("/v2/stats/self", member);
-    boolean leads = self.path("id").asText().equals(leader);
-    assertEquals(leads ? "StateLeader" : "StateFollower", self.path("state").asText());
-    assertEquals(leader, self.path("leaderInfo").path("leader").asText());
+    boolean leads = self.path("id").asString().equals(leader);
+    assertEquals(leads ? "StateLeader" : "StateFollower", self.path("state").asString());
+    assertEquals(leader, self.path("leaderInfo").path("leader").asString());
     assertTrue(self.path(leads ? "sendAppendRequestCnt" : "recvAppendRequestCnt").asLong() > 0);
     WireResponse answer =
         WireConnection.exchange(
@@ -246,15 +246,11 @@ class MembershipProcessTest {
   }
 
   private static JsonNode json(String path, MemberProcess member) {
-    try {
-      return JSON.readTree(ProcessCluster.ask(member, path));
-    } catch (IOException malformed) {
-      throw new UncheckedIOException(malformed);
-    }
+    return JSON.readTree(ProcessCluster.ask(member, path));
   }
 
   private static String id(String path, MemberProcess member) {
-    return json(path, member).path("id").asText();
+    return json(path, member).path("id").asString();
   }
 
   private String clientUrls() {
@@ -269,7 +265,7 @@ class MembershipProcessTest {
     List<String> names = new ArrayList<>();
     for (JsonNode each : json("/v2/members", member).path("members")) {
       if (!each.path("clientURLs").isEmpty()) {
-        names.add(each.path("name").asText());
+        names.add(each.path("name").asString());
       }
     }
     return names;

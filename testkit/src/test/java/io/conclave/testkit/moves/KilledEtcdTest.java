@@ -4,8 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import at.favre.lib.crypto.bcrypt.BCrypt;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.MappingIterator;
 import io.conclave.auth.Role;
 import io.conclave.auth.Scope;
 import io.conclave.auth.User;
@@ -39,6 +37,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.MappingIterator;
 
 /**
  * Kills a real etcd after random requests, and compares the import of its directory with what etcd
@@ -82,7 +83,7 @@ class KilledEtcdTest {
       for (int i = 0; i < REQUESTS; i++) {
         try {
           client.sendRandomRequest();
-        } catch (IOException ended) {
+        } catch (IOException | JacksonException ended) {
           throw new IOException(etcd.logTail(), ended);
         }
       }
@@ -146,25 +147,25 @@ class KilledEtcdTest {
   private static void addUsersAndRoles(RandomEtcdClient etcd, SortedSet<String> lines)
       throws IOException, InterruptedException {
     for (JsonNode user : etcd.call("root", "auth/user/list", "{}").path("users")) {
-      lines.add("user " + user.asText());
+      lines.add("user " + user.asString());
       for (JsonNode role :
           etcd.call("root", "auth/user/get", "{'name':%s}".formatted(user)).path("roles")) {
-        lines.add("user %s has %s".formatted(user.asText(), role.asText()));
+        lines.add("user %s has %s".formatted(user.asString(), role.asString()));
       }
     }
     lines.remove("user root has root");
     for (JsonNode role : etcd.call("root", "auth/role/list", "{}").path("roles")) {
-      if (role.asText().equals("root")) {
+      if (role.asString().equals("root")) {
         continue;
       }
-      lines.add("role " + role.asText());
+      lines.add("role " + role.asString());
       for (JsonNode each :
           etcd.call("root", "auth/role/get", "{'role':%s}".formatted(role)).path("perm")) {
         Scope keys = new Scope(bytes(each, "key"), bytes(each, "range_end"));
-        String type = each.path("permType").asText("READ");
+        String type = each.path("permType").asString("READ");
         List.of("READ", "WRITE").stream()
             .filter(type::contains)
-            .forEach(access -> lines.add(text(role.asText(), access, keys)));
+            .forEach(access -> lines.add(text(role.asString(), access, keys)));
       }
     }
   }

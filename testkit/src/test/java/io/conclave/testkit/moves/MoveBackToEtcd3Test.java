@@ -4,8 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
+import io.conclave.json.JsonMappers;
 import io.conclave.programs.TestProcess;
 import io.conclave.testkit.commands.Etcdctl;
 import io.conclave.testkit.process.Keys;
@@ -25,6 +24,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /**
  * Starts a real etcd on the output of {@code backup --for-etcd 3}, and on a restored snapshot, and
@@ -34,7 +35,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("campaign")
 @Tag("portable")
 class MoveBackToEtcd3Test {
-  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final ObjectMapper JSON = JsonMappers.create();
 
   @TempDir private Path home;
 

@@ -2,8 +2,7 @@ package io.conclave.testkit.moves;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
+import io.conclave.json.JsonMappers;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -19,13 +18,15 @@ import java.util.Random;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /**
  * Sends random v3 requests in JSON to etcd 3.3 or later. Keys, leases, users and roles come from
  * small sets, so that many requests are logged and then rejected.
  */
 final class RandomEtcdClient {
-  static final ObjectMapper JSON = new ObjectMapper();
+  static final ObjectMapper JSON = JsonMappers.create();
 
   private static final List<String> KEYS = List.of("/a", "/a/1", "/a/2", "/b/1", "/b/2", "c", "d*");
   private static final List<String> USERS = List.of("root", "ann", "bob");
@@ -73,7 +74,7 @@ final class RandomEtcdClient {
     if (authEnabled && passwords.containsKey(user)) {
       if (!tokens.containsKey(user)) {
         String login = "{'name':'%s','password':'%s'}".formatted(user, passwords.get(user));
-        tokens.put(user, call("", "auth/authenticate", login).path("token").asText());
+        tokens.put(user, call("", "auth/authenticate", login).path("token").asString());
       }
       builder.header("Authorization", tokens.get(user));
     }

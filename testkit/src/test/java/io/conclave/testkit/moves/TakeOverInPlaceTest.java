@@ -6,8 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
+import io.conclave.json.JsonMappers;
 import io.conclave.programs.Needs;
 import io.conclave.programs.Program;
 import io.conclave.programs.TestProcess;
@@ -32,6 +31,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import tools.jackson.databind.JsonNode;
 
 /** Replaces the members of a real etcd, whose logs end at different entries. */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
@@ -107,7 +107,7 @@ class TakeOverInPlaceTest {
   }
 
   private static JsonNode header(MemberProcess member) throws Exception {
-    return new ObjectMapper()
+    return JsonMappers.create()
         .readTree(etcdctl(member, "get", "none", "--write-out=json"))
         .get("header");
   }
@@ -258,7 +258,7 @@ class TakeOverInPlaceTest {
 
   private static String keys(MemberProcess member) throws Exception {
     String all = etcdctl(member, "get", "", "--prefix", "--write-out=json");
-    return new ObjectMapper().readTree(all).get("kvs").toString();
+    return JsonMappers.create().readTree(all).get("kvs").toString();
   }
 
   private static String etcdctl(MemberProcess member, String... arguments) throws Exception {

@@ -4,9 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.conclave.base.Bytes;
+import io.conclave.json.JsonMappers;
 import io.conclave.keyspace.CommandCodec;
 import io.conclave.node.flags.BuildVersion;
 import io.conclave.programs.TestProcess;
@@ -43,6 +42,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /**
  * Upgrades three members of the last release and takes the upgrade back in both ways, with TLS and
@@ -54,7 +55,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 @Timeout(value = 20, unit = TimeUnit.MINUTES) // It may have to build the release.
 @ResourceLock(Certificates.DEFAULT_CONTEXT)
 final class UpgradeFromReleaseTest {
-  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final ObjectMapper JSON = JsonMappers.create();
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);
   private static final int PAUSE_MILLIS = 150;
   private static final int WRITES_PER_STEP = 20;
@@ -134,7 +135,7 @@ final class UpgradeFromReleaseTest {
           awaitWritesOnEachMember();
         }
         requireData(acknowledged());
-        String token = call(members.getFirst(), "auth/authenticate", ROOT).path("token").asText();
+        String token = call(members.getFirst(), "auth/authenticate", ROOT).path("token").asString();
         for (int i = 0; i < members.size(); i++) {
           restart(i, current, Map.of());
         }
@@ -335,7 +336,7 @@ final class UpgradeFromReleaseTest {
       expected.forEach((key, value) -> assertEquals(value, stored.get(key), key));
       String listing = asRoot(member.clientUrl(), WireRequest.get("/v2/keys/v2")).body().utf8();
       for (JsonNode node : JSON.readTree(listing).requiredAt("/node/nodes")) {
-        assertEquals(TTL_SECONDS, node.path("ttl").asDouble(), 1800, node.path("key").asText());
+        assertEquals(TTL_SECONDS, node.path("ttl").asDouble(), 1800, node.path("key").asString());
       }
       assertEquals(
           TTL_SECONDS, call(member, "lease/timetolive", "{'ID':1}").path("grantedTTL").asInt());
@@ -351,7 +352,7 @@ final class UpgradeFromReleaseTest {
           "auth/authenticate",
           "{'name':'%s','password':'pass'}".formatted(name));
       JsonNode user = requireAgreement("auth/user/get", "{'name':'%s'}".formatted(name));
-      assertEquals(name, user.at("/roles/0").asText());
+      assertEquals(name, user.at("/roles/0").asString());
       JsonNode role = requireAgreement("auth/role/get", "{'role':'%s'}".formatted(name));
       assertEquals("/a", decoded(role.at("/perm/0/key")));
     }
@@ -386,7 +387,7 @@ final class UpgradeFromReleaseTest {
   }
 
   private void makeLeader(MemberProcess member) throws Exception {
-    String id = call(member, "maintenance/status", "{}").at("/header/member_id").asText();
+    String id = call(member, "maintenance/status", "{}").at("/header/member_id").asString();
     WireRequest move = v3("maintenance/transfer-leadership", "{'targetID':'%s'}".formatted(id));
     Polling.await(
         () -> member.name() + " to lead" + member.logTail(),
@@ -435,7 +436,7 @@ final class UpgradeFromReleaseTest {
       return response;
     }
     WireResponse login = send(connection, v3("auth/authenticate", ROOT), "");
-    String token = JSON.readTree(login.body().utf8()).path("token").asText();
+    String token = JSON.readTree(login.body().utf8()).path("token").asString();
     tokens.put(member, token);
     return send(connection, request, token);
   }

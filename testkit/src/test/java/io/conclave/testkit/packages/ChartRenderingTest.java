@@ -3,8 +3,6 @@ package io.conclave.testkit.packages;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import io.conclave.programs.Needs;
 import io.conclave.programs.Program;
 import io.conclave.testkit.process.ShellScript;
@@ -18,6 +16,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.dataformat.yaml.YAMLMapper;
 
 /** Renders the Helm chart without a cluster. */
 @Tag("slow")
@@ -79,7 +79,7 @@ final class ChartRenderingTest {
     for (String certificate : List.of("db-client", "db-peer")) {
       JsonNode spec = object("Certificate", certificate).get("spec");
       assertTrue(pod.findValues("secretName").contains(spec.get("secretName")));
-      assertEquals("*.db-members.shop.svc", spec.at("/dnsNames/0").asText());
+      assertEquals("*.db-members.shop.svc", spec.at("/dnsNames/0").asString());
     }
     assertEquals(
         "[\"db\",\"db-resize\",\"db-archive\"]",
@@ -88,14 +88,15 @@ final class ChartRenderingTest {
     for (JsonNode job :
         List.of(
             object("Job", "db-resize"), object("CronJob", "db-verify").at("/spec/jobTemplate"))) {
-      assertEquals("none", job.at("/metadata/annotations/mesh").asText());
-      assertEquals("none", job.at("/spec/template/metadata/annotations/mesh").asText());
+      assertEquals("none", job.at("/metadata/annotations/mesh").asString());
+      assertEquals("none", job.at("/spec/template/metadata/annotations/mesh").asString());
     }
 
     JsonNode monitor = object("ServiceMonitor", "db");
-    assertEquals("main", monitor.at("/metadata/labels/release").asText());
+    assertEquals("main", monitor.at("/metadata/labels/release").asString());
     JsonNode labels = object("Service", "db-archive").at("/metadata/labels");
-    assertEquals("conclave-archive", labels.path(monitor.at("/spec/jobLabel").asText()).asText());
+    assertEquals(
+        "conclave-archive", labels.path(monitor.at("/spec/jobLabel").asString()).asString());
     var groups = YAML.createArrayNode();
     for (String file : List.of("prometheus/alerts.yml", "prometheus/archive-alerts.yml")) {
       YAML.readTree(DEPLOY.resolve(file).toFile()).get("groups").forEach(groups::add);
@@ -111,12 +112,12 @@ final class ChartRenderingTest {
             + " runbookUrl: 'URL'}}}";
     assertEquals(0, template(values.replace("URL", "")).exitCode());
     List<String> expected =
-        object("PrometheusRule", "db").findValuesAsText("runbook_url").stream()
+        object("PrometheusRule", "db").findValuesAsString("runbook_url").stream()
             .map(link -> page + link.substring(link.indexOf('#')))
             .toList();
     assertTrue(expected.contains(page + "#the-copy-fails"), expected::toString);
     assertEquals(0, template(values.replace("URL", page)).exitCode());
-    assertEquals(expected, object("PrometheusRule", "db").findValuesAsText("runbook_url"));
+    assertEquals(expected, object("PrometheusRule", "db").findValuesAsString("runbook_url"));
   }
 
   @ParameterizedTest
@@ -136,7 +137,7 @@ final class ChartRenderingTest {
     assertEquals(0, outcome.exitCode(), outcome.output());
     for (JsonNode owner :
         List.of(object("StatefulSet", "a-conclave"), object("Job", "a-conclave-resize"))) {
-      assertEquals(user, owner.at("/spec/template/spec/securityContext/runAsUser").asText());
+      assertEquals(user, owner.at("/spec/template/spec/securityContext/runAsUser").asString());
     }
   }
 
@@ -146,11 +147,11 @@ final class ChartRenderingTest {
     assertEquals(0, template(values + "fullnameOverride: db\nreplicaCount: 1").exitCode());
     assertEquals(
         "db-0=http://db-0.db-headless.shop.svc.cluster.local:2380",
-        object("ConfigMap", "db-members").at("/data/members").asText());
+        object("ConfigMap", "db-members").at("/data/members").asString());
     JsonNode set = object("StatefulSet", "db");
     assertEquals(
         object("Service", "db-headless").at("/metadata/name"), set.at("/spec/serviceName"));
-    assertTrue(set.findValuesAsText("value").containsAll(List.of("/data/data", "existing")));
+    assertTrue(set.findValuesAsString("value").containsAll(List.of("/data/data", "existing")));
   }
 
   private ShellScript.Outcome template(String values) throws Exception {

@@ -6,8 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import io.conclave.api.Probes;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.node.flags.CommandLine;
@@ -30,6 +28,8 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.yaml.snakeyaml.Yaml;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.dataformat.yaml.YAMLMapper;
 
 /**
  * Passes the flags and variables of the container recipe, the compose file and the StatefulSet to
@@ -81,15 +81,15 @@ final class ContainerFilesTest {
       JsonNode service = entry.getValue();
       Map<String, String> variables = imageVariables("conclave");
       for (Map.Entry<String, JsonNode> variable : service.required("environment").properties()) {
-        String value = COMPOSE_DEFAULT.matcher(variable.getValue().asText()).replaceAll("$1");
+        String value = COMPOSE_DEFAULT.matcher(variable.getValue().asString()).replaceAll("$1");
         variables.put(variable.getKey(), value);
       }
       NodeSettings member = settings(List.of(), variables);
       assertReachableAt(entry.getKey(), member);
       assertEquals(
           entry.getKey().replace("conclave", "data") + ":" + volumeOf(member),
-          service.requiredAt("/volumes/0").asText());
-      String published = service.requiredAt("/ports/0").asText();
+          service.requiredAt("/volumes/0").asString());
+      String published = service.requiredAt("/ports/0").asString();
       assertTrue(published.matches("127.0.0.1:\\d+:" + port(member.listenClientUrls())), published);
       String check = service.requiredAt("/healthcheck/test").toString();
       assertTrue(check.contains("/127.0.0.1/" + port(member.listenMetricsUrls())), check);
@@ -101,16 +101,16 @@ final class ContainerFilesTest {
   @Test
   void thePodsOfTheStatefulSetFormOneCluster() throws Exception {
     JsonNode set = object("StatefulSet", "conclave").required("spec");
-    String service = set.required("serviceName").asText();
+    String service = set.required("serviceName").asString();
     assertTrue(object("Service", service).at("/spec/publishNotReadyAddresses").asBoolean());
-    assertEquals("Parallel", set.required("podManagementPolicy").asText());
+    assertEquals("Parallel", set.required("podManagementPolicy").asString());
     JsonNode container = set.requiredAt("/template/spec/containers/0");
     List<NodeSettings> members = new ArrayList<>();
     for (int ordinal = 0; ordinal < set.required("replicas").asInt(); ordinal++) {
       String pod = "conclave-" + ordinal;
       NodeSettings member = podSettings(container, pod);
       assertReachableAt(String.join(".", pod, service, NAMESPACE, "svc"), member);
-      String claim = set.requiredAt("/volumeClaimTemplates/0/metadata/name").asText();
+      String claim = set.requiredAt("/volumeClaimTemplates/0/metadata/name").asString();
       assertEquals(volumeOf(member), byName(container, "volumeMounts", "mountPath").get(claim));
       Map<String, String> ports = byName(container, "ports", "containerPort");
       assertEquals(
@@ -131,8 +131,8 @@ final class ContainerFilesTest {
         .forEach(
             (probe, path) -> {
               JsonNode request = container.required(probe).required("httpGet");
-              assertEquals(path, request.required("path").asText(), probe);
-              assertEquals("metrics", request.required("port").asText(), probe);
+              assertEquals(path, request.required("path").asString(), probe);
+              assertEquals("metrics", request.required("port").asString(), probe);
             });
   }
 
@@ -170,13 +170,14 @@ final class ContainerFilesTest {
     Map<String, String> fields = Map.of("metadata.name", pod, "metadata.namespace", NAMESPACE);
     Map<String, String> ofPod = new HashMap<>();
     for (JsonNode variable : container.required("env")) {
-      String name = variable.required("name").asText();
+      String name = variable.required("name").asString();
       if (variable.has("value")) {
         ofPod.put(name, expand(variable.get("value"), ofPod));
       } else if (!variable.at("/valueFrom/configMapKeyRef/optional").asBoolean()) {
         ofPod.put(
             name,
-            fields.getOrDefault(variable.requiredAt("/valueFrom/fieldRef/fieldPath").asText(), ""));
+            fields.getOrDefault(
+                variable.requiredAt("/valueFrom/fieldRef/fieldPath").asString(), ""));
       }
     }
     List<String> flags = new ArrayList<>();
@@ -188,14 +189,14 @@ final class ContainerFilesTest {
 
   private static String expand(JsonNode text, Map<String, String> variables) {
     return POD_REFERENCE
-        .matcher(text.asText())
+        .matcher(text.asString())
         .replaceAll(name -> Objects.requireNonNull(variables.get(name.group(1)), name.group()));
   }
 
   private static Map<String, String> byName(JsonNode container, String list, String field) {
     Map<String, String> values = new HashMap<>();
     for (JsonNode item : container.required(list)) {
-      values.put(item.required("name").asText(), item.required(field).asText());
+      values.put(item.required("name").asString(), item.required(field).asString());
     }
     return values;
   }
@@ -207,8 +208,8 @@ final class ContainerFilesTest {
   /** Finds an object in the text of a file with several documents. */
   static JsonNode object(String file, String kind, String name) throws IOException {
     return YAML.readerFor(JsonNode.class).<JsonNode>readValues(file).readAll().stream()
-        .filter(object -> object.path("kind").asText().equals(kind))
-        .filter(object -> object.at("/metadata/name").asText().equals(name))
+        .filter(object -> object.path("kind").asString().equals(kind))
+        .filter(object -> object.at("/metadata/name").asString().equals(name))
         .findFirst()
         .orElseThrow();
   }

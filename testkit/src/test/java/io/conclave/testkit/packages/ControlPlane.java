@@ -1,7 +1,6 @@
 package io.conclave.testkit.packages;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
+import io.conclave.json.JsonMappers;
 import io.conclave.net.tls.TlsFiles;
 import io.conclave.programs.Program;
 import io.conclave.testkit.process.FreePorts;
@@ -23,11 +22,13 @@ import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletionException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /** A real API server with the controllers of StatefulSets and Jobs, and the tools that use it. */
 final class ControlPlane implements AutoCloseable {
   static final String NAMESPACE = "shop";
-  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final ObjectMapper JSON = JsonMappers.create();
 
   private final Path home;
   private final Path programs = Program.KUBE_APISERVER.path().getParent();
@@ -131,7 +132,7 @@ final class ControlPlane implements AutoCloseable {
         """
             .formatted(pod.at("/metadata/uid"), phase, isReady ? "True" : "False", Instant.now());
     send(
-        request("pods/" + pod.at("/metadata/name").asText() + "/status")
+        request("pods/" + pod.at("/metadata/name").asString() + "/status")
             .header("Content-Type", "application/merge-patch+json")
             .method("PATCH", HttpRequest.BodyPublishers.ofString(patch)));
   }

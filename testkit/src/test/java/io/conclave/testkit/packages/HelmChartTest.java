@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
+import io.conclave.json.JsonMappers;
 import io.conclave.programs.Needs;
 import io.conclave.programs.Program;
 import io.conclave.repairs.ExpectsRepair;
@@ -324,7 +324,7 @@ final class HelmChartTest {
   /** Writes the key that {@link #assertCluster} reads, and returns its revision. */
   private long write() throws Exception {
     String response = member(0).ctl(login + "put greeting hello -w json");
-    return new ObjectMapper().readTree(response).requiredAt("/header/revision").asLong();
+    return JsonMappers.create().readTree(response).requiredAt("/header/revision").asLong();
   }
 
   /** Asserts that exactly this many members vote, and that each has the key. */

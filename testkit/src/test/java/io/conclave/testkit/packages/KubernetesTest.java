@@ -4,9 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
+import io.conclave.json.JsonMappers;
 import io.conclave.net.tls.TlsFiles;
 import io.conclave.programs.Needs;
 import io.conclave.programs.Program;
@@ -41,6 +39,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.dataformat.yaml.YAMLMapper;
 
 /**
  * A real kube-apiserver on a member with the default heap, and with the flags and certificates that
@@ -141,8 +142,8 @@ final class KubernetesTest {
     Path file = LaunchCommand.projectRoot().resolve("deploy/containers/statefulset.yaml");
     for (String object : Files.readString(file).split("\n---\n")) {
       JsonNode parsed = new YAMLMapper().readTree(object);
-      String version = parsed.required("apiVersion").asText();
-      String kind = parsed.required("kind").asText().toLowerCase(Locale.ROOT);
+      String version = parsed.required("apiVersion").asString();
+      String kind = parsed.required("kind").asString().toLowerCase(Locale.ROOT);
       createStrictly(
           "/%s/%s/namespaces/strict/%ss"
               .formatted(
@@ -372,15 +373,15 @@ final class KubernetesTest {
     HttpRequest list = request(apiServer.clientUrl().resolve(CONFIG_MAPS)).build();
     HttpResponse<InputStream> response = client.send(list, BodyHandlers.ofInputStream());
     assertEquals(200, response.statusCode(), this::logs);
-    ObjectMapper json = new ObjectMapper();
+    ObjectMapper json = JsonMappers.create();
     int count = 0;
     try (var parser = json.createParser(response.body())) {
       while (parser.nextToken() != null) {
         if (parser.isExpectedStartObjectToken()
-            && parser.getParsingContext().getParent().inArray()) {
+            && parser.streamReadContext().getParent().inArray()) {
           JsonNode item = json.readTree(parser);
-          assertEquals(name(count), item.at("/metadata/name").asText());
-          assertTrue(value(count).equals(item.at("/data/value").asText()), name(count));
+          assertEquals(name(count), item.at("/metadata/name").asString());
+          assertTrue(value(count).equals(item.at("/data/value").asString()), name(count));
           count++;
         }
       }

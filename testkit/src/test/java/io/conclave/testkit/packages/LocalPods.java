@@ -1,6 +1,5 @@
 package io.conclave.testkit.packages;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.conclave.testkit.process.FreePorts;
 import io.conclave.testkit.process.Polling;
 import java.io.IOException;
@@ -16,6 +15,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Stands in for the kubelet and for DNS. Each new pod gets a new loopback address, and its name
@@ -47,7 +47,7 @@ final class LocalPods implements AutoCloseable {
       Map<String, JsonNode> wanted = new HashMap<>();
       api.get("pods")
           .required("items")
-          .forEach(pod -> wanted.put(pod.at("/metadata/uid").asText(), pod));
+          .forEach(pod -> wanted.put(pod.at("/metadata/uid").asString(), pod));
       for (String uid : List.copyOf(byUid.keySet())) {
         if (!wanted.containsKey(uid)) {
           byUid.remove(uid).close();

@@ -7,8 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
+import io.conclave.json.JsonMappers;
 import io.conclave.node.flags.BuildVersion;
 import io.conclave.programs.Program;
 import io.conclave.testkit.process.LaunchCommand;
@@ -35,6 +34,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Checks the files of a release, and that the tarball runs elsewhere on its own Java. {@link
@@ -175,8 +175,8 @@ final class PackageTest {
     Path file = tree.resolve("licenses/sbom.cdx.json");
     assertTrue(Files.exists(file), "The SBOM needs a build with -Pcampaigns that is not offline.");
     assertEquals(-1, Files.mismatch(file, only("*.cdx.json", made)));
-    JsonNode sbom = new ObjectMapper().readTree(file.toFile());
-    assertEquals(VERSION, sbom.at("/metadata/component/version").asText());
+    JsonNode sbom = JsonMappers.create().readTree(file.toFile());
+    assertEquals(VERSION, sbom.at("/metadata/component/version").asString());
     Set<String> shipped = new HashSet<>();
     try (var files = Files.walk(tree.resolve("lib"))) {
       for (Path jar : files.filter(one -> one.toString().endsWith(".jar")).toList()) {
@@ -185,14 +185,14 @@ final class PackageTest {
     }
     List<String> listed =
         sbom.get("components").findParents("alg").stream()
-            .filter(hash -> hash.get("alg").asText().equals("SHA-256"))
-            .map(hash -> hash.get("content").asText())
+            .filter(hash -> hash.get("alg").asString().equals("SHA-256"))
+            .map(hash -> hash.get("content").asString())
             .toList();
     assertEquals(shipped, Set.copyOf(listed));
     assertEquals(shipped.size() + 1, sbom.get("components").size(), "the jars and the runtime");
     Set<String> reached = new HashSet<>(Set.of("conclave"));
-    sbom.findValues("dependsOn").forEach(list -> list.forEach(one -> reached.add(one.asText())));
-    assertEquals(Set.copyOf(sbom.findValuesAsText("bom-ref")), reached);
+    sbom.findValues("dependsOn").forEach(list -> list.forEach(one -> reached.add(one.asString())));
+    assertEquals(Set.copyOf(sbom.findValuesAsString("bom-ref")), reached);
   }
 
   private void assertRefused(String message, String script, String... arguments) throws Exception {

@@ -2,7 +2,6 @@ package io.conclave.testkit.packages;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.conclave.repairs.RepairCheck;
 import io.conclave.testkit.process.LaunchCommand;
 import io.conclave.testkit.process.ReleasedBuild;
@@ -17,6 +16,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Turns the containers of a pod into commands for this machine. Mount paths become directories, and
@@ -29,11 +29,11 @@ record PodCommands(ControlPlane api, JsonNode pod, String address, Path home) {
 
   ProcessBuilder of(JsonNode container) throws Exception {
     List<String> words = new ArrayList<>();
-    container.path("command").forEach(word -> words.add(word.asText()));
+    container.path("command").forEach(word -> words.add(word.asString()));
     if (words.isEmpty()) {
       words.add("conclave");
     }
-    container.path("args").forEach(word -> words.add(word.asText()));
+    container.path("args").forEach(word -> words.add(word.asString()));
     return of(container, words);
   }
 
@@ -42,12 +42,12 @@ record PodCommands(ControlPlane api, JsonNode pod, String address, Path home) {
     for (JsonNode mount : container.path("volumeMounts")) {
       for (JsonNode volume : pod.at("/spec/volumes")) {
         if (volume.get("name").equals(mount.get("name"))) {
-          mounts.put(mount.get("mountPath").asText() + "/", directory(volume));
+          mounts.put(mount.get("mountPath").asString() + "/", directory(volume));
         }
       }
     }
     boolean isReleased =
-        container.get("image").asText().endsWith(":released")
+        container.get("image").asString().endsWith(":released")
             && words.getFirst().equals("conclave");
     Path program =
         isReleased ? ReleasedBuild.launcher() : ControlPlane.deploy("bin/" + words.getFirst());
@@ -103,20 +103,20 @@ record PodCommands(ControlPlane api, JsonNode pod, String address, Path home) {
       variables.putAll(data("secrets", source.required("secretRef"), "name"));
     }
     for (JsonNode variable : container.path("env")) {
-      String name = variable.get("name").asText();
+      String name = variable.get("name").asString();
       JsonNode source = variable.path("valueFrom");
       if (source.isMissingNode()) {
-        variables.put(name, expand(variable.path("value").asText(), variables));
+        variables.put(name, expand(variable.path("value").asString(), variables));
       } else if (source.has("fieldRef")) {
-        String path = source.at("/fieldRef/fieldPath").asText();
+        String path = source.at("/fieldRef/fieldPath").asString();
         String pointer = "/" + path.replace('.', '/').replace("['", "/").replace("']", "");
         variables.put(
-            name, api.get("pods/" + pod.at("/metadata/name").asText()).at(pointer).asText());
+            name, api.get("pods/" + pod.at("/metadata/name").asString()).at(pointer).asString());
       } else {
-        JsonNode reference = source.elements().next();
+        JsonNode reference = source.iterator().next();
         String value =
             data(source.has("secretKeyRef") ? "secrets" : "configmaps", reference, "name")
-                .get(reference.get("key").asText());
+                .get(reference.get("key").asString());
         if (value != null) {
           variables.put(name, value);
         }
@@ -127,7 +127,7 @@ record PodCommands(ControlPlane api, JsonNode pod, String address, Path home) {
 
   private Map<String, String> data(String kind, JsonNode reference, String nameField)
       throws IOException {
-    JsonNode object = api.get(kind + "/" + reference.get(nameField).asText());
+    JsonNode object = api.get(kind + "/" + reference.get(nameField).asString());
     if (!object.has("data") && !reference.path("optional").asBoolean()) {
       throw new IOException(object.toString());
     }
@@ -135,7 +135,7 @@ record PodCommands(ControlPlane api, JsonNode pod, String address, Path home) {
     object
         .path("data")
         .properties()
-        .forEach(entry -> data.put(entry.getKey(), entry.getValue().asText()));
+        .forEach(entry -> data.put(entry.getKey(), entry.getValue().asString()));
     if (kind.equals("secrets")) {
       data.replaceAll((key, value) -> new String(Base64.getDecoder().decode(value), UTF_8));
     }
@@ -147,18 +147,18 @@ record PodCommands(ControlPlane api, JsonNode pod, String address, Path home) {
     if (volume.has("persistentVolumeClaim")) {
       JsonNode claim =
           api.get(
-              "persistentvolumeclaims/" + volume.at("/persistentVolumeClaim/claimName").asText());
-      return Files.createDirectories(home.resolve(claim.requiredAt("/metadata/uid").asText()));
+              "persistentvolumeclaims/" + volume.at("/persistentVolumeClaim/claimName").asString());
+      return Files.createDirectories(home.resolve(claim.requiredAt("/metadata/uid").asString()));
     }
     Path directory =
-        Files.createDirectories(home.resolve(address).resolve(volume.get("name").asText()));
+        Files.createDirectories(home.resolve(address).resolve(volume.get("name").asString()));
     if (volume.has("secret")) {
       Map<String, String> data = data("secrets", volume.get("secret"), "secretName");
       Map<String, String> files = new HashMap<>();
       volume
           .at("/secret/items")
           .forEach(
-              item -> files.put(item.get("path").asText(), data.get(item.get("key").asText())));
+              item -> files.put(item.get("path").asString(), data.get(item.get("key").asString())));
       for (var file : (files.isEmpty() ? data : files).entrySet()) {
         if (file.getValue() != null && Files.notExists(directory.resolve(file.getKey()))) {
           Files.writeString(directory.resolve(file.getKey()), file.getValue());

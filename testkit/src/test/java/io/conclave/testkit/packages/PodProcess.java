@@ -2,7 +2,6 @@ package io.conclave.testkit.packages;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -11,6 +10,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import tools.jackson.databind.JsonNode;
 
 /** Runs the containers of one pod, restarts them, and reports the results of their probes. */
 final class PodProcess implements AutoCloseable {
@@ -43,7 +43,7 @@ final class PodProcess implements AutoCloseable {
   }
 
   String name() {
-    return pod.at("/metadata/name").asText();
+    return pod.at("/metadata/name").asString();
   }
 
   String address() {
@@ -59,7 +59,7 @@ final class PodProcess implements AutoCloseable {
     return hasStarted
         ? "%1$s %2$s.%3$s.%4$s.svc %2$s.%3$s.%4$s.svc.cluster.local\n"
             .formatted(
-                address(), name(), pod.at("/spec/subdomain").asText(), ControlPlane.NAMESPACE)
+                address(), name(), pod.at("/spec/subdomain").asString(), ControlPlane.NAMESPACE)
         : "";
   }
 
@@ -81,7 +81,7 @@ final class PodProcess implements AutoCloseable {
       }
       commands.api().report(pod, "Running", false);
       int status = runToEnd(container);
-      while (pod.at("/spec/restartPolicy").asText().equals("Always")) {
+      while (pod.at("/spec/restartPolicy").asString().equals("Always")) {
         backOff();
         status = runToEnd(container);
       }
@@ -144,7 +144,7 @@ final class PodProcess implements AutoCloseable {
         String url =
             "http://%s:%s%s"
                 .formatted(
-                    address(), port.get("containerPort"), probe.at("/httpGet/path").asText());
+                    address(), port.get("containerPort"), probe.at("/httpGet/path").asString());
         try {
           var connection = URI.create(url).toURL().openConnection();
           connection.setReadTimeout(1000 * probe.get("timeoutSeconds").asInt());

@@ -1,6 +1,6 @@
 package io.conclave.testkit.process;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
+import io.conclave.json.JsonMappers;
 import io.conclave.junit.Member;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
@@ -12,6 +12,8 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Supplier;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.ObjectMapper;
 
 /**
  * A concise client for the keys of one member.
@@ -20,7 +22,7 @@ import java.util.function.Supplier;
  * @param timeout of one request
  */
 public record Keys(URI url, Supplier<String> logTail, Duration timeout) {
-  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final ObjectMapper JSON = JsonMappers.create();
 
   public Keys(MemberProcess member, Duration timeout) {
     this(member.clientUrl(), member::logTail, timeout);
@@ -63,7 +65,7 @@ public record Keys(URI url, Supplier<String> logTail, Duration timeout) {
   public boolean holds(String key, String value) {
     try {
       return get(key, "").equals(Optional.of(value));
-    } catch (IOException notNow) {
+    } catch (IOException | JacksonException notNow) {
       return false;
     }
   }
@@ -88,7 +90,7 @@ public record Keys(URI url, Supplier<String> logTail, Duration timeout) {
     WireRequest get = WireRequest.get("/v2/keys/" + key + query);
     WireResponse response = answered(get);
     return response.head().status() == 200
-        ? Optional.of(JSON.readTree(response.body().utf8()).path("node").path("value").asText())
+        ? Optional.of(JSON.readTree(response.body().utf8()).path("node").path("value").asString())
         : Optional.empty();
   }
 }

@@ -1,8 +1,7 @@
 package io.conclave.testkit.process;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.conclave.base.Bytes;
+import io.conclave.json.JsonMappers;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireHeader;
 import io.conclave.testkit.wire.WireRequest;
@@ -11,10 +10,12 @@ import java.io.IOException;
 import java.net.URI;
 import java.util.List;
 import java.util.Optional;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /** The members API, asked at one member. */
 public record Members(MemberProcess asked) {
-  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final ObjectMapper JSON = JsonMappers.create();
   private static final String PATH = "/v2/members";
 
   public static Members of(MemberProcess asked) {
@@ -56,8 +57,8 @@ public record Members(MemberProcess asked) {
   public String id(MemberProcess member) throws IOException {
     String list = exchange(WireRequest.get(PATH)).body().utf8();
     for (JsonNode known : JSON.readTree(list).path("members")) {
-      if (known.path("peerURLs").path(0).asText().equals(member.peerUrl().toString())) {
-        return known.path("id").asText();
+      if (known.path("peerURLs").path(0).asString().equals(member.peerUrl().toString())) {
+        return known.path("id").asString();
       }
     }
     throw new AssertionError(member.name() + " is none of " + list);

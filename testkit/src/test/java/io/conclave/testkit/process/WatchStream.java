@@ -1,16 +1,18 @@
 package io.conclave.testkit.process;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
+import io.conclave.json.JsonMappers;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /** A streaming watch on a directory, read by a thread of its own until one side ends it. */
 public final class WatchStream implements AutoCloseable {
-  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final ObjectMapper JSON = JsonMappers.create();
 
   private final WireConnection connection;
   private final List<Seen> seen = new ArrayList<>();
@@ -22,12 +24,12 @@ public final class WatchStream implements AutoCloseable {
    * @param value none for a key that is gone
    */
   public record Seen(long index, String key, String value) {
-    public static Seen of(String event) throws IOException {
+    public static Seen of(String event) {
       JsonNode node = JSON.readTree(event).path("node");
       return new Seen(
           node.path("modifiedIndex").asLong(),
-          node.path("key").asText(),
-          node.path("value").asText());
+          node.path("key").asString(),
+          node.path("value").asString());
     }
 
     /** Without its value, which may be long. */
@@ -78,7 +80,7 @@ public final class WatchStream implements AutoCloseable {
         }
       }
       end();
-    } catch (IOException broken) {
+    } catch (IOException | JacksonException broken) {
       end();
     }
   }

@@ -3,8 +3,7 @@ package io.conclave.testkit.runtime;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
+import io.conclave.json.JsonMappers;
 import io.conclave.node.RunningMember;
 import io.conclave.testkit.process.FreePorts;
 import io.conclave.testkit.process.Keys;
@@ -23,6 +22,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
 
 /** Members in a JVM that goes on when they end. */
 @Tag("slow")
@@ -135,9 +135,9 @@ final class EmbeddedMemberTest {
     // The list is a local read, and member a may be a follower that is behind.
     new Keys(a.clientUrl(), () -> "", PATIENCE).quorumGet("k");
     String list = ask(a, WireRequest.get("/v2/members")).body().utf8();
-    for (JsonNode member : new ObjectMapper().readTree(list).path("members")) {
-      if (member.path("name").asText().equals(name)) {
-        return member.path("id").asText();
+    for (JsonNode member : JsonMappers.create().readTree(list).path("members")) {
+      if (member.path("name").asString().equals(name)) {
+        return member.path("id").asString();
       }
     }
     throw new AssertionError(name + " is none of " + list);

@@ -3,7 +3,7 @@ package io.conclave.testkit.runtime;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
+import io.conclave.json.JsonMappers;
 import io.conclave.testkit.process.LaunchCommand;
 import io.conclave.testkit.process.MemberProcess;
 import io.conclave.testkit.wire.ConnectionDropped;
@@ -179,7 +179,7 @@ class StopUnderLoadTest {
     while (true) {
       try {
         WireResponse response = WireConnection.exchange(member.clientUrl(), get, ANSWER);
-        return new ObjectMapper().readTree(response.body().utf8()).at("/node/value").asInt();
+        return JsonMappers.create().readTree(response.body().utf8()).at("/node/value").asInt();
       } catch (ConnectionDropped | SocketException notYet) {
         member.requireAlive();
       }

@@ -1,6 +1,5 @@
 package io.conclave.testkit.storage;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.conclave.testkit.storage.StoredTree.StoredNode;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
@@ -9,6 +8,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Appends to a queue of in-order keys: each entry must be there once, under the name it was given.
@@ -31,7 +31,7 @@ final class AppendingClient extends WritingClient {
         send(connection, request)
             .orElseThrow(() -> new IllegalStateException("append to " + directory() + " refused"));
     long index = node.get("modifiedIndex").asLong();
-    acknowledged.put(node.get("key").asText(), new StoredNode(value, index, index));
+    acknowledged.put(node.get("key").asString(), new StoredNode(value, index, index));
     doubt = Optional.empty();
   }
 

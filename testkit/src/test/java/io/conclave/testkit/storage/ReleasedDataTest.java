@@ -5,11 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.conclave.base.Bytes;
 import io.conclave.etcd.EtcdWriter;
+import io.conclave.json.JsonMappers;
 import io.conclave.node.RunningMember;
 import io.conclave.testkit.process.FreePorts;
 import io.conclave.testkit.process.ReleasedBuild;
@@ -41,6 +39,9 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Checks that the data of every released version can still be opened completely. Each archive in
@@ -51,7 +52,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Order(1)
 @Tag("slow")
 final class ReleasedDataTest {
-  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final ObjectMapper JSON = JsonMappers.create();
   private static final Duration PATIENCE = Duration.ofMinutes(2);
 
   @TempDir private Path directory;
@@ -157,7 +158,7 @@ final class ReleasedDataTest {
   private String askV3(String path, String body) throws IOException {
     if (token.isEmpty()) {
       String login = post("/v3/auth/authenticate", "{\"name\":\"root\",\"password\":\"secret\"}");
-      token = Optional.of(JSON.readTree(login).required("token").asText());
+      token = Optional.of(JSON.readTree(login).required("token").asString());
     }
     return post(path, body);
   }
@@ -204,10 +205,10 @@ final class ReleasedDataTest {
       node.forEach(open::add);
       if (node instanceof ObjectNode object) {
         if (object.has("expiration")) {
-          ttls.put(object.path("key").asText(), object.path("ttl").asLong());
+          ttls.put(object.path("key").asString(), object.path("ttl").asLong());
         }
         if (object.has("grantedTTL")) {
-          ttls.put("lease " + object.path("ID").asText(), object.remove("TTL").asLong());
+          ttls.put("lease " + object.path("ID").asString(), object.remove("TTL").asLong());
         }
         object.remove(List.of("ttl", "expiration", "clientURLs", "token", "header"));
       }

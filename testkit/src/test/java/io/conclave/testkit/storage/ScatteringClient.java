@@ -1,6 +1,5 @@
 package io.conclave.testkit.storage;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.conclave.testkit.storage.StoredTree.StoredNode;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
@@ -10,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Writes values that go to value files, and compacts the history. One write in five goes to a key

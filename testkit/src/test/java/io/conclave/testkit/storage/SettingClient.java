@@ -1,6 +1,5 @@
 package io.conclave.testkit.storage;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.conclave.testkit.storage.StoredTree.StoredNode;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
@@ -11,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import tools.jackson.databind.JsonNode;
 
 /** Sets keys to values that never come twice, some of them long, and deletes one now and then. */
 final class SettingClient extends WritingClient {

@@ -1,7 +1,6 @@
 package io.conclave.testkit.storage;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
+import io.conclave.json.JsonMappers;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
 import io.conclave.testkit.wire.WireResponse;
@@ -15,10 +14,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /** Everything that a server holds below one directory, read in one request. */
 record StoredTree(long index, Map<String, StoredNode> nodes) {
-  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final ObjectMapper JSON = JsonMappers.create();
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
   /** A file as the server reports it. */
@@ -68,9 +69,9 @@ record StoredTree(long index, Map<String, StoredNode> nodes) {
       node.path("nodes").forEach(child -> collect(child, nodes));
     } else {
       nodes.put(
-          node.get("key").asText(),
+          node.get("key").asString(),
           new StoredNode(
-              node.get("value").asText(),
+              node.get("value").asString(),
               node.get("createdIndex").asLong(),
               node.get("modifiedIndex").asLong()));
     }

@@ -1,12 +1,12 @@
 package io.conclave.testkit.storage;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.conclave.testkit.storage.StoredTree.StoredNode;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Counts up one key by compare-and-swap on its index, so that every write hangs on the one before.

@@ -1,7 +1,7 @@
 package io.conclave.testkit.storage;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
+import io.conclave.json.JsonFactories;
+import io.conclave.json.JsonMappers;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireRequest;
 import io.conclave.testkit.wire.WireResponse;
@@ -11,6 +11,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /**
  * A client that writes below its own directory, one request at a time, and records what was
@@ -20,7 +23,7 @@ import java.util.concurrent.CountDownLatch;
 abstract sealed class WritingClient
     permits SettingClient, SwappingClient, AppendingClient, LargeValueClient, ScatteringClient {
   private static final Duration ANSWER = Duration.ofMinutes(1);
-  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final ObjectMapper JSON = JsonMappers.create();
 
   private final String directory;
 
@@ -52,6 +55,8 @@ abstract sealed class WritingClient
       }
     } catch (IOException e) {
       return e;
+    } catch (JacksonException cutOff) {
+      return JsonFactories.checked(cutOff);
     }
   }
 

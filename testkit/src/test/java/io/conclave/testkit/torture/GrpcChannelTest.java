@@ -3,7 +3,6 @@ package io.conclave.testkit.torture;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.conclave.junit.ConclaveCluster;
 import io.conclave.testkit.torture.KeyGroup.Entry;
 import io.conclave.testkit.wire.JsonStream;
@@ -13,6 +12,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
 
 /** If this client were broken, a torture run would only count its calls as unknown, and pass. */
 @Tag("slow")

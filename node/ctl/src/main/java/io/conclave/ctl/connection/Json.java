@@ -1,18 +1,20 @@
 package io.conclave.ctl.connection;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.core.StreamReadConstraints;
-import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import io.conclave.base.Bytes;
 import io.conclave.client.ClusterClient.Request;
+import io.conclave.json.JsonFactories;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.io.JsonStringEncoder;
+import tools.jackson.core.json.JsonFactory;
 
 /**
  * A JSON value from a response. A value that is missing or has another type reads as empty, zero or
@@ -30,9 +32,9 @@ public record Json(
    * may hold a whole store in one string.
    */
   private static final JsonFactory FACTORY =
-      JsonFactory.builder()
+      JsonFactories.builder()
           .streamReadConstraints(
-              StreamReadConstraints.builder()
+              JsonFactories.limits()
                   .maxNestingDepth(3_000)
                   .maxStringLength(Integer.MAX_VALUE)
                   .build())
@@ -46,17 +48,19 @@ public record Json(
    * @throws IOException if the text is not JSON
    */
   public static Json parse(Bytes text) throws IOException {
-    try (JsonParser parser = FACTORY.createParser(text.unsafeArray())) {
+    try (JsonParser parser = FACTORY.createParser(ObjectReadContext.empty(), text.unsafeArray())) {
       if (parser.nextToken() == null) {
         throw new IOException("nothing");
       }
       return value(parser, text);
+    } catch (JacksonException malformed) {
+      throw JsonFactories.checked(malformed);
     }
   }
 
-  /** Returns a streaming parser, for long responses. */
-  public static JsonParser stream(InputStream text) throws IOException {
-    return FACTORY.createParser(text);
+  /** Returns a streaming parser, for long responses. It fails with a {@link JacksonException}. */
+  public static JsonParser stream(InputStream text) {
+    return FACTORY.createParser(ObjectReadContext.empty(), text);
   }
 
   /** Creates a request with a JSON body. */
@@ -67,7 +71,7 @@ public record Json(
 
   /** Returns the text as a quoted JSON string. */
   public static String quote(String text) {
-    return '"' + new String(JsonStringEncoder.getInstance().quoteAsString(text)) + '"';
+    return '"' + new String(JsonStringEncoder.getInstance().quoteAsCharArray(text)) + '"';
   }
 
   /** Returns the texts as a JSON array of strings. */
@@ -105,7 +109,7 @@ public record Json(
     return texts;
   }
 
-  private static Json value(JsonParser parser, Bytes all) throws IOException {
+  private static Json value(JsonParser parser, Bytes all) {
     JsonToken token = parser.currentToken();
     if (token == JsonToken.START_OBJECT) {
       Map<String, Json> fields = new HashMap<>();
@@ -127,7 +131,7 @@ public record Json(
       return NONE;
     }
     int start = (int) parser.currentTokenLocation().getByteOffset();
-    String text = parser.getText();
+    String text = parser.getString();
     int end = (int) parser.currentLocation().getByteOffset();
     return new Json(text, all.slice(start, end), List.of(), Map.of(), false);
   }

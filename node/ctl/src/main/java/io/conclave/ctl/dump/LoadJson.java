@@ -1,17 +1,18 @@
 package io.conclave.ctl.dump;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.conclave.base.Bytes;
 import io.conclave.ctl.history.Step;
 import io.conclave.ctl.history.StoreFailure;
 import io.conclave.ctl.keyfile.KeyFile;
+import io.conclave.json.JsonFactories;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.ObjectWriteContext;
 
 /** Prints the whole plan of a load as one JSON object. */
 final class LoadJson {
@@ -27,7 +28,7 @@ final class LoadJson {
 
   static void print(LoadPlan plan, ValuePages pages, boolean hidesValues, PrintStream out)
       throws StoreFailure, IOException {
-    JsonGenerator json = new JsonFactory().createGenerator(out);
+    JsonGenerator json = JsonFactories.create().createGenerator(ObjectWriteContext.empty(), out);
     new LoadJson(plan, hidesValues, json).write(pages);
     json.flush();
     out.println();
@@ -35,20 +36,20 @@ final class LoadJson {
 
   private void write(ValuePages pages) throws StoreFailure, IOException {
     json.writeStartObject();
-    json.writeNumberField("revision", plan.revision);
-    json.writeNumberField("unchanged", plan.unchanged.size());
+    json.writeNumberProperty("revision", plan.revision);
+    json.writeNumberProperty("unchanged", plan.unchanged.size());
     if (!plan.matching(Step::isPending).isEmpty()) {
-      json.writeBooleanField("atomic", plan.isAtomic);
+      json.writeBooleanProperty("atomic", plan.isAtomic);
     }
-    json.writeArrayFieldStart("changes");
+    json.writeArrayPropertyStart("changes");
     writeChanges(plan.matching(step -> !step.state.protectsClient()), pages);
     json.writeEndArray();
-    json.writeArrayFieldStart("leftAlone");
+    json.writeArrayPropertyStart("leftAlone");
     for (Step step : plan.matching(step -> step.state.protectsClient())) {
       json.writeStartObject();
-      json.writeStringField("key", KeyFile.toJsonString(step.key));
-      json.writeBooleanField("inFile", !step.isDelete());
-      json.writeStringField("reason", step.state.reason);
+      json.writeStringProperty("key", KeyFile.toJsonString(step.key));
+      json.writeBooleanProperty("inFile", !step.isDelete());
+      json.writeStringProperty("reason", step.state.reason);
       json.writeEndObject();
     }
     json.writeEndArray();
@@ -74,16 +75,16 @@ final class LoadJson {
 
   private void writeChange(Step step, @Nullable Bytes old) throws IOException {
     json.writeStartObject();
-    json.writeStringField("action", LoadReport.actionOf(step.write()));
-    json.writeStringField("key", KeyFile.toJsonString(step.key));
+    json.writeStringProperty("action", LoadReport.actionOf(step.write()));
+    json.writeStringProperty("key", KeyFile.toJsonString(step.key));
     if (old != null) {
-      json.writeStringField("old", KeyFile.toJsonString(old));
+      json.writeStringProperty("old", KeyFile.toJsonString(old));
     }
     if (!hidesValues && !step.isDelete()) {
-      json.writeStringField("new", KeyFile.toJsonString(plan.values.read(step.valueOrNull)));
+      json.writeStringProperty("new", KeyFile.toJsonString(plan.values.read(step.valueOrNull)));
     }
     if (!step.isPending()) {
-      json.writeStringField("obstacle", step.state.reason);
+      json.writeStringProperty("obstacle", step.state.reason);
     }
     json.writeEndObject();
   }

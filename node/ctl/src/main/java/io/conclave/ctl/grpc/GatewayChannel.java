@@ -2,17 +2,12 @@ package io.conclave.ctl.grpc;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.core.StreamReadConstraints;
 import io.conclave.base.Bytes;
 import io.conclave.client.ClusterClient;
 import io.conclave.client.ClusterClient.Request;
 import io.conclave.client.Exchange;
 import io.conclave.ctl.connection.ConnectionSettings;
+import io.conclave.json.JsonFactories;
 import io.conclave.net.grpc.MalformedMessage;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.MessageJson;
@@ -32,6 +27,15 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.ObjectWriteContext;
+import tools.jackson.core.exc.StreamConstraintsException;
+import tools.jackson.core.exc.StreamReadException;
+import tools.jackson.core.json.JsonFactory;
 
 /**
  * Carries calls through the JSON gateway, for an endpoint behind a proxy for HTTP/1. Each call is
@@ -40,9 +44,8 @@ import org.jspecify.annotations.Nullable;
 final class GatewayChannel implements Channel {
   private static final int STRING_BYTES_MAX = 128 << 20;
   private static final JsonFactory JSON =
-      JsonFactory.builder()
-          .streamReadConstraints(
-              StreamReadConstraints.builder().maxStringLength(STRING_BYTES_MAX).build())
+      JsonFactories.builder()
+          .streamReadConstraints(JsonFactories.limits().maxStringLength(STRING_BYTES_MAX).build())
           .build();
   private static final Part SUCCESS = end(Code.OK.number(), "");
 
@@ -106,7 +109,7 @@ final class GatewayChannel implements Channel {
       throw new IOException("this request needs gRPC: name a member instead of a proxy");
     }
     var json = new ByteArrayOutputStream();
-    try (JsonGenerator generator = JSON.createGenerator(json)) {
+    try (JsonGenerator generator = JSON.createGenerator(ObjectWriteContext.empty(), json)) {
       write(generator, request);
     }
     String target = address.path() + "/v3/" + call.gatewayPaths().getFirst();
@@ -116,19 +119,19 @@ final class GatewayChannel implements Channel {
   }
 
   /** Writes a request. The server's writer needs Pekko, which a command must not load. */
-  private static void write(JsonGenerator json, Message message) throws IOException {
+  private static void write(JsonGenerator json, Message message) {
     json.writeStartObject();
     for (Field field : message.type().fields()) {
       Object value = message.valueOrNull(field);
       if (value != null) {
-        json.writeFieldName(field.name());
+        json.writeName(field.name());
         write(json, field.kind(), value);
       }
     }
     json.writeEndObject();
   }
 
-  private static void write(JsonGenerator json, Kind kind, Object value) throws IOException {
+  private static void write(JsonGenerator json, Kind kind, Object value) {
     if (value instanceof List<?> list) {
       json.writeStartArray();
       for (Object each : list) {
@@ -149,7 +152,7 @@ final class GatewayChannel implements Channel {
 
   private void exchange(Rpc<?, ?> call, Request post) {
     try (Exchange exchange = http.open(post);
-        JsonParser parser = JSON.createParser(exchange.body())) {
+        JsonParser parser = JSON.createParser(ObjectReadContext.empty(), exchange.body())) {
       if (exchange.status() != 200) {
         deliver(readRefusal(parser, exchange.status()));
       } else if (call.streams()) {
@@ -160,6 +163,8 @@ final class GatewayChannel implements Channel {
       }
     } catch (IOException | MalformedMessage | InterruptedException failed) {
       fail(new IOException(failed.getMessage(), failed));
+    } catch (JacksonException failed) {
+      fail(new IOException(JsonFactories.checked(failed).getMessage(), failed));
     }
   }
 
@@ -167,7 +172,7 @@ final class GatewayChannel implements Channel {
   private Part readStream(Rpc<?, ?> call, JsonParser parser)
       throws IOException, MalformedMessage, InterruptedException {
     while (parser.nextToken() != null) {
-      if (!"result".equals(parser.nextFieldName())) {
+      if (!"result".equals(parser.nextName())) {
         return readError(parser)
             .orElseThrow(() -> new IOException("the response has neither a result nor an error"));
       }
@@ -177,33 +182,32 @@ final class GatewayChannel implements Channel {
     return SUCCESS;
   }
 
-  private static Part readMessage(Rpc<?, ?> call, JsonParser parser)
-      throws IOException, MalformedMessage {
+  private static Part readMessage(Rpc<?, ?> call, JsonParser parser) throws MalformedMessage {
     parser.nextToken();
     return new Part(
         Map.of(), Channel.framed(MessageJson.readResponse(call.response(), parser)), 0, false);
   }
 
-  private static Part readRefusal(JsonParser parser, int status) throws IOException {
+  private static Part readRefusal(JsonParser parser, int status) {
     Code code =
         status >= 500 ? Code.UNAVAILABLE : status == 404 ? Code.UNIMPLEMENTED : Code.UNKNOWN;
     Part ofProxy = end(code.number(), "the endpoint responded with HTTP status " + status);
     try {
       return readError(parser).orElse(ofProxy);
-    } catch (JsonProcessingException notJson) {
+    } catch (StreamReadException | StreamConstraintsException notJson) {
       return ofProxy;
     }
   }
 
   /** Finds the code and the message of an error, whose nesting depends on the version of etcd. */
-  private static Optional<Part> readError(JsonParser parser) throws IOException {
+  private static Optional<Part> readError(JsonParser parser) {
     int code = 0;
     String message = "";
-    while (parser.nextToken() != null && !parser.getParsingContext().inRoot()) {
-      if (parser.hasToken(JsonToken.FIELD_NAME)) {
+    while (parser.nextToken() != null && !parser.streamReadContext().inRoot()) {
+      if (parser.hasToken(JsonToken.PROPERTY_NAME)) {
         switch (parser.currentName()) {
           case "code", "grpc_code" -> code = parser.nextIntValue(0);
-          case "message" -> message = String.valueOf(parser.nextTextValue());
+          case "message" -> message = String.valueOf(parser.nextStringValue());
           default -> {}
         }
       }

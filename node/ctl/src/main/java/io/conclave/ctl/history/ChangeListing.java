@@ -1,9 +1,8 @@
 package io.conclave.ctl.history;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.conclave.base.Bytes;
 import io.conclave.display.ValueDiff;
+import io.conclave.json.JsonFactories;
 import io.conclave.net.grpc.Change;
 import io.conclave.net.grpc.ChangeListRequest;
 import io.conclave.net.grpc.KeyValue;
@@ -14,6 +13,9 @@ import java.time.Instant;
 import java.time.ZoneId;
 import java.util.List;
 import java.util.Optional;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.ObjectWriteContext;
+import tools.jackson.core.json.JsonFactory;
 
 /** Prints the changes of keys as they arrive. Remarks about the list go to standard error. */
 public final class ChangeListing {
@@ -136,39 +138,38 @@ public final class ChangeListing {
   }
 
   /** Returns one line of JSON. Keys and values are in base64, as in the JSON of etcdctl. */
-  private String json(Change change) throws IOException {
+  private String json(Change change) {
     StringWriter line = new StringWriter();
-    try (JsonGenerator json = Json.FACTORY.createGenerator(line)) {
-      json.setHighestNonEscapedChar('~');
+    try (JsonGenerator json = Json.FACTORY.createGenerator(ObjectWriteContext.empty(), line)) {
       json.writeStartObject();
-      json.writeNumberField("revision", change.revision());
-      json.writeStringField("time", time(change, zone).orElse(null));
-      json.writeStringField("user", change.user());
-      json.writeStringField("action", change.action());
-      json.writeStringField("api", change.api());
-      json.writeBinaryField("key", change.key().unsafeArray());
+      json.writeNumberProperty("revision", change.revision());
+      json.writeStringProperty("time", time(change, zone).orElse(null));
+      json.writeStringProperty("user", change.user());
+      json.writeStringProperty("action", change.action());
+      json.writeStringProperty("api", change.api());
+      json.writeBinaryProperty("key", change.key().unsafeArray());
       writeValue(json, "value", change.kv(), change.valueSize());
       writeValue(json, "prev_value", change.prevKv(), change.prevValueSize());
       if (query.diff) {
-        json.writeStringField("diff", String.join("\n", diff(change)));
+        json.writeStringProperty("diff", String.join("\n", diff(change)));
       }
       json.writeEndObject();
     }
-    return line.toString();
+    // Jackson's threshold for escapes cannot be set below the control character DEL.
+    return line.toString().replace("\177", "\\u007F");
   }
 
-  private void writeValue(JsonGenerator json, String name, Optional<KeyValue> state, long size)
-      throws IOException {
+  private void writeValue(JsonGenerator json, String name, Optional<KeyValue> state, long size) {
     if (state.isPresent()) {
-      json.writeNumberField(name + "_size", size);
+      json.writeNumberProperty(name + "_size", size);
       if (query.diff) {
-        json.writeBinaryField(name, state.get().value().unsafeArray());
+        json.writeBinaryProperty(name, state.get().value().unsafeArray());
       }
     }
   }
 
   /** Loads Jackson only if JSON is requested. */
   private static final class Json {
-    static final JsonFactory FACTORY = new JsonFactory();
+    static final JsonFactory FACTORY = JsonFactories.builder().highestNonEscapedChar(127).build();
   }
 }

@@ -2,29 +2,32 @@ package io.conclave.ctl.keyfile;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.core.StreamReadConstraints;
-import com.fasterxml.jackson.core.exc.StreamConstraintsException;
-import com.fasterxml.jackson.core.io.JsonEOFException;
 import io.conclave.base.Bytes;
+import io.conclave.json.JsonFactories;
 import java.io.IOException;
 import java.io.OutputStreamWriter;
+import java.io.Writer;
 import java.nio.charset.CharacterCodingException;
 import java.util.ArrayList;
 import java.util.List;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.exc.JacksonIOException;
+import tools.jackson.core.exc.StreamConstraintsException;
+import tools.jackson.core.exc.UnexpectedEndOfInputException;
+import tools.jackson.core.json.JsonFactory;
 
 /** Reads the JSON of a dump, or that of a response to a range request. */
 final class JsonKeys {
   private static final Bytes BINARY = Bytes.utf8(KeyFile.BINARY);
 
   private static final JsonFactory JSON =
-      JsonFactory.builder()
-          .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
+      JsonFactories.builder()
+          .disable(JsonFactory.Feature.CANONICALIZE_PROPERTY_NAMES)
           .streamReadConstraints(
-              StreamReadConstraints.builder()
+              JsonFactories.limits()
                   .maxStringLength(KeyFile.TEXT_LENGTH_MAX)
                   .maxNameLength(KeyFile.LINE_CHARS_MAX)
                   .build())
@@ -51,15 +54,17 @@ final class JsonKeys {
   }
 
   static void read(SourceLines lines, KeyFile.Visitor visitor) throws IOException {
-    try (JsonParser json = JSON.createParser(lines)) {
+    try (JsonParser json = JSON.createParser(ObjectReadContext.empty(), lines)) {
       while (json.nextToken() != null) {
         new JsonKeys(json, visitor).readObject();
       }
-    } catch (JsonEOFException cut) {
+    } catch (UnexpectedEndOfInputException cut) {
       throw new MalformedKeyFile(lines.line(), "the JSON was cut off: make a new dump");
     } catch (StreamConstraintsException huge) {
       throw KeyFile.tooLong(lines.line());
-    } catch (JsonProcessingException malformed) {
+    } catch (JacksonIOException unreadable) {
+      throw JsonFactories.checked(unreadable);
+    } catch (JacksonException malformed) {
       throw new MalformedKeyFile(
           malformed.getLocation() == null ? lines.line() : malformed.getLocation().getLineNr(),
           "the JSON is malformed or was cut off",
@@ -73,7 +78,7 @@ final class JsonKeys {
 
   private void readObject() throws IOException {
     require(JsonToken.START_OBJECT);
-    while (json.nextToken() == JsonToken.FIELD_NAME) {
+    while (json.nextToken() == JsonToken.PROPERTY_NAME) {
       String name = json.currentName();
       long line = line();
       JsonToken value = json.nextToken();
@@ -125,7 +130,7 @@ final class JsonKeys {
     Bytes key = Bytes.EMPTY;
     Bytes value = Bytes.EMPTY;
     boolean isLeased = false;
-    while (json.nextToken() == JsonToken.FIELD_NAME) {
+    while (json.nextToken() == JsonToken.PROPERTY_NAME) {
       String name = json.currentName();
       json.nextToken();
       switch (name) {
@@ -163,11 +168,19 @@ final class JsonKeys {
     var bytes = new TextBytes(line());
     // A large text is encoded piece by piece, and never becomes one string.
     try (var encoder = new OutputStreamWriter(bytes, UTF_8.newEncoder())) {
-      json.getText(encoder);
+      copyString(encoder);
     } catch (CharacterCodingException halfOfPair) {
       throw KeyFile.noCharacter(line());
     }
     return bytes.toBytes();
+  }
+
+  private void copyString(Writer to) throws IOException {
+    try {
+      json.getString(to);
+    } catch (JacksonIOException failed) {
+      throw JsonFactories.checked(failed);
+    }
   }
 
   private void add(Field field) throws IOException {

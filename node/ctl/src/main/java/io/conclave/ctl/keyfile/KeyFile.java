@@ -8,7 +8,7 @@ import java.nio.charset.CharacterCodingException;
 import java.util.Base64;
 import java.util.Optional;
 import java.util.Set;
-import org.yaml.snakeyaml.reader.UnicodeReader;
+import org.snakeyaml.engine.v2.api.YamlUnicodeReader;
 
 /**
  * Reads a mapping from keys to values in YAML or JSON, or the output of {@code etcdctl get -w
@@ -54,7 +54,7 @@ public final class KeyFile {
    * @throws MalformedKeyFile for the first mistake
    */
   public static void read(InputStream in, Visitor visitor) throws IOException {
-    var text = new BufferedReader(new UnicodeReader(in), 1 << 16);
+    var text = new BufferedReader(new YamlUnicodeReader(in), 1 << 16);
     if (isJson(text)) {
       JsonKeys.read(new SourceLines(text, Integer.MAX_VALUE), visitor);
     } else {

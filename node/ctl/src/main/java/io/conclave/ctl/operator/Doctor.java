@@ -153,9 +153,10 @@ public final class Doctor {
           .println(
               JsonReport.of(
                   json -> {
-                    json.writeStringField(
+                    json.writeStringProperty(
                         "state", verdict.map(Diagnosis::stateName).orElse("unknown"));
-                    json.writeStringField("headline", verdict.map(Diagnosis::headline).orElse(""));
+                    json.writeStringProperty(
+                        "headline", verdict.map(Diagnosis::headline).orElse(""));
                     JsonReport.writeStrings(json, "findings", findings);
                     JsonReport.writeStrings(json, "notes", notes);
                   }));

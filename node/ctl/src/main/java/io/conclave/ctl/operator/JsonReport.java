@@ -1,36 +1,35 @@
 package io.conclave.ctl.operator;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
-import java.io.IOException;
+import io.conclave.json.JsonFactories;
 import java.io.StringWriter;
-import java.io.UncheckedIOException;
 import java.util.List;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.ObjectWriteContext;
+import tools.jackson.core.json.JsonFactory;
 
 /** Writes the JSON object that a command prints. */
 final class JsonReport {
   @FunctionalInterface
   interface Fields {
-    void writeTo(JsonGenerator json) throws IOException;
+    void writeTo(JsonGenerator json);
   }
 
   private JsonReport() {}
 
   static String of(Fields fields) {
     var text = new StringWriter();
-    try (JsonGenerator json = new JsonFactory().createGenerator(text)) {
-      json.setHighestNonEscapedChar(127); // Some other characters control a terminal.
+    // Some characters beyond ASCII control a terminal.
+    JsonFactory factory = JsonFactories.builder().highestNonEscapedChar(127).build();
+    try (JsonGenerator json = factory.createGenerator(ObjectWriteContext.empty(), text)) {
       json.writeStartObject();
       fields.writeTo(json);
       json.writeEndObject();
-    } catch (IOException impossible) {
-      throw new UncheckedIOException(impossible);
     }
     return text.toString();
   }
 
-  static void writeStrings(JsonGenerator json, String name, List<String> texts) throws IOException {
-    json.writeFieldName(name);
+  static void writeStrings(JsonGenerator json, String name, List<String> texts) {
+    json.writeName(name);
     json.writeArray(texts.toArray(String[]::new), 0, texts.size());
   }
 }

@@ -1,19 +1,21 @@
 package io.conclave.ctl.operator;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
 import io.conclave.base.Bytes;
 import io.conclave.client.Exchange;
 import io.conclave.ctl.connection.Json;
 import io.conclave.ctl.http.Cluster;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.v2.KeyRequestBuilder;
+import io.conclave.json.JsonFactories;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
 
 /**
  * Iterates over all v2 keys and directories of a cluster, holding only a few in memory. A directory
@@ -118,8 +120,12 @@ final class StoredKeys implements AutoCloseable {
     private Listing(Exchange response, boolean isRecursive) throws IOException {
       this.response = response;
       this.isRecursive = isRecursive;
-      this.json = Json.stream(response.body());
-      while (json.nextToken() != null && !"nodes".equals(json.currentName())) {}
+      try {
+        this.json = Json.stream(response.body());
+        while (json.nextToken() != null && !"nodes".equals(json.currentName())) {}
+      } catch (JacksonException failed) {
+        throw JsonFactories.checked(failed);
+      }
     }
 
     /**
@@ -127,6 +133,14 @@ final class StoredKeys implements AutoCloseable {
      * contents.
      */
     private Optional<Stored> next() throws IOException {
+      try {
+        return parseNext();
+      } catch (JacksonException failed) {
+        throw JsonFactories.checked(failed);
+      }
+    }
+
+    private Optional<Stored> parseNext() {
       for (JsonToken token = json.nextToken(); token != null; token = json.nextToken()) {
         if (token == JsonToken.START_OBJECT) {
           pending = true;
@@ -136,12 +150,12 @@ final class StoredKeys implements AutoCloseable {
           modified = 0;
         } else if (pending && token == JsonToken.END_OBJECT) {
           return emit();
-        } else if (token == JsonToken.FIELD_NAME) {
+        } else if (token == JsonToken.PROPERTY_NAME) {
           String field = json.currentName();
           json.nextToken();
           switch (field) {
-            case "key" -> key = json.getText();
-            case "value" -> value = json.getText();
+            case "key" -> key = json.getString();
+            case "value" -> value = json.getString();
             case "dir" -> directory = true;
             case "ttl" -> ttl = json.getLongValue();
             case "modifiedIndex" -> modified = json.getLongValue();
@@ -162,7 +176,11 @@ final class StoredKeys implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-      json.close();
+      try {
+        json.close();
+      } catch (JacksonException failed) {
+        throw JsonFactories.checked(failed);
+      }
       response.close();
     }
   }

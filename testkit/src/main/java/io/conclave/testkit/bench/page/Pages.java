@@ -1,7 +1,7 @@
 package io.conclave.testkit.bench.page;
 
-import com.fasterxml.jackson.core.type.TypeReference;
-import com.fasterxml.jackson.databind.ObjectMapper;
+import io.conclave.json.JsonFactories;
+import io.conclave.json.JsonMappers;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,6 +14,9 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.type.TypeReference;
+import tools.jackson.databind.ObjectMapper;
 
 /** The file of benchmark results below {@code root}, and the files that are rendered from it. */
 public record Pages(Path root) {
@@ -32,7 +35,7 @@ public record Pages(Path root) {
 
   private static final String ALL_FAULTS = "slow-member";
 
-  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final ObjectMapper JSON = JsonMappers.create();
 
   /** Copies the files to another directory, for results that must not be published. */
   public Pages copyTo(Path other) throws IOException {
@@ -147,8 +150,12 @@ public record Pages(Path root) {
   }
 
   Map<String, Table> read() throws IOException {
-    return JSON.readValue(
-        root.resolve(DATA).toFile(), new TypeReference<TreeMap<String, Table>>() {});
+    try {
+      return JSON.readValue(
+          root.resolve(DATA).toFile(), new TypeReference<TreeMap<String, Table>>() {});
+    } catch (JacksonException failed) {
+      throw JsonFactories.checked(failed);
+    }
   }
 
   private void replace(String file, String name, String content) throws IOException {

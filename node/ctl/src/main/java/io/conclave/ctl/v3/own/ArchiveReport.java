@@ -1,12 +1,10 @@
 package io.conclave.ctl.v3.own;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.conclave.ctl.archive.copy.CopyState;
 import io.conclave.ctl.archive.read.Coverage;
 import io.conclave.ctl.archive.write.Verifications;
 import io.conclave.ctl.history.Moment;
-import java.io.IOException;
+import io.conclave.json.JsonFactories;
 import java.io.StringWriter;
 import java.time.Duration;
 import java.time.Instant;
@@ -15,6 +13,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.ObjectWriteContext;
 
 /** Judges the state of an archive, and words it as text or JSON. */
 record ArchiveReport(
@@ -125,27 +125,28 @@ record ArchiveReport(
         .toLowerCase(Locale.ROOT);
   }
 
-  String json() throws IOException {
+  String json() {
     var text = new StringWriter();
-    try (JsonGenerator json = new JsonFactory().createGenerator(text)) {
+    try (JsonGenerator json =
+        JsonFactories.create().createGenerator(ObjectWriteContext.empty(), text)) {
       json.writeStartObject();
       writeCoverage(json);
-      json.writeNumberField("age_seconds", age().toSeconds());
+      json.writeNumberProperty("age_seconds", age().toSeconds());
       if (copy.isPresent()) {
-        json.writeObjectFieldStart("copy");
-        json.writeStringField("target", copy.get().target());
-        json.writeNumberField("revision", copy.get().revision());
-        json.writeNumberField("lag_seconds", copy.get().lagBehind(coverage).toSeconds());
-        json.writeStringField("error", copy.get().error());
+        json.writeObjectPropertyStart("copy");
+        json.writeStringProperty("target", copy.get().target());
+        json.writeNumberProperty("revision", copy.get().revision());
+        json.writeNumberProperty("lag_seconds", copy.get().lagBehind(coverage).toSeconds());
+        json.writeStringProperty("error", copy.get().error());
         writeTime(json, "oldest", copy.get().oldest());
         writeTime(json, "key_expires_at", expiry());
         json.writeEndObject();
       }
-      json.writeObjectFieldStart("verification");
+      json.writeObjectPropertyStart("verification");
       writeTime(json, "passed_at", verifications.passed());
       writeTime(json, "failed_at", verifications.failed().map(Verifications.Failed::time));
       json.writeEndObject();
-      json.writeArrayFieldStart("problems");
+      json.writeArrayPropertyStart("problems");
       for (String problem : problems()) {
         json.writeString(problem);
       }
@@ -155,34 +156,33 @@ record ArchiveReport(
     return text.toString();
   }
 
-  private void writeCoverage(JsonGenerator json) throws IOException {
-    json.writeArrayFieldStart("periods");
+  private void writeCoverage(JsonGenerator json) {
+    json.writeArrayPropertyStart("periods");
     for (Coverage.Period period : coverage.periods()) {
       json.writeStartObject();
-      json.writeStringField("timeline", period.timeline().id().toString());
-      json.writeStringField("cluster_id", period.timeline().cluster());
-      json.writeNumberField("first_revision", period.first());
-      json.writeNumberField("last_revision", period.last());
-      json.writeStringField("from", period.from().toString());
-      json.writeStringField("until", period.until().toString());
+      json.writeStringProperty("timeline", period.timeline().id().toString());
+      json.writeStringProperty("cluster_id", period.timeline().cluster());
+      json.writeNumberProperty("first_revision", period.first());
+      json.writeNumberProperty("last_revision", period.last());
+      json.writeStringProperty("from", period.from().toString());
+      json.writeStringProperty("until", period.until().toString());
       json.writeEndObject();
     }
     json.writeEndArray();
-    json.writeArrayFieldStart("gaps");
+    json.writeArrayPropertyStart("gaps");
     for (Coverage.Gap gap : coverage.gaps()) {
       json.writeStartObject();
-      json.writeStringField("from", gap.from().toString());
-      json.writeStringField("until", gap.until().toString());
-      json.writeStringField("reason", gap.reason());
+      json.writeStringProperty("from", gap.from().toString());
+      json.writeStringProperty("until", gap.until().toString());
+      json.writeStringProperty("reason", gap.reason());
       json.writeEndObject();
     }
     json.writeEndArray();
   }
 
-  private static void writeTime(JsonGenerator json, String name, Optional<Instant> time)
-      throws IOException {
+  private static void writeTime(JsonGenerator json, String name, Optional<Instant> time) {
     if (time.isPresent()) {
-      json.writeStringField(name, time.get().toString());
+      json.writeStringProperty(name, time.get().toString());
     }
   }
 }
