@@ -102,11 +102,8 @@ final class CommandJars {
                       : part);
       ClassTransform upgrade =
           version.andThen(ClassTransform.transformingMethodBodies(CodeTransform.ACCEPT_ALL));
-      entries.replaceAll(
-          (name, bytes) ->
-              name.endsWith(".class")
-                  ? format.transformClass(format.parse(bytes), upgrade)
-                  : bytes);
+      entries.replaceAll((name, bytes) ->
+          name.endsWith(".class") ? format.transformClass(format.parse(bytes), upgrade) : bytes);
     }
     entries.put(
         "META-INF/CHANGES.txt",

@@ -19,12 +19,11 @@ public final class AnonymousAccess {
         .filter(role -> auth.isEnabled())
         .map(AnonymousAccess::rights)
         .filter(rights -> !rights.isEmpty())
-        .map(
-            rights ->
-                "Authentication is enabled, but the role guest lets anonymous clients "
-                    + rights
-                    + ". To require credentials from all clients, run: ETCDCTL_API=3 conclavectl"
-                    + " --user root role delete guest");
+        .map(rights ->
+            "Authentication is enabled, but the role guest lets anonymous clients "
+                + rights
+                + ". To require credentials from all clients, run: ETCDCTL_API=3 conclavectl"
+                + " --user root role delete guest");
   }
 
   private static String rights(Role role) {

@@ -30,10 +30,8 @@ public record ClientSummary(long count, List<NearLimit> nearLimits, List<ClientU
     return new ClientSummary(
         count,
         nearLimits.stream()
-            .map(
-                near ->
-                    new NearLimit(
-                        near.limit, "", near.heldPercent, near.usedPercent, near.wasRefused))
+            .map(near ->
+                new NearLimit(near.limit, "", near.heldPercent, near.usedPercent, near.wasRefused))
             .toList(),
         List.of());
   }

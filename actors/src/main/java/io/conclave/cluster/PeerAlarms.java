@@ -17,12 +17,11 @@ public final class PeerAlarms {
   /** Returns the alarms of {@code peer}, or none if nothing current is known of it. */
   public static AlarmReport of(MemberId peer, Publications raft, StatusBoard statuses) {
     return Optional.ofNullable(raft.peerAlarms().get().get(peer))
-        .or(
-            () ->
-                statuses
-                    .of(peer)
-                    .filter(KnownStatus::isCurrent)
-                    .map(known -> fromStatus(known.status())))
+        .or(() ->
+            statuses
+                .of(peer)
+                .filter(KnownStatus::isCurrent)
+                .map(known -> fromStatus(known.status())))
         .orElse(AlarmReport.NONE);
   }
 

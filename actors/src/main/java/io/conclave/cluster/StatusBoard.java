@@ -48,10 +48,9 @@ public final class StatusBoard {
       return Optional.of(new KnownStatus(own.get(), Duration.ZERO));
     }
     return Optional.ofNullable(arrivals.get(member))
-        .map(
-            arrival ->
-                new KnownStatus(
-                    arrival.status(), Duration.ofNanos(nanoTime.getAsLong() - arrival.atNanos())));
+        .map(arrival ->
+            new KnownStatus(
+                arrival.status(), Duration.ofNanos(nanoTime.getAsLong() - arrival.atNanos())));
   }
 
   /** Returns the reason, in case the status of {@code member} is missing or out of date. */

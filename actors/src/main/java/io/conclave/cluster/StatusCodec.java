@@ -75,28 +75,25 @@ final class StatusCodec {
     new TreeMap<>(status.transfers())
         .entrySet().stream()
             .limit(TRANSFERS_MAX)
-            .forEach(
-                transfer -> {
-                  figures.put("sent " + transfer.getKey(), transfer.getValue().doneBytes());
-                  figures.put("of " + transfer.getKey(), transfer.getValue().totalBytes());
-                  figures.put("left " + transfer.getKey(), transfer.getValue().secondsLeft());
-                });
+            .forEach(transfer -> {
+              figures.put("sent " + transfer.getKey(), transfer.getValue().doneBytes());
+              figures.put("of " + transfer.getKey(), transfer.getValue().totalBytes());
+              figures.put("left " + transfer.getKey(), transfer.getValue().secondsLeft());
+            });
     return figures;
   }
 
   private static Map<MemberId, Headway> transfersIn(Map<String, Long> figures) {
     Map<MemberId, Headway> transfers = new HashMap<>();
-    figures.forEach(
-        (key, sent) -> {
-          Matcher name = SENT.matcher(key);
-          if (name.matches()) {
-            String to = name.group(1);
-            long total = figures.getOrDefault("of " + to, sent);
-            transfers.put(
-                MemberId.parse(to),
-                new Headway(sent, total, figures.getOrDefault("left " + to, -1L)));
-          }
-        });
+    figures.forEach((key, sent) -> {
+      Matcher name = SENT.matcher(key);
+      if (name.matches()) {
+        String to = name.group(1);
+        long total = figures.getOrDefault("of " + to, sent);
+        transfers.put(
+            MemberId.parse(to), new Headway(sent, total, figures.getOrDefault("left " + to, -1L)));
+      }
+    });
     return transfers;
   }
 

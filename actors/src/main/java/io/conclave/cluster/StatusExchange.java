@@ -35,11 +35,10 @@ final class StatusExchange {
 
   static Behavior<Command> create(StatusBoard board) {
     Behavior<Command> exchange =
-        Behaviors.withTimers(
-            timers -> {
-              timers.startTimerWithFixedDelay(Clock.PUBLISH, Duration.ZERO, PUBLISH_INTERVAL);
-              return Behaviors.setup(context -> running(context, board));
-            });
+        Behaviors.withTimers(timers -> {
+          timers.startTimerWithFixedDelay(Clock.PUBLISH, Duration.ZERO, PUBLISH_INTERVAL);
+          return Behaviors.setup(context -> running(context, board));
+        });
     return CountedSupervision.of(exchange, SupervisorStrategy.resume());
   }
 
@@ -47,27 +46,26 @@ final class StatusExchange {
     ActorRef<Replicator.Command> replicator = DistributedData.get(context.getSystem()).replicator();
     new ReplicatorMessageAdapter<Command, StatusTable>(context, replicator, PUBLISH_INTERVAL)
         .subscribe(StatusTable.KEY, TableChanged::new);
-    return Behaviors.receiveMessage(
-        command -> {
-          switch (command) {
-            case Clock.PUBLISH -> {
-              MemberId self = board.self();
-              Bytes status = StatusCodec.encode(board.measureOwn());
-              replicator.tell(
-                  new Replicator.Update<>(
-                      StatusTable.KEY,
-                      StatusTable.EMPTY,
-                      Replicator.writeLocal(),
-                      context.getSystem().ignoreRef(),
-                      table -> table.with(self, status)));
-            }
-            case TableChanged(var change) -> {
-              if (change instanceof Replicator.Changed<StatusTable> changed) {
-                board.update(changed.dataValue());
-              }
-            }
+    return Behaviors.receiveMessage(command -> {
+      switch (command) {
+        case Clock.PUBLISH -> {
+          MemberId self = board.self();
+          Bytes status = StatusCodec.encode(board.measureOwn());
+          replicator.tell(
+              new Replicator.Update<>(
+                  StatusTable.KEY,
+                  StatusTable.EMPTY,
+                  Replicator.writeLocal(),
+                  context.getSystem().ignoreRef(),
+                  table -> table.with(self, status)));
+        }
+        case TableChanged(var change) -> {
+          if (change instanceof Replicator.Changed<StatusTable> changed) {
+            board.update(changed.dataValue());
           }
-          return Behaviors.same();
-        });
+        }
+      }
+      return Behaviors.same();
+    });
   }
 }

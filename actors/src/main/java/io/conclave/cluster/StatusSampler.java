@@ -77,11 +77,10 @@ public final class StatusSampler implements Supplier<MemberStatus> {
     }
     ifKnown.accept(Figure.MEMORY, metrics.residentBytes());
     MemoryShortage.ofProcess()
-        .ifPresent(
-            shortage -> {
-              figures.put(Figure.MEMORY_LIMIT, shortage.limitBytes());
-              figures.put(Figure.MEMORY_NEEDED, shortage.neededBytes());
-            });
+        .ifPresent(shortage -> {
+          figures.put(Figure.MEMORY_LIMIT, shortage.limitBytes());
+          figures.put(Figure.MEMORY_NEEDED, shortage.neededBytes());
+        });
     ifKnown.accept(Figure.KEY_BYTES, metrics.treeBytes.current().min());
     ifKnown.accept(Figure.KEY_BYTES_MAX, metrics.treeLimitBytes.current().min());
     ifKnown.accept(Figure.DATA_BYTES, metrics.dataBytes.current().min());

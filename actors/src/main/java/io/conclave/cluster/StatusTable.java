@@ -69,9 +69,8 @@ final class StatusTable extends AbstractReplicatedData<StatusTable> {
   @Override
   public StatusTable mergeData(StatusTable other) {
     Map<MemberId, Entry> all = new HashMap<>(entries);
-    other.entries.forEach(
-        (member, theirs) ->
-            all.merge(member, theirs, (a, b) -> BY_STAMP.compare(a, b) >= 0 ? a : b));
+    other.entries.forEach((member, theirs) ->
+        all.merge(member, theirs, (a, b) -> BY_STAMP.compare(a, b) >= 0 ? a : b));
     return new StatusTable(all);
   }
 

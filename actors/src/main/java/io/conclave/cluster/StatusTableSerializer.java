@@ -35,12 +35,11 @@ public final class StatusTableSerializer extends JSerializer {
             entries.values().stream()
                 .mapToInt(entry -> ENTRY_HEADER_BYTES + entry.status().length())
                 .sum());
-    entries.forEach(
-        (member, entry) ->
-            out.putLong(member.value())
-                .putLong(entry.stamp())
-                .putShort((short) entry.status().length())
-                .put(entry.status().unsafeArray()));
+    entries.forEach((member, entry) ->
+        out.putLong(member.value())
+            .putLong(entry.stamp())
+            .putShort((short) entry.status().length())
+            .put(entry.status().unsafeArray()));
     return out.array();
   }
 

@@ -42,15 +42,13 @@ public final class ExpiryScheduler {
           }
         };
     Behavior<Runnable> scheduler =
-        Behaviors.withTimers(
-            timers -> {
-              timers.startTimerWithFixedDelay(check, interval);
-              return Behaviors.receiveMessage(
-                  due -> {
-                    due.run();
-                    return Behaviors.same();
-                  });
-            });
+        Behaviors.withTimers(timers -> {
+          timers.startTimerWithFixedDelay(check, interval);
+          return Behaviors.receiveMessage(due -> {
+            due.run();
+            return Behaviors.same();
+          });
+        });
     return CountedSupervision.of(scheduler, SupervisorStrategy.restart());
   }
 }

@@ -27,12 +27,11 @@ public final class FileOrder {
     }
     List<Value> values = new ArrayList<>();
     tree.storedNodes()
-        .forEachRemaining(
-            node -> {
-              if (node.content() instanceof PlacedValue value) {
-                values.add(value);
-              }
-            });
+        .forEachRemaining(node -> {
+          if (node.content() instanceof PlacedValue value) {
+            values.add(value);
+          }
+        });
     return sorted(values);
   }
 

@@ -133,10 +133,9 @@ public final class KeySpaceActor extends AbstractMatchingBehavior<KeySpaceActor.
       AppliedTree.Observer observer) {
     // The behaviour lives as long as its actor, so it must not keep a reference to the first tree.
     AtomicReference<KeySpace> first = new AtomicReference<>(tree);
-    return Behaviors.setup(
-        context ->
-            new KeySpaceActor(
-                context, first.getAndSet(null), applied, published, feed, values, observer));
+    return Behaviors.setup(context ->
+        new KeySpaceActor(
+            context, first.getAndSet(null), applied, published, feed, values, observer));
   }
 
   @Override

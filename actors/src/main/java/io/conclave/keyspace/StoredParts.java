@@ -60,12 +60,11 @@ final class StoredParts {
     out.writeVarint(cluster.published().size());
     cluster
         .published()
-        .forEach(
-            (id, attributes) ->
-                out.writeLong(id.value())
-                    .writeText(attributes.name())
-                    .writeTexts(attributes.clientUrls())
-                    .writeByte(attributes.commandVersion()));
+        .forEach((id, attributes) ->
+            out.writeLong(id.value())
+                .writeText(attributes.name())
+                .writeTexts(attributes.clientUrls())
+                .writeByte(attributes.commandVersion()));
     out.writeText(cluster.version()).writeByte(cluster.commandVersion());
   }
 

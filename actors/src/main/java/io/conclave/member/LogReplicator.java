@@ -18,11 +18,10 @@ final class LogReplicator {
 
   static Behavior<RaftMessage> create(MemberId follower, PeerDirectory directory) {
     Behavior<RaftMessage> carrier =
-        Behaviors.receiveMessage(
-            message -> {
-              directory.send(follower, message);
-              return Behaviors.same();
-            });
+        Behaviors.receiveMessage(message -> {
+          directory.send(follower, message);
+          return Behaviors.same();
+        });
     return CountedSupervision.of(carrier, SupervisorStrategy.restart());
   }
 }

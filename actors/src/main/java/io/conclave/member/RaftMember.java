@@ -166,13 +166,12 @@ final class RaftMember implements MemberPort {
   static Behavior<MemberCommand> create(Environment environment, RecoveryOutcome.Run start) {
     // The reference is cleared on use, so that the first tree and log can be freed.
     AtomicReference<RecoveryOutcome.Run> once = new AtomicReference<>(start);
-    return Behaviors.setup(
-        context -> {
-          ActorRef<MemberCommand> self = context.getSelf();
-          Runnable sendTick = () -> self.tell(new MemberCommand.Tick());
-          context.spawn(Ticker.create(environment.setup().raft().tick(), sendTick), "ticker");
-          return new RaftMember(context, environment, once.getAndSet(null)).afterInput();
-        });
+    return Behaviors.setup(context -> {
+      ActorRef<MemberCommand> self = context.getSelf();
+      Runnable sendTick = () -> self.tell(new MemberCommand.Tick());
+      context.spawn(Ticker.create(environment.setup().raft().tick(), sendTick), "ticker");
+      return new RaftMember(context, environment, once.getAndSet(null)).afterInput();
+    });
   }
 
   /** Handles a message that does not depend on the role, and returns the next behaviour. */
@@ -443,16 +442,15 @@ final class RaftMember implements MemberPort {
   public void discard(SnapshotMeta arrived) {
     environment
         .files()
-        .execute(
-            () -> {
-              try {
-                environment.journals().snapshots().discard(arrived);
-              } catch (IOException failed) {
-                log(LOG.atWarn(), arrived.position())
-                    .setCause(failed)
-                    .log("could not delete a received snapshot");
-              }
-            });
+        .execute(() -> {
+          try {
+            environment.journals().snapshots().discard(arrived);
+          } catch (IOException failed) {
+            log(LOG.atWarn(), arrived.position())
+                .setCause(failed)
+                .log("could not delete a received snapshot");
+          }
+        });
   }
 
   @Override

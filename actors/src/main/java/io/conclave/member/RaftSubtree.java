@@ -163,17 +163,16 @@ final class RaftSubtree {
     Behavior<ValueRepairActor.Command> actor =
         journals
             .repair()
-            .map(
-                settings ->
-                    ValueRepairActor.create(
-                        settings,
-                        new ValueRepair.Environment(
-                            journals.values(),
-                            directory,
-                            tree::get,
-                            () -> !former.refersTo(tree.get()),
-                            setup.published().reachable()::get,
-                            index -> discardHistory(setup, index))))
+            .map(settings ->
+                ValueRepairActor.create(
+                    settings,
+                    new ValueRepair.Environment(
+                        journals.values(),
+                        directory,
+                        tree::get,
+                        () -> !former.refersTo(tree.get()),
+                        setup.published().reachable()::get,
+                        index -> discardHistory(setup, index))))
             .orElseGet(Behaviors::ignore);
     return CountedSupervision.of(
         actor,
@@ -211,15 +210,13 @@ final class RaftSubtree {
       DispatcherSelector dispatcher,
       Function<PeerLane, Behavior<PeerEnvelope>> receiver,
       PeerLane... lanes) {
-    return Behaviors.setup(
-        context -> {
-          for (PeerLane lane : lanes) {
-            var restarting =
-                CountedSupervision.of(receiver.apply(lane), SupervisorStrategy.restart());
-            streams.receive(boot, lane, context.spawn(restarting, lane.name(boot), dispatcher));
-          }
-          return Behaviors.empty();
-        });
+    return Behaviors.setup(context -> {
+      for (PeerLane lane : lanes) {
+        var restarting = CountedSupervision.of(receiver.apply(lane), SupervisorStrategy.restart());
+        streams.receive(boot, lane, context.spawn(restarting, lane.name(boot), dispatcher));
+      }
+      return Behaviors.empty();
+    });
   }
 
   List<ActorRef<?>> actors() {

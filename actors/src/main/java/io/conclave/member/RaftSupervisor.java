@@ -116,10 +116,9 @@ public final class RaftSupervisor extends AbstractMatchingBehavior<RaftSuperviso
   /** To be spawned on {@link RaftSettings#DISPATCHER}. */
   public static Behavior<Command> create(
       MemberSetup setup, WatchFeed feed, JournalFactory journals, ExitHandler exit) {
-    return Behaviors.withTimers(
-        timers ->
-            Behaviors.setup(
-                context -> new RaftSupervisor(context, timers, setup, feed, journals, exit)));
+    return Behaviors.withTimers(timers ->
+        Behaviors.setup(
+            context -> new RaftSupervisor(context, timers, setup, feed, journals, exit)));
   }
 
   @Override

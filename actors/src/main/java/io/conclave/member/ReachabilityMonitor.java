@@ -177,12 +177,11 @@ final class ReachabilityMonitor {
       logNoQuorum(known);
     }
     NavigableSet<MemberId> reachable = new TreeSet<>(List.of(self));
-    others.forEach(
-        (id, activity) -> {
-          if (activity.messages >= 0 && !activity.silent) {
-            reachable.add(id);
-          }
-        });
+    others.forEach((id, activity) -> {
+      if (activity.messages >= 0 && !activity.silent) {
+        reachable.add(id);
+      }
+    });
     return reachable;
   }
 

@@ -528,11 +528,10 @@ public final class Metrics extends Declarations implements Extension {
 
     void collect(Listener callback) {
       changing.accept(callback);
-      values.forEach(
-          (label, value) -> {
-            String[] labels = label.isEmpty() ? new String[0] : new String[] {label};
-            callback.accept(value.getAsLong(), labels);
-          });
+      values.forEach((label, value) -> {
+        String[] labels = label.isEmpty() ? new String[0] : new String[] {label};
+        callback.accept(value.getAsLong(), labels);
+      });
     }
 
     interface Listener {

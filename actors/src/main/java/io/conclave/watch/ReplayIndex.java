@@ -39,10 +39,9 @@ final class ReplayIndex {
           sorted(
               events.stream()
                   .map(LiveEvent::event)
-                  .filter(
-                      event ->
-                          event.action().removes()
-                              && event.prevNode().filter(before -> before.dir()).isPresent())
+                  .filter(event ->
+                      event.action().removes()
+                          && event.prevNode().filter(before -> before.dir()).isPresent())
                   .map(event -> hashes(event.key()))
                   .mapToInt(path -> path[path.length - 1])));
     }
@@ -77,18 +76,13 @@ final class ReplayIndex {
     long[] starts =
         LongStream.rangeClosed(first / BLOCK_EVENTS, newest / BLOCK_EVENTS)
             .map(number -> number * BLOCK_EVENTS)
-            .filter(
-                start ->
-                    start < first
-                        || start + BLOCK_EVENTS > newest
-                        || mayConcern(history, start, path))
+            .filter(start ->
+                start < first || start + BLOCK_EVENTS > newest || mayConcern(history, start, path))
             .toArray();
     return LongStream.of(starts)
         .boxed()
-        .flatMap(
-            start ->
-                history.between(
-                    Math.max(start, first), Math.min(start + BLOCK_EVENTS - 1, newest)));
+        .flatMap(start ->
+            history.between(Math.max(start, first), Math.min(start + BLOCK_EVENTS - 1, newest)));
   }
 
   private boolean mayConcern(EventHistory history, long start, int[] path) {

@@ -91,9 +91,8 @@ public final class WatcherHub extends AbstractMatchingBehavior<WatcherHub.Comman
   public static Behavior<Command> create(
       Supplier<KeySpace> tree, Consumer<WatchStats> stats, EventLog log) {
     Behavior<Command> hub =
-        Behaviors.withTimers(
-            timers ->
-                Behaviors.setup(context -> new WatcherHub(context, timers, tree, stats, log)));
+        Behaviors.withTimers(timers ->
+            Behaviors.setup(context -> new WatcherHub(context, timers, tree, stats, log)));
     return CountedSupervision.of(hub, SupervisorStrategy.restart());
   }
 

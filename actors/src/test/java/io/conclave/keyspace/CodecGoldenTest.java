@@ -305,9 +305,8 @@ final class CodecGoldenTest {
     changes.put("enable", new AuthChange.Enable());
     Map<String, Command> commands = new LinkedHashMap<>();
     commands.put("raise-version", new Command.RaiseVersion(9));
-    changes.forEach(
-        (name, change) ->
-            commands.put(name, new Command.ChangeAuth(new AuthChange.ThroughV3(change))));
+    changes.forEach((name, change) ->
+        commands.put(name, new Command.ChangeAuth(new AuthChange.ThroughV3(change))));
     KeySpaceBatch batch = treeWithUsers().batch();
     commands.values().forEach(command -> batch.apply(command, Stamp.ZERO));
     KeySpace tree = batch.seal();
@@ -616,16 +615,15 @@ final class CodecGoldenTest {
     all.putAll(operations());
     all.putAll(leaseCommands());
     all.putAll(authCommandsOfV3());
-    all.forEach(
-        (name, command) -> {
-          Bytes whole = CommandCodec.encode(command);
-          for (int length = 0; length < whole.length(); length++) {
-            Bytes cut = whole.slice(0, length);
-            assertThrows(MalformedData.class, () -> CommandCodec.decode(cut), name);
-          }
-          Bytes longer = whole.concat(Bytes.utf8("x"));
-          assertThrows(MalformedData.class, () -> CommandCodec.decode(longer), name);
-        });
+    all.forEach((name, command) -> {
+      Bytes whole = CommandCodec.encode(command);
+      for (int length = 0; length < whole.length(); length++) {
+        Bytes cut = whole.slice(0, length);
+        assertThrows(MalformedData.class, () -> CommandCodec.decode(cut), name);
+      }
+      Bytes longer = whole.concat(Bytes.utf8("x"));
+      assertThrows(MalformedData.class, () -> CommandCodec.decode(longer), name);
+    });
   }
 
   @Test

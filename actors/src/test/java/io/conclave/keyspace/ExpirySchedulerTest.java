@@ -80,10 +80,9 @@ final class ExpirySchedulerTest {
   void goesOnAfterAFailure() {
     keyExpiringAfterFiveSeconds();
     clusterTime.set(5_000);
-    scheduler.tell(
-        () -> {
-          throw new IllegalStateException("a failure of this test");
-        });
+    scheduler.tell(() -> {
+      throw new IllegalStateException("a failure of this test");
+    });
     awaitStarted();
     time.timePasses(INTERVAL);
     member.expectMessage(ExpiryScheduler.SyncDue.NOW);

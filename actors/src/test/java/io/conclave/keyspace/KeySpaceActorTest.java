@@ -99,12 +99,11 @@ final class KeySpaceActorTest {
   @Test
   void whoeverIsAnsweredFindsTheTreePublishedAndTheHubTold() {
     Proposer proposer =
-        waiting(
-            (unused, unused2) -> {
-              assertEquals(1, published.get().index());
-              assertEquals(1, eventLog.backlogEvents());
-              told.add("checked");
-            });
+        waiting((unused, unused2) -> {
+          assertEquals(1, published.get().index());
+          assertEquals(1, eventLog.backlogEvents());
+          told.add("checked");
+        });
     keySpace.run(
         new KeySpaceActor.Apply(
             List.of(new Attached<>(entry(set("/a", "1")), Optional.of(proposer))),

@@ -25,9 +25,8 @@ final class VersionPolicyTest {
   private static final Membership THREE =
       Membership.of(
           IntStream.rangeClosed(1, 3)
-              .mapToObj(
-                  id ->
-                      new Membership.Member(new MemberId(id), "", List.of("http://m:" + id), false))
+              .mapToObj(id ->
+                  new Membership.Member(new MemberId(id), "", List.of("http://m:" + id), false))
               .toList());
 
   private static KeySpace empty() {

@@ -123,11 +123,10 @@ final class ClusterTest {
           .replication()
           .followers()
           .values()
-          .forEach(
-              follower -> {
-                assertTrue(follower.successes() > 0);
-                assertTrue(follower.latency().minimum() <= follower.latency().maximum());
-              });
+          .forEach(follower -> {
+            assertTrue(follower.successes() > 0);
+            assertTrue(follower.latency().minimum() <= follower.latency().maximum());
+          });
       assertTrue(shown.replication().sent().read(System.nanoTime()).total() > 0);
       Publications other = cluster.follower().published();
       assertEquals(List.of(), other.progress().get());

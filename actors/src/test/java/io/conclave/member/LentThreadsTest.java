@@ -26,12 +26,11 @@ class LentThreadsTest {
 
   @Test
   void whatALentThreadGivesRunsThereBeforeItsNextTask() throws Exception {
-    journal.execute(
-        () -> {
-          journal.execute(() -> note("next sync"));
-          member.execute(() -> note("answer"));
-          note("sync");
-        });
+    journal.execute(() -> {
+      journal.execute(() -> note("next sync"));
+      member.execute(() -> note("answer"));
+      note("sync");
+    });
     assertEquals(List.of("sync on journal", "answer on journal", "next sync on journal"), done(3));
   }
 
@@ -57,15 +56,13 @@ class LentThreadsTest {
   void aSyncNeverRunsOnTheEventLoopThatAsksForIt() throws Exception {
     ExecutorService loop =
         Executors.newSingleThreadExecutor(Thread.ofPlatform().name("loop").factory());
-    loop.execute(
-        () -> {
-          LentThreads.lend(loop::execute);
-          member.execute(
-              () -> {
-                note("request");
-                journal.execute(() -> note("sync"));
-              });
-        });
+    loop.execute(() -> {
+      LentThreads.lend(loop::execute);
+      member.execute(() -> {
+        note("request");
+        journal.execute(() -> note("sync"));
+      });
+    });
     assertEquals(List.of("request on loop", "sync on journal"), done(2));
     loop.shutdown();
   }

@@ -39,10 +39,9 @@ final class LoopbackCluster implements AutoCloseable {
             ports.entrySet().stream()
                 .map(port -> LoopbackMember.describe(port.getKey(), port.getValue(), false))
                 .toList());
-    ports.forEach(
-        (id, port) ->
-            members.add(
-                new LoopbackMember(id, ownPorts.get(id), port, Optional.of(initial), overrides)));
+    ports.forEach((id, port) ->
+        members.add(
+            new LoopbackMember(id, ownPorts.get(id), port, Optional.of(initial), overrides)));
   }
 
   /** Starts all members, and waits until each knows the leader and has published its attributes. */
@@ -96,11 +95,8 @@ final class LoopbackCluster implements AutoCloseable {
 
   /** Waits until every running member has this key and value. */
   void awaitEverywhere(String key, String value) {
-    up().forEach(
-            member ->
-                await(
-                    member.id + " has " + key + "=" + value,
-                    () -> member.value(key).equals(value)));
+    up().forEach(member ->
+        await(member.id + " has " + key + "=" + value, () -> member.value(key).equals(value)));
   }
 
   static void await(String what, BooleanSupplier fact) {

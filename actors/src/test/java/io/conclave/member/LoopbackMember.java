@@ -128,27 +128,24 @@ final class LoopbackMember implements AutoCloseable {
             Optional.empty());
     system =
         ActorSystem.create(
-            Behaviors.setup(
-                context -> {
-                  EventLog eventLog = new EventLog(100_000, 40 << 20);
-                  ActorRef<WatcherHub.Command> hub =
-                      context.spawn(
-                          WatcherHub.create(published.tree()::get, unused -> {}, eventLog),
-                          "watch");
-                  ActorRef<RaftSupervisor.Command> raftTree =
-                      context.spawn(
-                          RaftSupervisor.create(
-                              setup,
-                              new WatchFeed(hub, eventLog),
-                              disk.factory(),
-                              (code, unused) -> exits.add(code)),
-                          "raft");
-                  return Behaviors.receiveMessage(
-                      message -> {
-                        raftTree.tell(message);
-                        return Behaviors.same();
-                      });
-                }),
+            Behaviors.setup(context -> {
+              EventLog eventLog = new EventLog(100_000, 40 << 20);
+              ActorRef<WatcherHub.Command> hub =
+                  context.spawn(
+                      WatcherHub.create(published.tree()::get, unused -> {}, eventLog), "watch");
+              ActorRef<RaftSupervisor.Command> raftTree =
+                  context.spawn(
+                      RaftSupervisor.create(
+                          setup,
+                          new WatchFeed(hub, eventLog),
+                          disk.factory(),
+                          (code, unused) -> exits.add(code)),
+                      "raft");
+              return Behaviors.receiveMessage(message -> {
+                raftTree.tell(message);
+                return Behaviors.same();
+              });
+            }),
             "conclave",
             config);
   }

@@ -102,11 +102,10 @@ final class MemberAccessTest {
     MemberAccess.Session session = connect();
     var first = propose(TEN_BYTES);
     var second = propose(TEN_BYTES);
-    session.takeAll(
-        request -> {
-          access.disconnect(new Failure.NotYet(MemberAccess.STARTING));
-          taken.add(request);
-        });
+    session.takeAll(request -> {
+      access.disconnect(new Failure.NotYet(MemberAccess.STARTING));
+      taken.add(request);
+    });
     assertEquals(new MemberReply.Failed<>(new Failure.Stopped()), second.join());
     assertEquals(1, taken.size());
     assertFalse(first.isDone(), "the member has it");
@@ -119,10 +118,9 @@ final class MemberAccessTest {
     assertThrows(
         IllegalStateException.class,
         () ->
-            session.takeAll(
-                request -> {
-                  throw new IllegalStateException("a bug");
-                }));
+            session.takeAll(request -> {
+              throw new IllegalStateException("a bug");
+            }));
     assertEquals(new MemberReply.Failed<>(new Failure.Stopped()), poison.join());
   }
 

@@ -48,10 +48,9 @@ final class ReachabilityMonitorTest {
   private final Membership members =
       Membership.of(
           Stream.of(ONE, TWO, THREE)
-              .map(
-                  id ->
-                      new Membership.Member(
-                          id, "infra" + id.value(), List.of("http://10.0.0." + id.value()), false))
+              .map(id ->
+                  new Membership.Member(
+                      id, "infra" + id.value(), List.of("http://10.0.0." + id.value()), false))
               .toList());
   private long nowNanos;
 
@@ -180,15 +179,13 @@ final class ReachabilityMonitorTest {
   /** Returns the logged lines without IDs and URLs. */
   private List<String> told() {
     return lines.list.stream()
-        .map(
-            line -> {
-              var text = new StringBuilder(line.getFormattedMessage());
-              line.getKeyValuePairs().stream()
-                  .filter(pair -> !Set.of("id", "urls").contains(pair.key))
-                  .forEach(
-                      pair -> text.append(' ').append(pair.key).append('=').append(pair.value));
-              return text.toString();
-            })
+        .map(line -> {
+          var text = new StringBuilder(line.getFormattedMessage());
+          line.getKeyValuePairs().stream()
+              .filter(pair -> !Set.of("id", "urls").contains(pair.key))
+              .forEach(pair -> text.append(' ').append(pair.key).append('=').append(pair.value));
+          return text.toString();
+        })
         .toList();
   }
 }

@@ -26,9 +26,8 @@ final class MetricsPageTest {
     String rows =
         new Metrics()
             .registry.scrape().stream()
-                .filter(
-                    metric ->
-                        metric.getMetadata().getPrometheusName().matches("(etcd|conclave|grpc)_.*"))
+                .filter(metric ->
+                    metric.getMetadata().getPrometheusName().matches("(etcd|conclave|grpc)_.*"))
                 .map(MetricsPageTest::row)
                 .sorted()
                 .collect(Collectors.joining());

@@ -25,13 +25,12 @@ public final class KeyAccess {
 
   public static void note(HttpRequest request, Lookup found) {
     ClientRequest.of(request)
-        .note(
-            line -> {
-              switch (found) {
-                case Lookup.Found(KeyEvent event) -> line.succeeded(event);
-                case Lookup.Refused(V2Error error) -> line.failed(error);
-              }
-            });
+        .note(line -> {
+          switch (found) {
+            case Lookup.Found(KeyEvent event) -> line.succeeded(event);
+            case Lookup.Refused(V2Error error) -> line.failed(error);
+          }
+        });
   }
 
   public static void note(HttpRequest request, MemberReply<Outcome> reply) {

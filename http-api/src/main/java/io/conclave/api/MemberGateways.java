@@ -88,13 +88,12 @@ public record MemberGateways(
   private Optional<String> damageProblem() {
     return Optional.of(values.usage().damagedValues())
         .filter(damaged -> damaged > 0)
-        .map(
-            damaged ->
-                "damaged values on disk: "
-                    + damaged
-                    + "; unless a peer repairs them, write or delete the keys in"
-                    + " member/damaged-keys and then compact to the current revision, or"
-                    + " restore a backup");
+        .map(damaged ->
+            "damaged values on disk: "
+                + damaged
+                + "; unless a peer repairs them, write or delete the keys in"
+                + " member/damaged-keys and then compact to the current revision, or"
+                + " restore a backup");
   }
 
   /** Measures the alarms that this member reports to the others. */

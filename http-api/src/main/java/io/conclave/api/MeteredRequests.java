@@ -16,18 +16,17 @@ public record MeteredRequests(Metrics metrics) {
     long begunNanos = System.nanoTime();
     metrics.httpReceived.labelValues(method).inc();
     CompletionStage<HttpResponse> pending = request.get();
-    pending.thenAccept(
-        response -> {
-          int status = response.status().intValue();
-          if (status < 300) {
-            metrics
-                .httpSuccessful
-                .labelValues(method)
-                .observe(Unit.nanosToSeconds(System.nanoTime() - begunNanos));
-          } else {
-            metrics.httpFailed.labelValues(method, Integer.toString(status)).inc();
-          }
-        });
+    pending.thenAccept(response -> {
+      int status = response.status().intValue();
+      if (status < 300) {
+        metrics
+            .httpSuccessful
+            .labelValues(method)
+            .observe(Unit.nanosToSeconds(System.nanoTime() - begunNanos));
+      } else {
+        metrics.httpFailed.labelValues(method, Integer.toString(status)).inc();
+      }
+    });
     return pending;
   }
 }

@@ -53,14 +53,13 @@ public final class ClientFindings {
         .max(
             Comparator.comparingDouble((Row row) -> table.share(row, limit))
                 .thenComparingLong(Row::refusals))
-        .map(
-            row ->
-                new NearLimit(
-                    limit.text(),
-                    row.id().toString(),
-                    Math.round(100 * table.share(row, limit)),
-                    percent,
-                    row.refusedAt().contains(limit)));
+        .map(row ->
+            new NearLimit(
+                limit.text(),
+                row.id().toString(),
+                Math.round(100 * table.share(row, limit)),
+                percent,
+                row.refusedAt().contains(limit)));
   }
 
   static String finding(String member, NearLimit near) {

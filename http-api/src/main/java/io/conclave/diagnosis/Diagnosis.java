@@ -331,14 +331,13 @@ public record Diagnosis(
         .contact()
         .clockAhead()
         .filter(ahead -> ahead.abs().compareTo(CLOCK_OFF_MAX) > 0)
-        .ifPresent(
-            ahead ->
-                findings.add(
-                    "the clock of %s is %d s %s this machine's: synchronize both with NTP."
-                        .formatted(
-                            name,
-                            ahead.abs().toSeconds(),
-                            ahead.isNegative() ? "behind" : "ahead of")));
+        .ifPresent(ahead ->
+            findings.add(
+                "the clock of %s is %d s %s this machine's: synchronize both with NTP."
+                    .formatted(
+                        name,
+                        ahead.abs().toSeconds(),
+                        ahead.isNegative() ? "behind" : "ahead of")));
     member.current().ifPresent(status -> checkStatus(name, status, findings));
     findings.addAll(RepairFindings.findings(member));
   }
@@ -361,11 +360,10 @@ public record Diagnosis(
     }
     status
         .get(Figure.IGNORED_FLAGS)
-        .ifPresent(
-            count ->
-                findings.add(
-                    "%s ignores the invalid value of %s, and uses the default: correct what the first warnings in its log name, and restart it."
-                        .formatted(name, count == 1 ? "a flag" : count + " flags")));
+        .ifPresent(count ->
+            findings.add(
+                "%s ignores the invalid value of %s, and uses the default: correct what the first warnings in its log name, and restart it."
+                    .formatted(name, count == 1 ? "a flag" : count + " flags")));
     findings.addAll(StorageFindings.of(name, status));
     status.clients().stream()
         .flatMap(clients -> clients.nearLimits().stream())

@@ -99,15 +99,14 @@ public final class NetworkFindings {
               .mapToLong(Link::roundTripMicros)
               .filter(micros -> micros > 0)
               .min()
-              .ifPresent(
-                  micros ->
-                      pairs.add(
-                          String.format(
-                              Locale.ROOT,
-                              "%s to %s %.1f ms",
-                              one.title(),
-                              other.title(),
-                              micros / 1000.0)));
+              .ifPresent(micros ->
+                  pairs.add(
+                      String.format(
+                          Locale.ROOT,
+                          "%s to %s %.1f ms",
+                          one.title(),
+                          other.title(),
+                          micros / 1000.0)));
         }
       }
     }

@@ -47,15 +47,14 @@ final class Survivors {
                 .thenComparing(MemberReport::votes)
                 .thenComparing(one -> DiskState.of(one) == DiskState.HEALTHY)
                 .thenComparing(MemberReport::title, Comparator.reverseOrder()))
-        .map(
-            chosen ->
-                "of the running members, %s%s has the newest log, so choose it for a forced start.%s"
-                    .formatted(
-                        chosen.isLearner() ? "the learner " : "",
-                        chosen.title(),
-                        differing.isEmpty()
-                            ? ""
-                            : " This leaves out " + differing + ", whose data differs."));
+        .map(chosen ->
+            "of the running members, %s%s has the newest log, so choose it for a forced start.%s"
+                .formatted(
+                    chosen.isLearner() ? "the learner " : "",
+                    chosen.title(),
+                    differing.isEmpty()
+                        ? ""
+                        : " This leaves out " + differing + ", whose data differs."));
   }
 
   private static String titles(List<MemberReport> members, Predicate<MemberReport> isMeant) {

@@ -20,12 +20,11 @@ final class Transfers {
       Map<MemberId, Headway> sending =
           sender.current().map(MemberStatus::transfers).orElse(Map.of());
       for (MemberReport receiver : members) {
-        sending.forEach(
-            (to, headway) -> {
-              if (to.toString().equals(receiver.id())) {
-                findings.put(receiver.id(), describe(receiver, sender, headway));
-              }
-            });
+        sending.forEach((to, headway) -> {
+          if (to.toString().equals(receiver.id())) {
+            findings.put(receiver.id(), describe(receiver, sender, headway));
+          }
+        });
       }
     }
   }

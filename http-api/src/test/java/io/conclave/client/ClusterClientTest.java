@@ -207,18 +207,17 @@ final class ClusterClientTest {
   void anEndpointThatDripsIsGivenUp(String scheme, String begin) throws Exception {
     ServerSocket dripping = keep(ServerSocketFactory.getDefault());
     Thread.ofVirtual()
-        .start(
-            () -> {
-              try (Socket client = dripping.accept()) {
-                client.getOutputStream().write(begin.getBytes(ISO_8859_1));
-                while (true) {
-                  client.getOutputStream().write(' ');
-                  Thread.sleep(1);
-                }
-              } catch (IOException | InterruptedException gone) {
-                // As it should be.
-              }
-            });
+        .start(() -> {
+          try (Socket client = dripping.accept()) {
+            client.getOutputStream().write(begin.getBytes(ISO_8859_1));
+            while (true) {
+              client.getOutputStream().write(' ');
+              Thread.sleep(1);
+            }
+          } catch (IOException | InterruptedException gone) {
+            // As it should be.
+          }
+        });
     var settings = new Settings(PATIENCE, PATIENCE, 1 << 20, Optional.empty(), Optional.empty());
     var client = new ClusterClient(List.of(url(scheme, dripping)), settings);
     Duration whole = Duration.ofMillis(200);
@@ -231,19 +230,18 @@ final class ClusterClientTest {
     ServerSocket server = keep(ServerSocketFactory.getDefault());
     CountDownLatch next = new CountDownLatch(1);
     Thread.ofVirtual()
-        .start(
-            () -> {
-              try (Socket watch = server.accept()) {
-                readHead(watch);
-                String head = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n3\r\none\r\n";
-                watch.getOutputStream().write(head.getBytes(ISO_8859_1));
-                next.await();
-                watch.getOutputStream().write("3\r\ntwo\r\n".getBytes(ISO_8859_1));
-                watch.getInputStream().read();
-              } catch (IOException | InterruptedException gone) {
-                // The test's assertions report the failure.
-              }
-            });
+        .start(() -> {
+          try (Socket watch = server.accept()) {
+            readHead(watch);
+            String head = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n3\r\none\r\n";
+            watch.getOutputStream().write(head.getBytes(ISO_8859_1));
+            next.await();
+            watch.getOutputStream().write("3\r\ntwo\r\n".getBytes(ISO_8859_1));
+            watch.getInputStream().read();
+          } catch (IOException | InterruptedException gone) {
+            // The test's assertions report the failure.
+          }
+        });
     var client = new ClusterClient(List.of(url("http", server)), SETTINGS);
     Duration silence = Duration.ofMillis(100);
     try (Exchange watch = client.open(Request.get("/v2/keys/?wait=true&stream=true"), silence)) {
@@ -260,20 +258,19 @@ final class ClusterClientTest {
   void aStreamGivesWhatThereIsAndEndsWhenItIsClosed() throws Exception {
     ServerSocket server = keep(ServerSocketFactory.getDefault());
     Thread.ofVirtual()
-        .start(
-            () -> {
-              for (int client = 0; client < 2; client++) {
-                try (Socket watch = server.accept()) {
-                  readHead(watch);
-                  String head = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n3\r\none\r\n";
-                  watch.getOutputStream().write(head.getBytes(ISO_8859_1));
-                  watch.getInputStream().read(); // until the client ends it
-                  heads.add("ended");
-                } catch (IOException e) {
-                  throw new UncheckedIOException(e);
-                }
-              }
-            });
+        .start(() -> {
+          for (int client = 0; client < 2; client++) {
+            try (Socket watch = server.accept()) {
+              readHead(watch);
+              String head = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n3\r\none\r\n";
+              watch.getOutputStream().write(head.getBytes(ISO_8859_1));
+              watch.getInputStream().read(); // until the client ends it
+              heads.add("ended");
+            } catch (IOException e) {
+              throw new UncheckedIOException(e);
+            }
+          }
+        });
     var client = new ClusterClient(List.of(url("http", server)), SETTINGS);
     try (Exchange watch = client.open(Request.get("/v2/keys/?wait=true&stream=true"))) {
       assertEquals(200, watch.status());
@@ -340,17 +337,16 @@ final class ClusterClientTest {
   /** Sends the same response on every connection, until the server is closed. */
   private void answer(ServerSocket server, String text) {
     Thread.ofVirtual()
-        .start(
-            () -> {
-              while (!server.isClosed()) {
-                try (Socket socket = server.accept()) {
-                  readHead(socket);
-                  socket.getOutputStream().write(text.getBytes(ISO_8859_1));
-                } catch (IOException ended) {
-                  // By the client, or by the test.
-                }
-              }
-            });
+        .start(() -> {
+          while (!server.isClosed()) {
+            try (Socket socket = server.accept()) {
+              readHead(socket);
+              socket.getOutputStream().write(text.getBytes(ISO_8859_1));
+            } catch (IOException ended) {
+              // By the client, or by the test.
+            }
+          }
+        });
   }
 
   private void readHead(Socket socket) throws IOException {

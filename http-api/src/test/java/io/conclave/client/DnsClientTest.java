@@ -235,28 +235,24 @@ final class DnsClientTest {
       this.told = told;
       this.code = code;
       open.add(socket);
-      Thread.startVirtualThread(
-          () -> {
-            try {
-              while (true) {
-                var packet = new DatagramPacket(new byte[999], 999);
-                socket.receive(packet);
-                queries.incrementAndGet();
-                ByteBuffer query = ByteBuffer.wrap(packet.getData());
-                boolean extended = query.getShort(10) > 0;
-                byte[] answer =
-                    old && extended
-                        ? ByteBuffer.allocate(12)
-                            .putShort(query.getShort(0))
-                            .putShort(REFUSAL)
-                            .array()
-                        : answer(query, extended ? told : toldToOld);
-                socket.send(new DatagramPacket(answer, answer.length, packet.getSocketAddress()));
-              }
-            } catch (IOException closed) {
-              // The end of the test.
-            }
-          });
+      Thread.startVirtualThread(() -> {
+        try {
+          while (true) {
+            var packet = new DatagramPacket(new byte[999], 999);
+            socket.receive(packet);
+            queries.incrementAndGet();
+            ByteBuffer query = ByteBuffer.wrap(packet.getData());
+            boolean extended = query.getShort(10) > 0;
+            byte[] answer =
+                old && extended
+                    ? ByteBuffer.allocate(12).putShort(query.getShort(0)).putShort(REFUSAL).array()
+                    : answer(query, extended ? told : toldToOld);
+            socket.send(new DatagramPacket(answer, answer.length, packet.getSocketAddress()));
+          }
+        } catch (IOException closed) {
+          // The end of the test.
+        }
+      });
     }
 
     java.net.SocketAddress address() {
@@ -266,21 +262,20 @@ final class DnsClientTest {
     void listen() throws IOException {
       var listener = new ServerSocket(socket.getLocalPort(), 9, InetAddress.getLoopbackAddress());
       open.add(listener);
-      Thread.startVirtualThread(
-          () -> {
-            try (Socket client = listener.accept()) {
-              var in = new DataInputStream(client.getInputStream());
-              byte[] query = new byte[in.readUnsignedShort()];
-              in.readFully(query);
-              byte[] answer = answer(ByteBuffer.wrap(query), THREE.size());
-              var out = new DataOutputStream(client.getOutputStream());
-              out.writeShort(answer.length);
-              out.write(answer);
-              in.read();
-            } catch (IOException closed) {
-              // The end of the test.
-            }
-          });
+      Thread.startVirtualThread(() -> {
+        try (Socket client = listener.accept()) {
+          var in = new DataInputStream(client.getInputStream());
+          byte[] query = new byte[in.readUnsignedShort()];
+          in.readFully(query);
+          byte[] answer = answer(ByteBuffer.wrap(query), THREE.size());
+          var out = new DataOutputStream(client.getOutputStream());
+          out.writeShort(answer.length);
+          out.write(answer);
+          in.read();
+        } catch (IOException closed) {
+          // The end of the test.
+        }
+      });
     }
 
     private byte[] answer(ByteBuffer query, int count) {

@@ -71,30 +71,25 @@ public final class ApplyingMember {
       String name,
       List<String> peerUrls,
       List<String> clientUrls) {
-    return Behaviors.<Turn>setup(
-        context -> {
-          var session = access.connect(() -> context.getSelf().tell(Turn.REQUESTS));
-          var member = new ApplyingMember(published, feed, values);
-          var config = context.getSystem().settings().config();
-          int version =
-              config.hasPath(COMMAND_VERSION)
-                  ? config.getInt(COMMAND_VERSION)
-                  : CommandCodec.VERSION;
-          member.begin(name, peerUrls, clientUrls, version);
-          return Behaviors.withTimers(
-              timers -> {
-                timers.startTimerWithFixedDelay(Turn.TICK, EXPIRY_CHECK);
-                return Behaviors.receiveMessage(
-                    turn -> {
-                      if (turn == Turn.TICK) {
-                        member.expire();
-                      } else {
-                        session.takeAll(member::take);
-                      }
-                      return Behaviors.same();
-                    });
-              });
+    return Behaviors.<Turn>setup(context -> {
+      var session = access.connect(() -> context.getSelf().tell(Turn.REQUESTS));
+      var member = new ApplyingMember(published, feed, values);
+      var config = context.getSystem().settings().config();
+      int version =
+          config.hasPath(COMMAND_VERSION) ? config.getInt(COMMAND_VERSION) : CommandCodec.VERSION;
+      member.begin(name, peerUrls, clientUrls, version);
+      return Behaviors.withTimers(timers -> {
+        timers.startTimerWithFixedDelay(Turn.TICK, EXPIRY_CHECK);
+        return Behaviors.receiveMessage(turn -> {
+          if (turn == Turn.TICK) {
+            member.expire();
+          } else {
+            session.takeAll(member::take);
+          }
+          return Behaviors.same();
         });
+      });
+    });
   }
 
   private void begin(String name, List<String> peerUrls, List<String> clientUrls, int version) {

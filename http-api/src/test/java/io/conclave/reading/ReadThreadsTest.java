@@ -24,11 +24,10 @@ final class ReadThreadsTest {
     for (int i = 0; i < 20; i++) {
       threads
           .pool(Pool.SCAN)
-          .execute(
-              () -> {
-                running.countDown();
-                end.join();
-              });
+          .execute(() -> {
+            running.countDown();
+            end.join();
+          });
     }
     try {
       running.await();

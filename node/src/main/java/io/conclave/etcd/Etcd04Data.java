@@ -99,11 +99,10 @@ final class Etcd04Data {
     return DurableFiles.list(directory).stream()
         .map(file -> SNAPSHOT.matcher(file.getFileName().toString()))
         .filter(Matcher::matches)
-        .map(
-            name ->
-                new Snapshot(
-                    new LogPosition(Long.parseLong(name.group(1)), Long.parseLong(name.group(2))),
-                    directory.resolve(name.group())))
+        .map(name ->
+            new Snapshot(
+                new LogPosition(Long.parseLong(name.group(1)), Long.parseLong(name.group(2))),
+                directory.resolve(name.group())))
         .sorted(
             Comparator.comparingLong((Snapshot snapshot) -> snapshot.position.index()).reversed())
         .toList();

@@ -45,11 +45,10 @@ public final class EtcdShutdownCheck {
         if (MemberUrl.problemOf(member.peerUrls()).isEmpty()) {
           for (MemberUrl url : MemberUrl.parse(member.peerUrls())) {
             probes.add(
-                threads.submit(
-                    () ->
-                        isListening(url) && isOfEtcd.test(url)
-                            ? Optional.of(member.name() + " at " + url)
-                            : Optional.empty()));
+                threads.submit(() ->
+                    isListening(url) && isOfEtcd.test(url)
+                        ? Optional.of(member.name() + " at " + url)
+                        : Optional.empty()));
           }
         }
       }

@@ -72,13 +72,12 @@ final class EtcdStoreJson {
 
   /** Returns a member as the database of etcd 3 stores it. */
   static String member(ClusterMember member) {
-    return text(
-        object -> {
-          object.writeName("id");
-          object.writeNumber(Long.toUnsignedString(member.id().value()));
-          list(object, "peerURLs", member.peerUrls());
-          attributes(object, member);
-        });
+    return text(object -> {
+      object.writeName("id");
+      object.writeNumber(Long.toUnsignedString(member.id().value()));
+      list(object, "peerURLs", member.peerUrls());
+      attributes(object, member);
+    });
   }
 
   private void write(List<ClusterMember> members) {

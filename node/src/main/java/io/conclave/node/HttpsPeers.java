@@ -31,16 +31,15 @@ final class HttpsPeers {
     Map<MemberId, Boolean> found = new HashMap<>();
     known
         .byMember()
-        .forEach(
-            (id, urls) -> {
-              if (!id.equals(published.view().get().self()) && needsTls(urls)) {
-                boolean isReachable = published.reachable().get().contains(id);
-                found.put(id, isReachable);
-                if (!reported.containsKey(id) || (reported.get(id) && !isReachable)) {
-                  warn(id, urls);
-                }
-              }
-            });
+        .forEach((id, urls) -> {
+          if (!id.equals(published.view().get().self()) && needsTls(urls)) {
+            boolean isReachable = published.reachable().get().contains(id);
+            found.put(id, isReachable);
+            if (!reported.containsKey(id) || (reported.get(id) && !isReachable)) {
+              warn(id, urls);
+            }
+          }
+        });
     reported = found;
     if (found.isEmpty()) {
       published.waits().remove(Wait.LACKS_PEER_CERTIFICATE);

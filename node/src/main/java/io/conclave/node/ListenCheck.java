@@ -105,10 +105,8 @@ final class ListenCheck {
   static InetSocketAddress address(MemberUrl url) throws StartRefused {
     int port =
         url.portNumber()
-            .orElseThrow(
-                () ->
-                    StartRefused.invalid(
-                        "listen tcp: address %s: invalid port".formatted(url.port())));
+            .orElseThrow(() ->
+                StartRefused.invalid("listen tcp: address %s: invalid port".formatted(url.port())));
     if (url.host().isEmpty()) {
       return new InetSocketAddress(port);
     }

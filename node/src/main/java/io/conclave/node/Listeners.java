@@ -147,15 +147,14 @@ final class Listeners {
                           Optional.empty())
                       .toCompletableFuture();
               return monitoring
-                  .thenCompose(
-                      started ->
-                          HttpServer.start(
-                              system,
-                              http,
-                              clientServices(settings, handlers),
-                              certificates.clients(),
-                              handlers.tracking(),
-                              System::nanoTime))
+                  .thenCompose(started ->
+                      HttpServer.start(
+                          system,
+                          http,
+                          clientServices(settings, handlers),
+                          certificates.clients(),
+                          handlers.tracking(),
+                          System::nanoTime))
                   .whenCompleteAsync(
                       (clients, failure) -> {
                         if (failure != null) {
@@ -165,14 +164,13 @@ final class Listeners {
                         }
                       },
                       system.executionContext())
-                  .thenApply(
-                      clients -> {
-                        metrics.headBytes.read(clients::headBytes);
-                        ValueLog values = ValueWorker.logOf(system);
-                        clients.fitInto(
-                            () -> budget.clientsBeside(values.openFiles()) - monitoringDescriptors);
-                        return new Listeners(clients, monitoring.join(), peers, port);
-                      });
+                  .thenApply(clients -> {
+                    metrics.headBytes.read(clients::headBytes);
+                    ValueLog values = ValueWorker.logOf(system);
+                    clients.fitInto(
+                        () -> budget.clientsBeside(values.openFiles()) - monitoringDescriptors);
+                    return new Listeners(clients, monitoring.join(), peers, port);
+                  });
             },
             system.executionContext());
   }
@@ -315,11 +313,10 @@ final class Listeners {
               handlers.messages(),
               certificates
                   .peers()
-                  .map(
-                      https ->
-                          new PeerPort.Secured(
-                              channel -> http.accept(channel, https::secure),
-                              member.peerTls().orElseThrow()))),
+                  .map(https ->
+                      new PeerPort.Secured(
+                          channel -> http.accept(channel, https::secure),
+                          member.peerTls().orElseThrow()))),
           new PeerPort.Limits(
               budget.peerConnectionsMax() - peers,
               peers,

@@ -263,15 +263,14 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
     published.tree().get().members().stream()
         .filter(one -> one.id().equals(published.view().get().self()))
         .filter(one -> !one.name().isEmpty() && !one.name().equals(name))
-        .forEach(
-            before ->
-                LOG.atWarn()
-                    .addKeyValue("member", before.id())
-                    .addKeyValue("before", before.name())
-                    .addKeyValue("now", name)
-                    .log(
-                        "this member has restarted under another name, which replaces the old"
-                            + " one"));
+        .forEach(before ->
+            LOG.atWarn()
+                .addKeyValue("member", before.id())
+                .addKeyValue("before", before.name())
+                .addKeyValue("now", name)
+                .log(
+                    "this member has restarted under another name, which replaces the old"
+                        + " one"));
   }
 
   /** Adds the paths at which others read the {@link OriginNote} and the {@link TakeoverNote}. */
@@ -324,12 +323,11 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
   private void warnOfRejectedCertificate(PeerTls tls) {
     for (MemberUrl url : member.settings().advertisePeerUrls()) {
       Optional<String> reason = url.isHttps() ? tls.selfTestFailure(url.host()) : Optional.empty();
-      reason.ifPresent(
-          why ->
-              LOG.atWarn()
-                  .addKeyValue("url", url)
-                  .addKeyValue("reason", why)
-                  .log("other members will refuse the certificate of this one"));
+      reason.ifPresent(why ->
+          LOG.atWarn()
+              .addKeyValue("url", url)
+              .addKeyValue("reason", why)
+              .log("other members will refuse the certificate of this one"));
     }
   }
 
@@ -543,12 +541,11 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
     if (refused) {
       getContext().getSelf().tell(Event.HTTP_STOPPED);
     }
-    listeners.ifPresent(
-        open ->
-            getContext()
-                .pipeToSelf(
-                    open.stopHttp().runAfterBoth(withdrawn, () -> {}),
-                    (done, failure) -> Event.HTTP_STOPPED));
+    listeners.ifPresent(open ->
+        getContext()
+            .pipeToSelf(
+                open.stopHttp().runAfterBoth(withdrawn, () -> {}),
+                (done, failure) -> Event.HTTP_STOPPED));
   }
 
   private Behavior<Command> onHttpStopped() {

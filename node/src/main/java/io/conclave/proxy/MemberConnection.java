@@ -225,15 +225,14 @@ final class MemberConnection extends ChannelInboundHandlerAdapter {
 
     private static void whenSecured(ChannelFuture connected, BiConsumer<Channel, Future<?>> then) {
       Channel channel = connected.channel();
-      connected.addListener(
-          done -> {
-            SslHandler own = channel.pipeline().get(SslHandler.class);
-            if (done.isSuccess() && own != null) {
-              own.handshakeFuture().addListener(secured -> then.accept(channel, secured));
-            } else {
-              then.accept(channel, done);
-            }
-          });
+      connected.addListener(done -> {
+        SslHandler own = channel.pipeline().get(SslHandler.class);
+        if (done.isSuccess() && own != null) {
+          own.handshakeFuture().addListener(secured -> then.accept(channel, secured));
+        } else {
+          then.accept(channel, done);
+        }
+      });
     }
 
     /** Sets up TLS, the timeouts and the HTTP codec between the socket and {@code connection}. */

@@ -53,16 +53,15 @@ final class NodeConfigTest {
 
   @Test
   void theSameValueMayBeSpelledOtherwise() {
-    assertDoesNotThrow(
-        () ->
-            NodeConfig.check(
-                ConfigFactory.parseString(
-                        """
-                        pekko.remote.artery.advanced.handshake-retry-interval = 0.2s
-                        pekko.remote.artery.advanced.maximum-frame-size = 262144
-                        pekko.actor.allow-java-serialization = false
-                        """)
-                    .withFallback(ours)));
+    assertDoesNotThrow(() ->
+        NodeConfig.check(
+            ConfigFactory.parseString(
+                    """
+                    pekko.remote.artery.advanced.handshake-retry-interval = 0.2s
+                    pekko.remote.artery.advanced.maximum-frame-size = 262144
+                    pekko.actor.allow-java-serialization = false
+                    """)
+                .withFallback(ours)));
   }
 
   @Test

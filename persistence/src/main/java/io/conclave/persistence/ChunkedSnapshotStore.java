@@ -58,41 +58,38 @@ public final class ChunkedSnapshotStore extends SnapshotStore {
   @Override
   public Future<Optional<SelectedSnapshot>> doLoadAsync(
       String persistenceId, SnapshotSelectionCriteria criteria) {
-    return onFilesDispatcher(
-        () -> {
-          Optional<Loaded> loaded = directory.load(criteria.maxSequenceNr(), metrics.repairs);
-          return loaded.isEmpty()
-              ? Optional.empty()
-              : Optional.of(
-                  SelectedSnapshot.create(
-                      metadata(persistenceId, loaded.get().file()), loaded.get()));
-        });
+    return onFilesDispatcher(() -> {
+      Optional<Loaded> loaded = directory.load(criteria.maxSequenceNr(), metrics.repairs);
+      return loaded.isEmpty()
+          ? Optional.empty()
+          : Optional.of(
+              SelectedSnapshot.create(metadata(persistenceId, loaded.get().file()), loaded.get()));
+    });
   }
 
   @Override
   public Future<Void> doSaveAsync(SnapshotMetadata metadata, Object snapshot) {
-    return onFilesDispatcher(
-        () -> {
-          require(snapshot instanceof SnapshotHandle, "can't save a %s", snapshot.getClass());
-          SnapshotHandle handle = (SnapshotHandle) snapshot;
-          long cut = handle.owner().cut();
-          require(
-              cut == metadata.sequenceNr(),
-              "snapshot %d can't be saved under sequence number %d",
-              cut,
-              metadata.sequenceNr());
-          long begunNanos = System.nanoTime();
-          directory.save(
-              new SnapshotHandle(
-                  handle.meta(),
-                  handle.owner(),
-                  timed(handle.tree()),
-                  handle.epoch(),
-                  handle.onProgress(),
-                  handle.onSaved()));
-          metrics.snapshots.observe(Unit.nanosToSeconds(System.nanoTime() - begunNanos));
-          return null;
-        });
+    return onFilesDispatcher(() -> {
+      require(snapshot instanceof SnapshotHandle, "can't save a %s", snapshot.getClass());
+      SnapshotHandle handle = (SnapshotHandle) snapshot;
+      long cut = handle.owner().cut();
+      require(
+          cut == metadata.sequenceNr(),
+          "snapshot %d can't be saved under sequence number %d",
+          cut,
+          metadata.sequenceNr());
+      long begunNanos = System.nanoTime();
+      directory.save(
+          new SnapshotHandle(
+              handle.meta(),
+              handle.owner(),
+              timed(handle.tree()),
+              handle.epoch(),
+              handle.onProgress(),
+              handle.onSaved()));
+      metrics.snapshots.observe(Unit.nanosToSeconds(System.nanoTime() - begunNanos));
+      return null;
+    });
   }
 
   /** Wraps {@code tree} to record its encoding time, excluding the time spent writing the file. */
@@ -139,11 +136,10 @@ public final class ChunkedSnapshotStore extends SnapshotStore {
    */
   @Override
   public Future<Void> doDeleteAsync(String persistenceId, SnapshotSelectionCriteria criteria) {
-    return onFilesDispatcher(
-        () -> {
-          directory.dropUnneeded();
-          return null;
-        });
+    return onFilesDispatcher(() -> {
+      directory.dropUnneeded();
+      return null;
+    });
   }
 
   private static SnapshotMetadata metadata(String persistenceId, SnapshotFile file)

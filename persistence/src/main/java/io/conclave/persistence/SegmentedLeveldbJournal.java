@@ -192,12 +192,11 @@ public class SegmentedLeveldbJournal extends AsyncWriteJournal {
    * Fails the write that waits for space. A recovering actor is unaware of it, so it must not run.
    */
   private void failWaitingWrite() {
-    waiting.ifPresent(
-        write ->
-            write
-                .done()
-                .completeExceptionally(
-                    new IOException("the actor that requested the write has stopped")));
+    waiting.ifPresent(write ->
+        write
+            .done()
+            .completeExceptionally(
+                new IOException("the actor that requested the write has stopped")));
     waiting = Optional.empty();
   }
 

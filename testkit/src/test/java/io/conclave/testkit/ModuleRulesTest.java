@@ -121,16 +121,14 @@ final class ModuleRulesTest {
   @Test
   void everyPackageIsDescribed() {
     Set<String> undescribed = new TreeSet<>();
-    modules.forEach(
-        (module, classes) -> {
-          for (ClassReferences c : classes) {
-            Path sources =
-                Path.of("..", module, "src/main/java", c.packageName().replace('.', '/'));
-            if (!Files.exists(sources.resolve("package-info.java"))) {
-              undescribed.add(c.packageName());
-            }
-          }
-        });
+    modules.forEach((module, classes) -> {
+      for (ClassReferences c : classes) {
+        Path sources = Path.of("..", module, "src/main/java", c.packageName().replace('.', '/'));
+        if (!Files.exists(sources.resolve("package-info.java"))) {
+          undescribed.add(c.packageName());
+        }
+      }
+    });
     assertEquals(Set.of(), undescribed);
   }
 

@@ -31,11 +31,10 @@ final class DeletedKeys {
     int keyBytes = createdByKey.keySet().stream().mapToInt(Bytes::length).sum();
     ByteBuffer table = ByteBuffer.allocate(tableBytes + keyBytes);
     ByteBuffer keys = table.duplicate().position(tableBytes);
-    createdByKey.forEach(
-        (key, created) -> {
-          table.putInt(keys.position()).putLong(created);
-          key.writeTo(keys);
-        });
+    createdByKey.forEach((key, created) -> {
+      table.putInt(keys.position()).putLong(created);
+      key.writeTo(keys);
+    });
     return restored(Bytes.adopt(table.array()));
   }
 

@@ -96,12 +96,11 @@ public final class HistoryValues {
 
   public static Optional<Value> find(PagedHistory history, ValueName.OfChange name) {
     return partsAt(history, name.revision())
-        .flatMap(
-            part ->
-                switch (part) {
-                  case Changed one -> one.key().equals(name.key()) ? files(one) : Stream.empty();
-                  case Removed removed -> Stream.ofNullable(removed.root().keyOrNull(name.key()));
-                })
+        .flatMap(part ->
+            switch (part) {
+              case Changed one -> one.key().equals(name.key()) ? files(one) : Stream.empty();
+              case Removed removed -> Stream.ofNullable(removed.root().keyOrNull(name.key()));
+            })
         .filter(file -> file.modifiedIndex() == name.modifiedIndex())
         .findFirst()
         .map(FileNode::content);

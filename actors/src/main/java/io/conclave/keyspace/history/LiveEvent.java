@@ -79,11 +79,8 @@ public final class LiveEvent {
     return ShortLists.all(events, each -> each.deferredOrNull == null)
         ? events
         : events.stream()
-            .flatMap(
-                each ->
-                    each.deferredOrNull == null
-                        ? Stream.of(each)
-                        : each.deferredOrNull.events.get())
+            .flatMap(each ->
+                each.deferredOrNull == null ? Stream.of(each) : each.deferredOrNull.events.get())
             .toList();
   }
 

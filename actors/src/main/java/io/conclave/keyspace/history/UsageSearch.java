@@ -160,14 +160,13 @@ public final class UsageSearch {
           firstName,
           (name, keys, bytes) -> selected.offer(new Tally(name).addLive(keys, bytes)));
     }
-    scanHistory(
-        (name, bytes, writes) -> {
-          total.addHistory(bytes, writes);
-          if (!isPastEnd && name.compareTo(firstName) >= 0 && !selected.byName.containsKey(name)) {
-            selected.offer(new Tally(name));
-          }
-          selected.addHistory(name, bytes, writes);
-        });
+    scanHistory((name, bytes, writes) -> {
+      total.addHistory(bytes, writes);
+      if (!isPastEnd && name.compareTo(firstName) >= 0 && !selected.byName.containsKey(name)) {
+        selected.offer(new Tally(name));
+      }
+      selected.addHistory(name, bytes, writes);
+    });
   }
 
   private void selectLargest() {
@@ -204,14 +203,13 @@ public final class UsageSearch {
         });
     // The sums that are left and large enough belong to children without keys.
     boolean needsDeleted = sketch.largest() >= selected.rankOfCut();
-    scanHistory(
-        (name, bytes, writes) -> {
-          long estimate = needsDeleted ? sketch.take(name) : 0;
-          if (estimate > 0) {
-            selected.offer(new Tally(name).ranked(estimate));
-          }
-          selected.addHistory(name, bytes, writes);
-        });
+    scanHistory((name, bytes, writes) -> {
+      long estimate = needsDeleted ? sketch.take(name) : 0;
+      if (estimate > 0) {
+        selected.offer(new Tally(name).ranked(estimate));
+      }
+      selected.addHistory(name, bytes, writes);
+    });
   }
 
   private void sum(Bytes name, long bytes, long writes) {
@@ -268,10 +266,8 @@ public final class UsageSearch {
         selected.byName.values().stream()
             .map(child -> child.ranked(0))
             .sorted(selected.order)
-            .map(
-                child ->
-                    child.usage(
-                        children.base().concat(child.name), PrefixChildren.isKey(child.name)))
+            .map(child ->
+                child.usage(children.base().concat(child.name), PrefixChildren.isKey(child.name)))
             .toList();
     return new Result(found, total.usage(query.prefix, false), selected.cutOrNull != null);
   }

@@ -131,9 +131,8 @@ public record ClusterState(
   /** Returns this state for a backup: without the secret, and with no version above {@code max}. */
   ClusterState limitedTo(int max) {
     NavigableMap<MemberId, Attributes> limited = new TreeMap<>(published);
-    limited.replaceAll(
-        (id, own) ->
-            new Attributes(own.name(), own.clientUrls(), Math.min(own.commandVersion(), max)));
+    limited.replaceAll((id, own) ->
+        new Attributes(own.name(), own.clientUrls(), Math.min(own.commandVersion(), max)));
     return new ClusterState(
         membership, limited, version, Math.min(commandVersion, max), storage, TokenSecret.NONE);
   }

@@ -210,9 +210,8 @@ public final class KeySpaceImport {
    * @return the number of keys whose lease does not exist; they stay, without a lease
    */
   public long attachLeases(Map<Long, Long> secondsById) {
-    secondsById.forEach(
-        (id, seconds) ->
-            leases = leases.with(Lease.of(id, seconds).renewed(0, LeaseClock.ZERO), this));
+    secondsById.forEach((id, seconds) ->
+        leases = leases.with(Lease.of(id, seconds).renewed(0, LeaseClock.ZERO), this));
     long orphans = 0;
     FlatWalk walk = new FlatWalk(tree.frozenRoot(), KeyRange.ALL);
     while (tree.root().hasLease() && walk.next()) {

@@ -183,15 +183,14 @@ final class V2Writes {
   /** This check precedes the building of the node, which would store a large value. */
   private Optional<V2Error> checkQuotas(KeyPath key, Value value, boolean dir, Ttl ttl) {
     return writes
-        .checkQuotas(
-            check -> {
-              long deadline = Deadline.ofNewNode(ttl, writes.now());
-              if (dir) {
-                check.addDirectory(key, deadline);
-              } else {
-                check.addKey(key.bytes(), value, deadline, 0);
-              }
-            })
+        .checkQuotas(check -> {
+          long deadline = Deadline.ofNewNode(ttl, writes.now());
+          if (dir) {
+            check.addDirectory(key, deadline);
+          } else {
+            check.addKey(key.bytes(), value, deadline, 0);
+          }
+        })
         .map(quota -> V2Error.of(quota, writes.index()));
   }
 

@@ -51,11 +51,10 @@ final class LockSearch {
     examinedBytes = 0;
     boolean hasAllTtls = searchTtls(root);
     List<Lock> locks = new ArrayList<>();
-    queues.forEach(
-        (name, queue) -> {
-          queue.sort(Comparator.comparingLong(e -> e.file().orElseThrow().revisions().created()));
-          locks.add(new Lock(name, queue));
-        });
+    queues.forEach((name, queue) -> {
+      queue.sort(Comparator.comparingLong(e -> e.file().orElseThrow().revisions().created()));
+      locks.add(new Lock(name, queue));
+    });
     return new Locks(locks, hasAllLeases && hasAllTtls);
   }
 

@@ -52,15 +52,9 @@ final class Round {
 
   Finding finding(Finding alarm, boolean peerHasAlarm, long nowNanos) {
     boolean isOverdue = nowNanos - deadlineNanos >= 0;
-    return own.map(
-            vote ->
-                StateRules.judge(
-                    vote,
-                    votes.values(),
-                    membership.voters().size(),
-                    alarm,
-                    peerHasAlarm,
-                    isOverdue))
+    return own.map(vote ->
+            StateRules.judge(
+                vote, votes.values(), membership.voters().size(), alarm, peerHasAlarm, isOverdue))
         .orElse(Finding.NOTHING);
   }
 

@@ -38,10 +38,8 @@ final class StateFetch {
   static void serve(Command.FetchState request, RaftCore core, LoopActions loop) {
     boolean isWaiting =
         core.peers().stream()
-            .anyMatch(
-                peer ->
-                    peer.peer().equals(request.member())
-                        && peer.matchIndex() <= request.lastIndex());
+            .anyMatch(peer ->
+                peer.peer().equals(request.member()) && peer.matchIndex() <= request.lastIndex());
     if (!isWaiting) {
       return;
     }

@@ -41,10 +41,9 @@ record Contender(
         .thenComparing(Contender::isQuick)
         .thenComparingInt(one -> one.reached.map(List::size).orElseGet(leader::reach))
         .thenComparing(Contender::isPrompt)
-        .thenComparingLong(
-            one ->
-                -(one.quorumMicros.orElse(leader.quorumMicros.orElse(0)) + one.penaltyMicros())
-                    / GAIN_MICROS_MIN)
+        .thenComparingLong(one ->
+            -(one.quorumMicros.orElse(leader.quorumMicros.orElse(0)) + one.penaltyMicros())
+                / GAIN_MICROS_MIN)
         .thenComparingLong(Contender::warmth)
         .thenComparingLong(Contender::matchIndex);
   }

@@ -52,12 +52,10 @@ final class FitnessExchange {
     }
     report
         .details()
-        .ifPresent(
-            details ->
-                ofLearners.compute(
-                    from,
-                    (id, old) ->
-                        details.behindMillis().isEmpty() ? null : new Arrival(report, now)));
+        .ifPresent(details ->
+            ofLearners.compute(
+                from,
+                (id, old) -> details.behindMillis().isEmpty() ? null : new Arrival(report, now)));
   }
 
   /** Returns the time after which the next report of a peer is overdue. */
@@ -82,12 +80,11 @@ final class FitnessExchange {
         }
       }
     }
-    ofLearners.forEach(
-        (learner, last) ->
-            behind.put(
-                learner,
-                last.report.details().orElseThrow().behindMillis().orElseThrow()
-                    + (now - last.nanos > silenceNanos() ? (now - last.nanos) / 1_000_000 : 0)));
+    ofLearners.forEach((learner, last) ->
+        behind.put(
+            learner,
+            last.report.details().orElseThrow().behindMillis().orElseThrow()
+                + (now - last.nanos > silenceNanos() ? (now - last.nanos) / 1_000_000 : 0)));
     return behind;
   }
 

@@ -168,10 +168,9 @@ final class FitnessMonitor {
     departure = new Fitness.Departure(core.term(), reason);
     table
         .of(core.self())
-        .ifPresent(
-            own ->
-                exchange.tick(
-                    own.with(departure), core.membership().members().keySet(), core.leader(), now));
+        .ifPresent(own ->
+            exchange.tick(
+                own.with(departure), core.membership().members().keySet(), core.leader(), now));
   }
 
   boolean isFit(MemberId peer) {

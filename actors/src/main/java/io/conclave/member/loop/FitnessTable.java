@@ -51,14 +51,12 @@ public record FitnessTable(
   /** Whether a member is starved, or a link that works loses packets or is very long. */
   public boolean delaysReads() {
     return reports.values().stream()
-        .anyMatch(
-            report ->
-                report.condition() == Condition.STARVED
-                    || report.links().values().stream()
-                        .anyMatch(
-                            link ->
-                                link.quality() == Fitness.Quality.LOSSY
-                                    || (!link.isBroken() && link.roundTripMicros() > LONG_MICROS)));
+        .anyMatch(report ->
+            report.condition() == Condition.STARVED
+                || report.links().values().stream()
+                    .anyMatch(link ->
+                        link.quality() == Fitness.Quality.LOSSY
+                            || (!link.isBroken() && link.roundTripMicros() > LONG_MICROS)));
   }
 
   /**
@@ -103,11 +101,10 @@ public record FitnessTable(
     Set<MemberId> withoutDisk = of(member).map(Fitness::withoutDisk).orElse(Set.of());
     return voters.stream()
         .filter(voter -> conditionOf(voter).canStore() && !withoutDisk.contains(voter))
-        .filter(
-            voter ->
-                voter.equals(member)
-                    || (link(member, voter).filter(out -> !out.isBroken()).isPresent()
-                        && link(voter, member).filter(Fitness.Link::isBroken).isEmpty()))
+        .filter(voter ->
+            voter.equals(member)
+                || (link(member, voter).filter(out -> !out.isBroken()).isPresent()
+                    && link(voter, member).filter(Fitness.Link::isBroken).isEmpty()))
         .toList();
   }
 
@@ -120,10 +117,8 @@ public record FitnessTable(
     LongStream toPeers =
         reachedBy(member, membership.voters()).stream()
             .flatMap(voter -> link(member, voter).stream())
-            .mapToLong(
-                link ->
-                    link.roundTripMicros()
-                        + (link.quality() == Fitness.Quality.LOSSY ? lossMicros : 0))
+            .mapToLong(link ->
+                link.roundTripMicros() + (link.quality() == Fitness.Quality.LOSSY ? lossMicros : 0))
             .filter(micros -> micros > 0);
     return LongStream.concat(LongStream.of(0), toPeers)
         .sorted()

@@ -554,10 +554,8 @@ public final class MemberLoop {
     leading().ifPresent(term -> term.advance(applied));
     introduce();
     boolean staysLeader = leads() && !core.isTransferring();
-    endHandOvers(
-        transfer ->
-            now - transfer.deadlineNanos() >= 0
-                || (staysLeader && transfer.to().equals(core.self())));
+    endHandOvers(transfer ->
+        now - transfer.deadlineNanos() >= 0 || (staysLeader && transfer.to().equals(core.self())));
     agreement.tick(applied.tree(), isReady(), now);
     judgeFitness(now);
     note(now);

@@ -128,12 +128,10 @@ final class MemberSnapshots {
   void found(Optional<SnapshotOffer> offer, MemberId to) {
     finding.remove(to);
     unreadable = offer.isEmpty();
-    offer.ifPresent(
-        found ->
-            directory
-                .peer(to)
-                .ifPresent(
-                    peer -> peer.send(PeerLane.SNAPSHOT_RECEIVER, found.inTerm(core.term()))));
+    offer.ifPresent(found ->
+        directory
+            .peer(to)
+            .ifPresent(peer -> peer.send(PeerLane.SNAPSHOT_RECEIVER, found.inTerm(core.term()))));
   }
 
   void fetched(MemberId by) {

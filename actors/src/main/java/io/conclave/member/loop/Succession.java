@@ -139,11 +139,10 @@ final class Succession {
 
   private boolean canCommit() {
     return core.membership().voters().stream()
-            .filter(
-                voter ->
-                    voter.equals(core.self())
-                        ? core.canStore()
-                        : !fitness.table().stuck().contains(voter))
+            .filter(voter ->
+                voter.equals(core.self())
+                    ? core.canStore()
+                    : !fitness.table().stuck().contains(voter))
             .count()
         >= core.membership().quorum();
   }

@@ -46,20 +46,16 @@ final class Tenure {
     }
 
     table.reports().entrySet().stream()
-        .filter(
-            report ->
-                !report.getKey().equals(core.self())
-                    && report.getValue().departure().term() >= previousTerm)
+        .filter(report ->
+            !report.getKey().equals(core.self())
+                && report.getValue().departure().term() >= previousTerm)
         .max(Comparator.comparingLong(report -> report.getValue().departure().term()))
-        .filter(
-            report ->
-                core.campaignedOnRequest()
-                    || report.getValue().departure().reason() != Reason.OPERATOR)
-        .ifPresent(
-            report -> {
-              predecessor = report.getKey();
-              origin = Optional.of(report.getValue().departure().reason());
-            });
+        .filter(report ->
+            core.campaignedOnRequest() || report.getValue().departure().reason() != Reason.OPERATOR)
+        .ifPresent(report -> {
+          predecessor = report.getKey();
+          origin = Optional.of(report.getValue().departure().reason());
+        });
   }
 
   void windowEnded(boolean wasGood, boolean wasNearest, boolean couldCommit) {

@@ -109,11 +109,10 @@ final class Acceptances {
   /** Whether a member was refused, and has not returned with its right directory. */
   boolean missesRefusedMember() {
     return refused.entrySet().stream()
-        .anyMatch(
-            each ->
-                membership.member(each.getKey()).isPresent()
-                    && !agreesWith(each.getKey())
-                    && !hasAgreedSince(each.getKey(), each.getValue().last() + 1));
+        .anyMatch(each ->
+            membership.member(each.getKey()).isPresent()
+                && !agreesWith(each.getKey())
+                && !hasAgreedSince(each.getKey(), each.getValue().last() + 1));
   }
 
   boolean isQuorum(Predicate<MemberId> counts) {

@@ -150,9 +150,8 @@ public record Fitness(
         || awaitsQuorum != earlier.awaitsQuorum
         || !departure.equals(earlier.departure)
         || links.entrySet().stream()
-            .anyMatch(
-                link ->
-                    link.getValue()
-                        .isNewsAfter(earlier.links.getOrDefault(link.getKey(), Link.UNKNOWN)));
+            .anyMatch(link ->
+                link.getValue()
+                    .isNewsAfter(earlier.links.getOrDefault(link.getKey(), Link.UNKNOWN)));
   }
 }

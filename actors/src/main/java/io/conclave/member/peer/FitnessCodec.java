@@ -30,12 +30,11 @@ final class FitnessCodec {
   static void write(BinaryWriter out, Fitness fitness) {
     out.writeByte(fitness.condition().ordinal()).writeVarint(fitness.links().size());
     new TreeMap<>(fitness.links())
-        .forEach(
-            (peer, link) ->
-                out.writeLong(peer.value())
-                    .writeByte(link.quality().ordinal() | (link.isInterrupted() ? INTERRUPTED : 0))
-                    .writeText(printable(link.error()))
-                    .writeVarint(link.roundTripMicros()));
+        .forEach((peer, link) ->
+            out.writeLong(peer.value())
+                .writeByte(link.quality().ordinal() | (link.isInterrupted() ? INTERRUPTED : 0))
+                .writeText(printable(link.error()))
+                .writeVarint(link.roundTripMicros()));
     for (Set<MemberId> members : List.of(fitness.stuck(), fitness.withoutDisk())) {
       out.writeVarint(members.size());
       members.stream().sorted().forEach(member -> out.writeLong(member.value()));

@@ -43,13 +43,12 @@ public final class PeerDirectory {
    */
   public void send(MemberId to, RaftMessage message) {
     peer(to)
-        .ifPresent(
-            peer ->
-                peer.send(
-                    message,
-                    message instanceof RaftMessage.Heartbeat beat && beat.round() > 0
-                        ? knownPeers
-                        : List.of()));
+        .ifPresent(peer ->
+            peer.send(
+                message,
+                message instanceof RaftMessage.Heartbeat beat && beat.round() > 0
+                    ? knownPeers
+                    : List.of()));
   }
 
   /** Returns the link to {@code member}; empty while no boot of it is trusted. */

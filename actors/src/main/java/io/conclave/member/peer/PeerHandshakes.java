@@ -320,10 +320,8 @@ public final class PeerHandshakes {
     Origin self = directory.origin();
     return own.get()
         .mark(ancestry)
-        .map(
-            mark ->
-                Conflict.open(
-                    self.member(), self.incarnation().low(), introduction.address(), mark))
+        .map(mark ->
+            Conflict.open(self.member(), self.incarnation().low(), introduction.address(), mark))
         .map(HandshakeNote.Holds::new);
   }
 
@@ -471,11 +469,10 @@ public final class PeerHandshakes {
   public void greet(MemberId member) {
     Optional.ofNullable(contacts.get(member))
         .flatMap(PeerContact::nextAddress)
-        .ifPresent(
-            address -> {
-              sendLineage(member, address);
-              effects.greet(member, address, new Greeting(introduction));
-            });
+        .ifPresent(address -> {
+          sendLineage(member, address);
+          effects.greet(member, address, new Greeting(introduction));
+        });
   }
 
   /** Merges what the leader's heartbeat reports about the members into the pins. */
@@ -547,26 +544,25 @@ public final class PeerHandshakes {
       save();
     }
     directory.publish(identity.knownPeers());
-    contacts.forEach(
-        (member, contact) -> {
-          long acceptedCount = directory.peer(member).map(PeerLink::accepted).orElse(-1L);
-          boolean silent = contact.isSilent(acceptedCount);
-          if (!silent && acceptedCount > 0) {
-            disputes.agreed(member);
-            // An earlier release takes the note for a response, so a silent peer must not get it.
-            takeovers
-                .current()
-                .filter(takeover -> !takeover.isWritten() || ticks % PROGRESS_TICKS == 0)
-                .ifPresent(takeover -> sendTakeover(member, takeover));
-          }
-          directory.peer(member).ifPresent(peer -> checkLargeConnection(peer, contact, silent));
-          if (contact.isCutOff(silent)) {
-            reconnect(contact);
-          }
-          if (silent) {
-            greet(member);
-          }
-        });
+    contacts.forEach((member, contact) -> {
+      long acceptedCount = directory.peer(member).map(PeerLink::accepted).orElse(-1L);
+      boolean silent = contact.isSilent(acceptedCount);
+      if (!silent && acceptedCount > 0) {
+        disputes.agreed(member);
+        // An earlier release takes the note for a response, so a silent peer must not get it.
+        takeovers
+            .current()
+            .filter(takeover -> !takeover.isWritten() || ticks % PROGRESS_TICKS == 0)
+            .ifPresent(takeover -> sendTakeover(member, takeover));
+      }
+      directory.peer(member).ifPresent(peer -> checkLargeConnection(peer, contact, silent));
+      if (contact.isCutOff(silent)) {
+        reconnect(contact);
+      }
+      if (silent) {
+        greet(member);
+      }
+    });
     if (unlisted.isCutOff(leader.isNone())) {
       reconnectUnlisted();
     }
@@ -576,9 +572,8 @@ public final class PeerHandshakes {
     sendNotes();
     disputes
         .refusals(action -> !action.votes() && !hasExited)
-        .forEach(
-            (objector, why) ->
-                effects.refusedBy(objector, why, "this member " + Wait.REFUSED_BY_PEER.advice()));
+        .forEach((objector, why) ->
+            effects.refusedBy(objector, why, "this member " + Wait.REFUSED_BY_PEER.advice()));
   }
 
   /**
@@ -608,11 +603,10 @@ public final class PeerHandshakes {
   private void learnDurable() {
     contacts
         .keySet()
-        .forEach(
-            member ->
-                directory
-                    .peer(member)
-                    .ifPresent(p -> identity.durable(member, p.boot(), p.durableSeq())));
+        .forEach(member ->
+            directory
+                .peer(member)
+                .ifPresent(p -> identity.durable(member, p.boot(), p.durableSeq())));
   }
 
   /**

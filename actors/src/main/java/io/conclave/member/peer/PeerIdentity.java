@@ -200,11 +200,10 @@ public final class PeerIdentity {
   /** Returns the list that a leader sends in its heartbeats. */
   public List<KnownPeer> knownPeers() {
     return pins.byMember().entrySet().stream()
-        .map(
-            entry -> {
-              Pin pin = entry.getValue();
-              return new KnownPeer(entry.getKey(), pin.incarnation(), pin.boot(), pin.now());
-            })
+        .map(entry -> {
+          Pin pin = entry.getValue();
+          return new KnownPeer(entry.getKey(), pin.incarnation(), pin.boot(), pin.now());
+        })
         .toList();
   }
 
@@ -298,11 +297,10 @@ public final class PeerIdentity {
     pins.of(member)
         .filter(pin -> boot.counter() <= pin.boot().counter())
         .filter(pin -> !pin.now().max(known).equals(pin.now()))
-        .ifPresent(
-            pin ->
-                put(
-                    member,
-                    new Pin(pin.incarnation(), pin.boot(), pin.before(), pin.now().max(known))));
+        .ifPresent(pin ->
+            put(
+                member,
+                new Pin(pin.incarnation(), pin.boot(), pin.before(), pin.now().max(known))));
   }
 
   private void put(MemberId member, Pin pin) {

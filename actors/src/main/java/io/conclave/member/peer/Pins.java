@@ -173,14 +173,13 @@ public record Pins(
     BinaryWriter out = new BinaryWriter(16 + 80 * byMember.size());
     out.writeByte(refusals.isEmpty() ? VERSION : VERSION_WITH_REFUSALS)
         .writeVarint(byMember.size());
-    byMember.forEach(
-        (member, pin) -> {
-          out.writeLong(member.value());
-          PeerEnvelopeCodec.write(out, pin.incarnation());
-          PeerEnvelopeCodec.write(out, pin.boot());
-          PeerEnvelopeCodec.write(out, pin.before());
-          PeerEnvelopeCodec.write(out, pin.now());
-        });
+    byMember.forEach((member, pin) -> {
+      out.writeLong(member.value());
+      PeerEnvelopeCodec.write(out, pin.incarnation());
+      PeerEnvelopeCodec.write(out, pin.boot());
+      PeerEnvelopeCodec.write(out, pin.before());
+      PeerEnvelopeCodec.write(out, pin.now());
+    });
     if (!refusals.isEmpty()) {
       out.writeVarint(refusals.size());
       refusals.forEach((peer, why) -> out.writeLong(peer.value()).writeByte(why.ordinal()));

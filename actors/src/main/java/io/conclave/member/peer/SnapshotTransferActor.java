@@ -126,13 +126,12 @@ public final class SnapshotTransferActor extends AbstractMatchingBehavior<PeerEn
     long size = fetch.offer().sizeBytes();
     receiving
         .advanced(fetch.from(), snapshot, fetch.receivedBytes(), size, System.nanoTime())
-        .ifPresent(
-            line ->
-                log(fetch.from(), snapshot, "receivedBytes", line.headway())
-                    .log(
-                        line.begins()
-                            ? "starting to receive a snapshot"
-                            : "still receiving a snapshot"));
+        .ifPresent(line ->
+            log(fetch.from(), snapshot, "receivedBytes", line.headway())
+                .log(
+                    line.begins()
+                        ? "starting to receive a snapshot"
+                        : "still receiving a snapshot"));
   }
 
   private void sent(MemberId to, PeerMessage.FetchChunk request) {
@@ -143,10 +142,9 @@ public final class SnapshotTransferActor extends AbstractMatchingBehavior<PeerEn
       sending
           .advanced(to, request.snapshot(), done, size, System.nanoTime())
           .filter(line -> !line.begins()) // The offer has logged the beginning.
-          .ifPresent(
-              line ->
-                  log(to, request.snapshot(), "sentBytes", line.headway())
-                      .log("still sending a snapshot"));
+          .ifPresent(line ->
+              log(to, request.snapshot(), "sentBytes", line.headway())
+                  .log("still sending a snapshot"));
     }
   }
 

@@ -64,12 +64,11 @@ record Stop(IdentityRefusal why, String message) {
   static String nameOf(MemberId id, Membership membership) {
     return membership
         .member(id)
-        .map(
-            member ->
-                (member.name().isEmpty() ? id.toString() : member.name())
-                    + " ("
-                    + String.join(",", member.peerUrls())
-                    + ")")
+        .map(member ->
+            (member.name().isEmpty() ? id.toString() : member.name())
+                + " ("
+                + String.join(",", member.peerUrls())
+                + ")")
         .orElse(id.toString());
   }
 

@@ -182,10 +182,9 @@ public final class Admissions {
     }
     consents
         .values()
-        .removeIf(
-            consent ->
-                facts.nowMillis() - consent.atMillis() > CONSENT_MILLIS
-                    || facts.reachable().contains(consent.verdict().replaces()));
+        .removeIf(consent ->
+            facts.nowMillis() - consent.atMillis() > CONSENT_MILLIS
+                || facts.reachable().contains(consent.verdict().replaces()));
   }
 
   /** Returns the declared URLs that no responding member has. */

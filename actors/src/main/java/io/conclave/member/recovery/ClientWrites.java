@@ -66,12 +66,11 @@ public final class ClientWrites implements Supplier<DirectoryRules.Evidence> {
     this.lastChange = isRestored ? LastChange.RESTORE : LastChange.WRITE;
     recorded
         .filter(covered -> covered.snapshotIndex == appliedIndex)
-        .ifPresent(
-            covered -> {
-              wallMillis = covered.newest.wallMillis();
-              index = covered.newest.index();
-              lastChange = covered.isOnlyRestored ? LastChange.RESTORE : LastChange.WRITE;
-            });
+        .ifPresent(covered -> {
+          wallMillis = covered.newest.wallMillis();
+          index = covered.newest.index();
+          lastChange = covered.isOnlyRestored ? LastChange.RESTORE : LastChange.WRITE;
+        });
     takeovers.hiddenUpTo(log.before());
     takeovers.snapshotSaved(appliedIndex);
     for (LogEntry entry : log.entries()) {

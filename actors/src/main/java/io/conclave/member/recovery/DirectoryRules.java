@@ -127,10 +127,8 @@ public final class DirectoryRules {
     }
     if (objection != Objection.OLDER_STATE && own.newest().exists()) {
       return theirs
-              .filter(
-                  data ->
-                      !data.newest().exists()
-                          || data.repeatsRestoreOf(own.data(), haveSameFounders))
+              .filter(data ->
+                  !data.newest().exists() || data.repeatsRestoreOf(own.data(), haveSameFounders))
               .isPresent()
           ? Claim.AHEAD
           : Claim.OWN_DATA;

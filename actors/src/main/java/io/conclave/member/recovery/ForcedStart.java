@@ -91,10 +91,9 @@ public final class ForcedStart {
     return state.entries().stream()
         .filter(entry -> entry.index() > state.hardState().commit())
         .filter(entry -> entry.requestId().equals(RequestId.NONE))
-        .filter(
-            entry ->
-                entry.payload() instanceof Payload.Command(Bytes command)
-                    && CommandCodec.decode(command) instanceof Command.SkipIndexes)
+        .filter(entry ->
+            entry.payload() instanceof Payload.Command(Bytes command)
+                && CommandCodec.decode(command) instanceof Command.SkipIndexes)
         .mapToLong(LogEntry::index)
         .max()
         .orElse(0);

@@ -24,10 +24,8 @@ public sealed interface JoinReport {
           case Running member ->
               !member.plan().isEmpty()
                   && member.members().stream()
-                      .noneMatch(
-                          entry ->
-                              entry.id().equals(member.self())
-                                  && entry.peerUrls().equals(peerUrls));
+                      .noneMatch(entry ->
+                          entry.id().equals(member.self()) && entry.peerUrls().equals(peerUrls));
           default -> false;
         };
     return isOfOther ? new Unknown("its address leads to a member with other peer URLs") : this;

@@ -78,9 +78,8 @@ public final class JoinRules {
       }
     }
     List<String> obstacles = new ArrayList<>();
-    peers.forEach(
-        (name, report) ->
-            obstacle(self, report).ifPresent(text -> obstacles.add(name + " " + text)));
+    peers.forEach((name, report) ->
+        obstacle(self, report).ifPresent(text -> obstacles.add(name + " " + text)));
     if (running.stream().anyMatch(peer -> peer.plan().isEmpty())) {
       return new Step.Hold(Wait.JOIN_LACKS_LEADER, String.join("; ", obstacles));
     }
@@ -160,20 +159,19 @@ public final class JoinRules {
 
   private static String objections(Empty self, Map<String, JoinReport> peers) {
     List<String> found = new ArrayList<>();
-    peers.forEach(
-        (name, report) -> {
-          if (report instanceof Manual) {
-            found.add(name + " runs without --auto-join");
-          } else if (report instanceof Running peer) {
-            String objection =
-                peer.verdictOn(self.ticket())
-                    .map(Verdict::objection)
-                    .orElseGet(() -> whyUnseen(self, peer));
-            if (!objection.isEmpty()) {
-              found.add(name + " says: " + objection);
-            }
-          }
-        });
+    peers.forEach((name, report) -> {
+      if (report instanceof Manual) {
+        found.add(name + " runs without --auto-join");
+      } else if (report instanceof Running peer) {
+        String objection =
+            peer.verdictOn(self.ticket())
+                .map(Verdict::objection)
+                .orElseGet(() -> whyUnseen(self, peer));
+        if (!objection.isEmpty()) {
+          found.add(name + " says: " + objection);
+        }
+      }
+    });
     return found.isEmpty() ? "the leader has yet to change the members" : String.join("; ", found);
   }
 

@@ -100,10 +100,9 @@ public final class RejoinRules {
     Optional<Conflict> writes = self.writes().get();
     return writes.isEmpty()
             || leaders.stream()
-                .allMatch(
-                    leader ->
-                        hasSettled(leader, peers, writes.get())
-                            || needsVote(leader, self, writes.get()))
+                .allMatch(leader ->
+                    hasSettled(leader, peers, writes.get())
+                        || needsVote(leader, self, writes.get()))
         ? Step.JOIN
         : Step.AWAIT_SETTLEMENT;
   }
@@ -207,12 +206,9 @@ public final class RejoinRules {
   /** Followers count too, because a leader of release 1.3.0 compares no writes. */
   private static boolean hasSettled(Running leader, List<Running> peers, Conflict writes) {
     return peers.stream()
-        .filter(
-            peer ->
-                peer.equals(leader)
-                    || (leader.conflicts().isEmpty()
-                        && leader.has(peer.self())
-                        && !peer.isBlocked()))
+        .filter(peer ->
+            peer.equals(leader)
+                || (leader.conflicts().isEmpty() && leader.has(peer.self()) && !peer.isBlocked()))
         .flatMap(peer -> peer.conflicts().stream())
         .anyMatch(known -> known.isSettled() && known.covers(writes));
   }

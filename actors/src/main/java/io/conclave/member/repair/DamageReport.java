@@ -66,19 +66,18 @@ final class DamageReport implements ValueRepair.Report {
     updateList(survey);
     survey
         .files()
-        .forEach(
-            (file, damage) -> {
-              if (repairedByFile.putIfAbsent(file, 0L) == null) {
-                RepairTrace.write(Repair.REPAIRED_VALUE, file + " " + store.finding(file));
-                about(file, LOG.atError())
-                    .addKeyValue("finding", store.finding(file))
-                    .addKeyValue("values", damage.values())
-                    .addKeyValue("keys", damage.keys())
-                    .addKeyValue("revisions", damage.revisions())
-                    .addKeyValue("list", list)
-                    .log("a value file is damaged: " + remedy.text);
-              }
-            });
+        .forEach((file, damage) -> {
+          if (repairedByFile.putIfAbsent(file, 0L) == null) {
+            RepairTrace.write(Repair.REPAIRED_VALUE, file + " " + store.finding(file));
+            about(file, LOG.atError())
+                .addKeyValue("finding", store.finding(file))
+                .addKeyValue("values", damage.values())
+                .addKeyValue("keys", damage.keys())
+                .addKeyValue("revisions", damage.revisions())
+                .addKeyValue("list", list)
+                .log("a value file is damaged: " + remedy.text);
+          }
+        });
     for (String file : List.copyOf(repairedByFile.keySet())) {
       if (!survey.files().containsKey(file)) {
         long repaired = repairedByFile.remove(file);
@@ -137,14 +136,13 @@ final class DamageReport implements ValueRepair.Report {
     Files.createFile(
         file, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
     try (BufferedWriter out = Files.newBufferedWriter(file)) {
-      survey.list(
-          line -> {
-            try {
-              out.append(line).append('\n');
-            } catch (IOException failed) {
-              throw new UncheckedIOException(failed);
-            }
-          });
+      survey.list(line -> {
+        try {
+          out.append(line).append('\n');
+        } catch (IOException failed) {
+          throw new UncheckedIOException(failed);
+        }
+      });
     }
   }
 }

@@ -37,9 +37,8 @@ public final class ValueRepairActor extends AbstractMatchingBehavior<ValueRepair
   }
 
   public static Behavior<Command> create(RepairSettings settings, ValueRepair.Environment member) {
-    return Behaviors.withTimers(
-        timers ->
-            Behaviors.setup(context -> new ValueRepairActor(context, timers, settings, member)));
+    return Behaviors.withTimers(timers ->
+        Behaviors.setup(context -> new ValueRepairActor(context, timers, settings, member)));
   }
 
   private ValueRepairActor(

@@ -148,13 +148,11 @@ final class Backlog {
   void unloadUnused(Collection<Progress> peers) {
     loaded
         .keySet()
-        .removeIf(
-            first ->
-                peers.stream()
-                    .noneMatch(
-                        peer ->
-                            peer.next() >= first
-                                && peer.next() <= requireNonNull(parts.get(first)).last.index()));
+        .removeIf(first ->
+            peers.stream()
+                .noneMatch(peer ->
+                    peer.next() >= first
+                        && peer.next() <= requireNonNull(parts.get(first)).last.index()));
   }
 
   void read(Input.BacklogRead result) {

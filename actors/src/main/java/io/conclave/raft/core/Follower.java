@@ -118,10 +118,9 @@ final class Follower extends RoleRules {
       return append.entries();
     }
     return append.entries().stream()
-        .takeWhile(
-            entry ->
-                !(entry.payload() instanceof LogEntry.Payload.Command)
-                    || entry.term() < append.term() && entry.index() > append.commit())
+        .takeWhile(entry ->
+            !(entry.payload() instanceof LogEntry.Payload.Command)
+                || entry.term() < append.term() && entry.index() > append.commit())
         .toList();
   }
 

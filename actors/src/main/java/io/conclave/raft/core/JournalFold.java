@@ -151,13 +151,12 @@ public final class JournalFold {
     long covered = snapshot.map(meta -> meta.position().index()).orElse(0L);
     check(
         lastIndex >= covered, "the log ends at %d, before the snapshot at %d", lastIndex, covered);
-    snapshot.ifPresent(
-        meta ->
-            check(
-                meta.position().equals(positionAt(covered)),
-                "the log has %s where the snapshot has %s",
-                positionAt(covered),
-                meta.position()));
+    snapshot.ifPresent(meta ->
+        check(
+            meta.position().equals(positionAt(covered)),
+            "the log has %s where the snapshot has %s",
+            positionAt(covered),
+            meta.position()));
     long commit = Math.max(Math.max(hardState.commit(), notedCommit), covered);
     check(commit <= lastIndex, "commit is %d, the log ends at %d", commit, lastIndex);
     merge(new HardState(0, MemberId.NONE, commit));

@@ -266,9 +266,8 @@ final class Leader extends RoleRules {
           .ifPresent(
               why -> refused.computeIfAbsent(why, key -> new ArrayList<>()).add(proposal.id()));
     }
-    refused.forEach(
-        (why, ids) ->
-            member.send(from, new ForwardRefused(member.term(), member.term(), ids, why)));
+    refused.forEach((why, ids) ->
+        member.send(from, new ForwardRefused(member.term(), member.term(), ids, why)));
   }
 
   @Override
@@ -319,10 +318,8 @@ final class Leader extends RoleRules {
   @Override
   List<PeerProgress> peers() {
     return replication.peers().entrySet().stream()
-        .map(
-            peer ->
-                new PeerProgress(
-                    peer.getKey(), peer.getValue().match(), peer.getValue().isReachable()))
+        .map(peer ->
+            new PeerProgress(peer.getKey(), peer.getValue().match(), peer.getValue().isReachable()))
         .toList();
   }
 

@@ -363,12 +363,10 @@ public final class ProposalTracker<R> {
 
   private void dropNotTaken(
       List<Pending<R>> waiting, Predicate<Pending<R>> shouldDrop, List<Failed<R>> failed) {
-    waiting.removeIf(
-        pending ->
-            shouldDrop.test(pending)
-                && failed.add(
-                    fail(
-                        pending, new Failure.NotTaken(pending.leaderChanged, pending.leaderLost))));
+    waiting.removeIf(pending ->
+        shouldDrop.test(pending)
+            && failed.add(
+                fail(pending, new Failure.NotTaken(pending.leaderChanged, pending.leaderLost))));
   }
 
   private Failed<R> fail(Pending<R> pending, Failure failure) {

@@ -56,12 +56,11 @@ final class Replication {
             id, peer -> new Progress(member.inflight(peer), member.log.lastIndex() + 1, true));
       }
     }
-    peers.forEach(
-        (id, progress) -> {
-          if (membership.member(id).isEmpty() && !progress.isRemoved()) {
-            progress.removedBy(index);
-          }
-        });
+    peers.forEach((id, progress) -> {
+      if (membership.member(id).isEmpty() && !progress.isRemoved()) {
+        progress.removedBy(index);
+      }
+    });
   }
 
   /** Drops removed peers that were sent their removal, or whose time for that has run out. */
@@ -271,13 +270,11 @@ final class Replication {
    * finish, unless the entries after that snapshot have been compacted.
    */
   void offerAgain() {
-    peers.forEach(
-        (id, progress) -> {
-          if (progress.state() == Progress.State.SNAPSHOT) {
-            offer(
-                id, progress, isBehindLog(progress) ? member.snapshots.newest() : progress.offer());
-          }
-        });
+    peers.forEach((id, progress) -> {
+      if (progress.state() == Progress.State.SNAPSHOT) {
+        offer(id, progress, isBehindLog(progress) ? member.snapshots.newest() : progress.offer());
+      }
+    });
   }
 
   /**

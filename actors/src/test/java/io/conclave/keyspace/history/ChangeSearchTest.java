@@ -226,10 +226,9 @@ final class ChangeSearchTest {
       apply(new Command.Compact(tree.revision()));
       timesByRevision.put(tree.revision() - 1, now);
       now += random.nextInt(7000);
-      timesByRevision.forEach(
-          (revision, time) ->
-              assertTrue(
-                  history().retains(revision, now) ? now - time < 20_000 : now - time >= 10_000));
+      timesByRevision.forEach((revision, time) ->
+          assertTrue(
+              history().retains(revision, now) ? now - time < 20_000 : now - time >= 10_000));
     }
   }
 

@@ -60,11 +60,10 @@ final class KeySpaceImportTest {
 
       assertEquals(store.finish(0), tree);
       assertEquals(299, tree.revision());
-      states.forEach(
-          (revision, keys) ->
-              assertEquals(
-                  revision < compacted ? Optional.empty() : Optional.of(keys),
-                  tree.at(revision).map(KeySpaceImportTest::revisions)));
+      states.forEach((revision, keys) ->
+          assertEquals(
+              revision < compacted ? Optional.empty() : Optional.of(keys),
+              tree.at(revision).map(KeySpaceImportTest::revisions)));
     }
   }
 

@@ -207,11 +207,10 @@ final class LeaseTest {
   @Test
   void manyEndOneAfterTheOther() {
     IntStream.range(1, 3_000)
-        .forEach(
-            id -> {
-              apply(new Command.Grant(id, 1));
-              put("/" + id, id);
-            });
+        .forEach(id -> {
+          apply(new Command.Grant(id, 1));
+          put("/" + id, id);
+        });
     now += 1_000;
     for (int i = 0; i < 3; i++) {
       assertTrue(tree.wantsSync(now));

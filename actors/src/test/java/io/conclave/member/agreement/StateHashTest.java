@@ -107,12 +107,11 @@ final class StateHashTest {
             "0918000000000000000102ffffffffffffffff",
                 new Command.ReportState(new MemberId(1), 2, -1),
             "0919000000000000000102", new Command.FetchState(new MemberId(1), 2));
-    commands.forEach(
-        (hex, command) -> {
-          Bytes bytes = CommandCodec.encode(command);
-          assertEquals(hex, HexFormat.of().formatHex(bytes.unsafeArray()));
-          assertEquals(command, CommandCodec.decode(bytes));
-          assertEquals(tree(WRITES), tree(WRITES).apply(command, Stamp.ZERO).after());
-        });
+    commands.forEach((hex, command) -> {
+      Bytes bytes = CommandCodec.encode(command);
+      assertEquals(hex, HexFormat.of().formatHex(bytes.unsafeArray()));
+      assertEquals(command, CommandCodec.decode(bytes));
+      assertEquals(tree(WRITES), tree(WRITES).apply(command, Stamp.ZERO).after());
+    });
   }
 }

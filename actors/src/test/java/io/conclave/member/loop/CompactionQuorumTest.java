@@ -36,10 +36,9 @@ final class CompactionQuorumTest {
     batch.applyBootstrap(
         Membership.of(
             LongStream.rangeClosed(1, voters)
-                .mapToObj(
-                    id ->
-                        new Membership.Member(
-                            new MemberId(id), "m" + id, List.of("http://m" + id), false))
+                .mapToObj(id ->
+                    new Membership.Member(
+                        new MemberId(id), "m" + id, List.of("http://m" + id), false))
                 .toList()),
         Stamp.ZERO);
     batch.apply(new Command.RaiseVersion(version), Stamp.ZERO);

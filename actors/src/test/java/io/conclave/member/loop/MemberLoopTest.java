@@ -196,11 +196,9 @@ final class MemberLoopTest {
       for (int done = 0; done < plain.size(); ) {
         done += applied.apply(plain.subList(done, plain.size())).outcomes().size();
       }
-      entries.forEach(
-          each ->
-              each.reply()
-                  .ifPresent(
-                      waiting -> waiting.applied(new Outcome.Done(0), each.entry().position())));
+      entries.forEach(each ->
+          each.reply()
+              .ifPresent(waiting -> waiting.applied(new Outcome.Done(0), each.entry().position())));
       KeySpace tree = applied.tree();
       LogPosition position = applied.position();
       news.add(() -> loop.applied(tree, position));

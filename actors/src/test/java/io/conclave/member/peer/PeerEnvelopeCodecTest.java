@@ -148,9 +148,8 @@ final class PeerEnvelopeCodecTest {
     messages.put("note-knows", new PeerMessage.Note(new HandshakeNote.Knows(settled)));
     Map<String, PeerEnvelope> samples = new LinkedHashMap<>();
     Origin origin = new Origin(0x00ff00ff00ff00ffL, ONE, DATA_DIR, BOOT, 1L << 40);
-    messages.forEach(
-        (name, message) ->
-            samples.put(name, new PeerEnvelope(origin, new Boot(9, 8), 129, message)));
+    messages.forEach((name, message) ->
+        samples.put(name, new PeerEnvelope(origin, new Boot(9, 8), 129, message)));
     return samples;
   }
 
@@ -229,32 +228,30 @@ final class PeerEnvelopeCodecTest {
   @Test
   void aCutEnvelopeIsRefused() {
     samples()
-        .forEach(
-            (name, envelope) -> {
-              Bytes whole = PeerEnvelopeCodec.encode(envelope);
-              for (int length = 0; length < whole.length(); length++) {
-                Bytes cut = whole.slice(0, length);
-                assertThrows(MalformedData.class, () -> PeerEnvelopeCodec.decode(cut), name);
-              }
-            });
+        .forEach((name, envelope) -> {
+          Bytes whole = PeerEnvelopeCodec.encode(envelope);
+          for (int length = 0; length < whole.length(); length++) {
+            Bytes cut = whole.slice(0, length);
+            assertThrows(MalformedData.class, () -> PeerEnvelopeCodec.decode(cut), name);
+          }
+        });
   }
 
   @Test
   void garbageIsRefusedOrReadButNeverBreaksAnything() {
     var random = new Random(11);
     samples()
-        .forEach(
-            (name, envelope) -> {
-              for (int run = 0; run < 2000; run++) {
-                byte[] bytes = PeerEnvelopeCodec.encode(envelope).toArray();
-                bytes[random.nextInt(bytes.length)] = (byte) random.nextInt();
-                try {
-                  PeerEnvelopeCodec.decode(Bytes.adopt(bytes));
-                } catch (MalformedData refused) {
-                  assertTrue(refused.getMessage() != null, name);
-                }
-              }
-            });
+        .forEach((name, envelope) -> {
+          for (int run = 0; run < 2000; run++) {
+            byte[] bytes = PeerEnvelopeCodec.encode(envelope).toArray();
+            bytes[random.nextInt(bytes.length)] = (byte) random.nextInt();
+            try {
+              PeerEnvelopeCodec.decode(Bytes.adopt(bytes));
+            } catch (MalformedData refused) {
+              assertTrue(refused.getMessage() != null, name);
+            }
+          }
+        });
   }
 
   @Test

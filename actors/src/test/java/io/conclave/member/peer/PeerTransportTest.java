@@ -286,43 +286,38 @@ final class PeerTransportTest {
     }
 
     private Behavior<Order> greeter(Pins recovered, Introduction introduction) {
-      return Behaviors.withTimers(
-          timers ->
-              Behaviors.setup(
-                  context -> {
-                    timers.startTimerWithFixedDelay(
-                        new Order(each -> each.tick(MemberId.NONE)), Duration.ofMillis(200));
-                    var post =
-                        new PeerTransport(
-                            context.getSystem(),
-                            directory,
-                            new PinStore(recovered, this::save),
-                            new NoStreams(),
-                            unused -> true,
-                            () -> false,
-                            unused -> true,
-                            Runnable::run,
-                            saved -> context.getSelf().tell(new Order(each -> each.saved(saved))),
-                            news::add);
-                    var acquaintances =
-                        new PeerHandshakes(
-                            directory,
-                            recovered,
-                            introduction,
-                            () ->
-                                new DirectoryRules.Evidence(
-                                    Holdings.of(NewestWrite.SOME), false, false),
-                            new Ancestry(List.of(), RecoveredState.NOTHING),
-                            new TakeoverTracker(
-                                Optional.empty(), new Ancestry(List.of(), RecoveredState.NOTHING)),
-                            post,
-                            peer -> news.add(directory.peer(peer).orElseThrow()));
-                    return Behaviors.receiveMessage(
-                        order -> {
-                          order.action().accept(acquaintances);
-                          return Behaviors.same();
-                        });
-                  }));
+      return Behaviors.withTimers(timers ->
+          Behaviors.setup(context -> {
+            timers.startTimerWithFixedDelay(
+                new Order(each -> each.tick(MemberId.NONE)), Duration.ofMillis(200));
+            var post =
+                new PeerTransport(
+                    context.getSystem(),
+                    directory,
+                    new PinStore(recovered, this::save),
+                    new NoStreams(),
+                    unused -> true,
+                    () -> false,
+                    unused -> true,
+                    Runnable::run,
+                    saved -> context.getSelf().tell(new Order(each -> each.saved(saved))),
+                    news::add);
+            var acquaintances =
+                new PeerHandshakes(
+                    directory,
+                    recovered,
+                    introduction,
+                    () -> new DirectoryRules.Evidence(Holdings.of(NewestWrite.SOME), false, false),
+                    new Ancestry(List.of(), RecoveredState.NOTHING),
+                    new TakeoverTracker(
+                        Optional.empty(), new Ancestry(List.of(), RecoveredState.NOTHING)),
+                    post,
+                    peer -> news.add(directory.peer(peer).orElseThrow()));
+            return Behaviors.receiveMessage(order -> {
+              order.action().accept(acquaintances);
+              return Behaviors.same();
+            });
+          }));
     }
 
     private void save(Pins changed) throws IOException {
@@ -377,11 +372,10 @@ final class PeerTransportTest {
           .actorOf(PeerSystem.collector(received), PeerLane.MEMBER.name(directory.origin().boot()));
       var handshakes = Adapter.spawn(getContext(), greeter, "handshakes");
       Behavior<PeerEnvelope> greetings =
-          Behaviors.receiveMessage(
-              envelope -> {
-                handshakes.tell(new Order(each -> each.received(envelope)));
-                return Behaviors.same();
-              });
+          Behaviors.receiveMessage(envelope -> {
+            handshakes.tell(new Order(each -> each.received(envelope)));
+            return Behaviors.same();
+          });
       Adapter.spawn(getContext(), greetings, "peers");
       started.complete(Adapter.toClassic(handshakes));
     }

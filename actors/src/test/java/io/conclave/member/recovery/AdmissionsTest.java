@@ -297,13 +297,12 @@ final class AdmissionsTest {
 
   private List<ClusterMember> members() {
     return membership.members().values().stream()
-        .map(
-            one ->
-                new ClusterMember(
-                    one.id(),
-                    one.name(),
-                    one.peerUrls(),
-                    one.name().isEmpty() && !one.standby() ? List.of() : List.of("http://client")))
+        .map(one ->
+            new ClusterMember(
+                one.id(),
+                one.name(),
+                one.peerUrls(),
+                one.name().isEmpty() && !one.standby() ? List.of() : List.of("http://client")))
         .toList();
   }
 

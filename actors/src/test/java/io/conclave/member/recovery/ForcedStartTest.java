@@ -59,11 +59,10 @@ final class ForcedStartTest {
   private void found(int voters, int standbys, int version) {
     List<Membership.Member> members =
         IntStream.rangeClosed(1, voters + standbys)
-            .mapToObj(
-                n ->
-                    n <= voters
-                        ? new Membership.Member(new MemberId(n), "m" + n, urls(n), false)
-                        : Membership.Member.standby(new MemberId(n), urls(n)))
+            .mapToObj(n ->
+                n <= voters
+                    ? new Membership.Member(new MemberId(n), "m" + n, urls(n), false)
+                    : Membership.Member.standby(new MemberId(n), urls(n)))
             .toList();
     membership = Membership.of(members.subList(0, voters));
     log.addAll(BootstrapEntry.event(membership.members().values()).entries());

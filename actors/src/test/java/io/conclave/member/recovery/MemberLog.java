@@ -65,10 +65,8 @@ public final class MemberLog {
   public static Membership founders(int count) {
     return Membership.of(
         IntStream.rangeClosed(1, count)
-            .mapToObj(
-                id ->
-                    new Membership.Member(
-                        new MemberId(id), "m" + id, List.of("http://m:" + id), false))
+            .mapToObj(id ->
+                new Membership.Member(new MemberId(id), "m" + id, List.of("http://m:" + id), false))
             .toList());
   }
 

@@ -166,10 +166,8 @@ final class TakeoverTableTest {
 
   private static Stream<Side> sides(int forced, int last) {
     return Stream.iterate(0, bits -> bits < 16, bits -> bits + 1)
-        .map(
-            bits ->
-                new Side(
-                    forced, last, (bits & 1) > 0, (bits & 2) > 0, (bits & 4) > 0, 1 + bits / 8));
+        .map(bits ->
+            new Side(forced, last, (bits & 1) > 0, (bits & 2) > 0, (bits & 4) > 0, 1 + bits / 8));
   }
 
   private static List<Row> rows() throws IOException {

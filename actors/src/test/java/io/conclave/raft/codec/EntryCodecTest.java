@@ -91,25 +91,23 @@ final class EntryCodecTest {
   @Test
   void aCutValueIsRefused() {
     samples()
-        .forEach(
-            (name, value) -> {
-              Bytes whole = encode(value);
-              for (int length = 0; length < whole.length(); length++) {
-                Bytes cut = whole.slice(0, length);
-                assertThrows(MalformedData.class, () -> decode(value, cut), name);
-              }
-            });
+        .forEach((name, value) -> {
+          Bytes whole = encode(value);
+          for (int length = 0; length < whole.length(); length++) {
+            Bytes cut = whole.slice(0, length);
+            assertThrows(MalformedData.class, () -> decode(value, cut), name);
+          }
+        });
   }
 
   @Test
   void bytesTooManyAreRefused() {
     samples()
-        .forEach(
-            (name, value) ->
-                assertThrows(
-                    MalformedData.class,
-                    () -> decode(value, encode(value).concat(Bytes.utf8("x"))),
-                    name));
+        .forEach((name, value) ->
+            assertThrows(
+                MalformedData.class,
+                () -> decode(value, encode(value).concat(Bytes.utf8("x"))),
+                name));
   }
 
   @Test

@@ -128,28 +128,26 @@ final class PeerMessageCodecTest {
   @Test
   void theForetoldSizeIsEnoughAndNotFarOff() {
     samples()
-        .forEach(
-            (name, message) -> {
-              int actual = PeerMessageCodec.encode(message).length();
-              int foretold = PeerMessageCodec.encodedBytesMax(message);
-              assertTrue(actual <= foretold, name);
-              assertTrue(foretold <= actual + 64 + 4 * 52, name + " " + foretold + " " + actual);
-            });
+        .forEach((name, message) -> {
+          int actual = PeerMessageCodec.encode(message).length();
+          int foretold = PeerMessageCodec.encodedBytesMax(message);
+          assertTrue(actual <= foretold, name);
+          assertTrue(foretold <= actual + 64 + 4 * 52, name + " " + foretold + " " + actual);
+        });
   }
 
   @Test
   void aCutMessageIsRefused() {
     samples()
-        .forEach(
-            (name, message) -> {
-              Bytes whole = PeerMessageCodec.encode(message);
-              for (int length = 0; length < whole.length(); length++) {
-                Bytes cut = whole.slice(0, length);
-                assertThrows(MalformedData.class, () -> PeerMessageCodec.decode(cut), name);
-              }
-              Bytes longer = whole.concat(Bytes.utf8("x"));
-              assertThrows(MalformedData.class, () -> PeerMessageCodec.decode(longer), name);
-            });
+        .forEach((name, message) -> {
+          Bytes whole = PeerMessageCodec.encode(message);
+          for (int length = 0; length < whole.length(); length++) {
+            Bytes cut = whole.slice(0, length);
+            assertThrows(MalformedData.class, () -> PeerMessageCodec.decode(cut), name);
+          }
+          Bytes longer = whole.concat(Bytes.utf8("x"));
+          assertThrows(MalformedData.class, () -> PeerMessageCodec.decode(longer), name);
+        });
   }
 
   @Test

@@ -313,9 +313,8 @@ final class LogLimitTest {
         .filter(send -> send.to().equals(OTHER) && send.message() instanceof AppendEntries)
         .map(send -> (AppendEntries) send.message())
         .toList()
-        .forEach(
-            append ->
-                hear(new AppendEntriesResponse(core.term(), append.number(), append.lastIndex())));
+        .forEach(append ->
+            hear(new AppendEntriesResponse(core.term(), append.number(), append.lastIndex())));
   }
 
   @Test

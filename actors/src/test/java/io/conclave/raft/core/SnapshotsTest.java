@@ -183,10 +183,9 @@ final class SnapshotsTest {
         new Input.Propose(leader.term(), new Proposal(new RequestId(SELF, 1, 1), Bytes.EMPTY)));
     assertTrue(
         leader.drain().stream()
-            .anyMatch(
-                effect ->
-                    effect instanceof Effect.Send(MemberId unused, RaftMessage.AppendEntries append)
-                        && !append.entries().isEmpty()));
+            .anyMatch(effect ->
+                effect instanceof Effect.Send(MemberId unused, RaftMessage.AppendEntries append)
+                    && !append.entries().isEmpty()));
   }
 
   /** An offer may be lost, and so may what followed it. */

@@ -42,11 +42,10 @@ final class ResumingTest {
 
   private void apply(Command command) {
     KeySpaceBatch batch =
-        tree.batch(
-            bytes -> {
-              pages++;
-              return new FakeDiskValue(bytes, () -> reads++);
-            });
+        tree.batch(bytes -> {
+          pages++;
+          return new FakeDiskValue(bytes, () -> reads++);
+        });
     batch.apply(command, Stamp.ZERO);
     tree = batch.seal();
   }
@@ -91,11 +90,8 @@ final class ResumingTest {
         if (response.isPresent() && response.get() instanceof WatchResponse.Changes changes) {
           changes
               .changes()
-              .forEach(
-                  one ->
-                      received
-                          .computeIfAbsent(changes.id(), id -> new ArrayList<>())
-                          .add(text(one)));
+              .forEach(one ->
+                  received.computeIfAbsent(changes.id(), id -> new ArrayList<>()).add(text(one)));
         }
         stream.takePageRequest().ifPresent(request -> stream.pageLoaded(request.load()));
         isBusy |= response.isPresent() || stream.isBehind();
@@ -163,14 +159,13 @@ final class ResumingTest {
     }
     var index = new ChangeIndex(indexBytes);
     resume(all, 3, index)
-        .forEach(
-            (watch, received) -> {
-              List<String> expected = new ArrayList<>();
-              history.stream()
-                  .filter(changes -> changes.revision() >= watch.from)
-                  .forEach(changes -> changes.forEach(watch.keys, one -> expected.add(text(one))));
-              assertEquals(expected, received);
-            });
+        .forEach((watch, received) -> {
+          List<String> expected = new ArrayList<>();
+          history.stream()
+              .filter(changes -> changes.revision() >= watch.from)
+              .forEach(changes -> changes.forEach(watch.keys, one -> expected.add(text(one))));
+          assertEquals(expected, received);
+        });
     assertTrue(index.bytes() < indexBytes + 2_000, index.bytes() + " bytes");
   }
 

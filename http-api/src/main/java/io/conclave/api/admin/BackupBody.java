@@ -67,19 +67,18 @@ final class BackupBody implements StreamedBody {
   private void readNext() {
     var part = new CompletableFuture<Bytes>();
     reading = part;
-    blocking.execute(
-        () -> {
-          try {
-            part.complete(file.next(PART_BYTES));
-          } catch (IOException failed) {
-            LOG.atWarn()
-                .addKeyValue("reason", failed.getMessage())
-                .log("a backup was not sent completely");
-          } finally {
-            part.complete(Bytes.EMPTY);
-            wakeUp.orElseThrow().run();
-          }
-        });
+    blocking.execute(() -> {
+      try {
+        part.complete(file.next(PART_BYTES));
+      } catch (IOException failed) {
+        LOG.atWarn()
+            .addKeyValue("reason", failed.getMessage())
+            .log("a backup was not sent completely");
+      } finally {
+        part.complete(Bytes.EMPTY);
+        wakeUp.orElseThrow().run();
+      }
+    });
   }
 
   @Override

@@ -90,11 +90,10 @@ public final class MetricsRoutes {
   /** etcd's label for the cluster has no patch number. */
   private void registerVersions(EtcdVersion version) {
     metrics.serverVersion.read(version.server(), () -> 1);
-    metrics.clusterVersion.readAll(
-        () -> {
-          String cluster = version.cluster(gateways.published().tree().get());
-          return cluster.isEmpty() ? Map.of() : Map.of(cluster.replaceFirst("\\.\\d+$", ""), 1L);
-        });
+    metrics.clusterVersion.readAll(() -> {
+      String cluster = version.cluster(gateways.published().tree().get());
+      return cluster.isEmpty() ? Map.of() : Map.of(cluster.replaceFirst("\\.\\d+$", ""), 1L);
+    });
   }
 
   private void registerMember() {
@@ -128,11 +127,10 @@ public final class MetricsRoutes {
     metrics.v3.quotaUses.readAll(() -> byPrefix(tree.get()::usedBytes));
     metrics.v3.quotaRefusals.readAll(() -> byPrefix(PrefixQuota::refusals));
     metrics.v3.revision.read(() -> tree.get().revision());
-    metrics.v3.compactRevision.read(
-        () -> {
-          long compacted = tree.get().changes().compacted();
-          return compacted == 0 ? -1 : compacted;
-        });
+    metrics.v3.compactRevision.read(() -> {
+      long compacted = tree.get().changes().compacted();
+      return compacted == 0 ? -1 : compacted;
+    });
   }
 
   private Map<String, Long> byPrefix(Function<PrefixQuota, Long> figure) {
@@ -172,11 +170,10 @@ public final class MetricsRoutes {
     metrics.treeLimitBytes.read(limit::heapBytesMax);
     metrics.dataBytes.read(() -> tree.get().treeBytes());
     metrics.quotaBytes.read(() -> limit.reportedQuotaBytes(tree.get()));
-    metrics.capacityBytes.read(
-        () -> {
-          long bytes = limit.capacityBytes(tree.get(), gateways.disk());
-          return bytes == Long.MAX_VALUE ? -1 : bytes;
-        });
+    metrics.capacityBytes.read(() -> {
+      long bytes = limit.capacityBytes(tree.get(), gateways.disk());
+      return bytes == Long.MAX_VALUE ? -1 : bytes;
+    });
     metrics.noSpace.read(() -> gateways.spaceProblem().isPresent() ? 1 : 0);
     metrics.changeBytes.read(() -> tree.get().changes().bytes());
     metrics.changeHeapBytes.read(() -> tree.get().changes().heapBytes());

@@ -25,32 +25,28 @@ public final class OverruledRoute {
     return gateways
         .member()
         .giveUp(any -> true)
-        .thenApply(
-            settled ->
-                settled
-                    .map(OverruledRoute::response)
-                    .orElseGet(
-                        () ->
-                            Responses.plainError(
-                                503, "the member is starting or stopping: try again\n")));
+        .thenApply(settled ->
+            settled
+                .map(OverruledRoute::response)
+                .orElseGet(() ->
+                    Responses.plainError(503, "the member is starting or stopping: try again\n")));
   }
 
   private static HttpResponse response(List<Conflict> conflicts) {
     return Responses.of(
         200,
         Responses.JSON,
-        JsonDocument.of(
-            json -> {
-              json.writeArrayPropertyStart("overruled");
-              for (Conflict conflict : conflicts) {
-                json.writeStartObject();
-                json.writeStringProperty("id", conflict.member().toString());
-                json.writeStringProperty(
-                    "address",
-                    conflict.address().isEmpty() ? "" : PeerAddress.forDisplay(conflict.address()));
-                json.writeEndObject();
-              }
-              json.writeEndArray();
-            }));
+        JsonDocument.of(json -> {
+          json.writeArrayPropertyStart("overruled");
+          for (Conflict conflict : conflicts) {
+            json.writeStartObject();
+            json.writeStringProperty("id", conflict.member().toString());
+            json.writeStringProperty(
+                "address",
+                conflict.address().isEmpty() ? "" : PeerAddress.forDisplay(conflict.address()));
+            json.writeEndObject();
+          }
+          json.writeEndArray();
+        }));
   }
 }

@@ -171,69 +171,65 @@ public final class UiRoute {
     KeySpace tree = gateways.published().tree().get();
     return access
         .login(request)
-        .handle(
-            (caller, failure) ->
-                switch (caller) {
-                  case null -> refusal(503, "passwords can't be checked now");
-                  case Caller.InvalidCredentials() -> refusal(401, "wrong user name or password");
-                  case Caller.Known known when known.passwordHash().isEmpty() ->
-                      Responses.now(user(true, known.name().utf8(), Optional.empty()));
-                  case Caller.Known known -> loggedIn(known, tree);
-                  case Caller.Guest guest -> Responses.now(user(true, "", Optional.empty()));
-                  case Caller.Owner owner -> Responses.now(user(true, "", Optional.empty()));
-                })
+        .handle((caller, failure) ->
+            switch (caller) {
+              case null -> refusal(503, "passwords can't be checked now");
+              case Caller.InvalidCredentials() -> refusal(401, "wrong user name or password");
+              case Caller.Known known when known.passwordHash().isEmpty() ->
+                  Responses.now(user(true, known.name().utf8(), Optional.empty()));
+              case Caller.Known known -> loggedIn(known, tree);
+              case Caller.Guest guest -> Responses.now(user(true, "", Optional.empty()));
+              case Caller.Owner owner -> Responses.now(user(true, "", Optional.empty()));
+            })
         .thenCompose(Function.identity());
   }
 
   private CompletionStage<HttpResponse> loggedIn(Caller.Known known, KeySpace tree) {
     return v3Access
         .token(known, tree)
-        .thenCompose(
-            token ->
-                token.isPresent()
-                    ? Responses.now(user(true, known.name().utf8(), token))
-                    : refusal(403, "this member has no key to sign tokens; log in at another one"));
+        .thenCompose(token ->
+            token.isPresent()
+                ? Responses.now(user(true, known.name().utf8(), token))
+                : refusal(403, "this member has no key to sign tokens; log in at another one"));
   }
 
   private HttpResponse user(boolean enabled, String name, Optional<String> token) {
     return respond(
-        JsonDocument.of(
-            json -> {
-              json.writeBooleanProperty("enabled", enabled);
-              json.writeStringProperty("user", name);
-              json.writeStringProperty("token", token.orElse(""));
-              json.writeBooleanProperty("v2", settings.access().v2());
-              json.writeBooleanProperty("v3", settings.v3());
-              if (settings.ui() == UiMode.EDIT) {
-                json.writeBooleanProperty("edit", true);
-              }
-            }));
+        JsonDocument.of(json -> {
+          json.writeBooleanProperty("enabled", enabled);
+          json.writeStringProperty("user", name);
+          json.writeStringProperty("token", token.orElse(""));
+          json.writeBooleanProperty("v2", settings.access().v2());
+          json.writeBooleanProperty("v3", settings.v3());
+          if (settings.ui() == UiMode.EDIT) {
+            json.writeBooleanProperty("edit", true);
+          }
+        }));
   }
 
   /** Reports each series of {@link RecentRates}. A sample is the rate, the median and the p99. */
   public HttpResponse rates() {
     Map<String, List<RecentRates.Sample>> all = rates.samples();
     return respond(
-        JsonDocument.of(
-            json -> {
-              json.writeNumberProperty("intervalSeconds", RecentRates.INTERVAL.toSeconds());
-              json.writeNumberProperty("samplesMax", RecentRates.SAMPLES_MAX);
-              json.writeNumberProperty("waitingWrites", metrics.proposalsPending.current().sum());
-              json.writeNumberProperty(
-                  "watches", metrics.watchers.current().sum() + metrics.v3.watches.current().sum());
-              json.writeNumberProperty("slowWatches", metrics.watchesSlow.current().sum());
-              for (Map.Entry<String, List<RecentRates.Sample>> series : all.entrySet()) {
-                json.writeArrayPropertyStart(series.getKey());
-                for (RecentRates.Sample sample : series.getValue()) {
-                  json.writeStartArray();
-                  json.writeNumber((float) sample.perSecond());
-                  json.writeNumber((float) sample.medianSeconds());
-                  json.writeNumber((float) sample.p99Seconds());
-                  json.writeEndArray();
-                }
-                json.writeEndArray();
-              }
-            }));
+        JsonDocument.of(json -> {
+          json.writeNumberProperty("intervalSeconds", RecentRates.INTERVAL.toSeconds());
+          json.writeNumberProperty("samplesMax", RecentRates.SAMPLES_MAX);
+          json.writeNumberProperty("waitingWrites", metrics.proposalsPending.current().sum());
+          json.writeNumberProperty(
+              "watches", metrics.watchers.current().sum() + metrics.v3.watches.current().sum());
+          json.writeNumberProperty("slowWatches", metrics.watchesSlow.current().sum());
+          for (Map.Entry<String, List<RecentRates.Sample>> series : all.entrySet()) {
+            json.writeArrayPropertyStart(series.getKey());
+            for (RecentRates.Sample sample : series.getValue()) {
+              json.writeStartArray();
+              json.writeNumber((float) sample.perSecond());
+              json.writeNumber((float) sample.medianSeconds());
+              json.writeNumber((float) sample.p99Seconds());
+              json.writeEndArray();
+            }
+            json.writeEndArray();
+          }
+        }));
   }
 
   private static HttpResponse respond(ByteString json) {

@@ -174,11 +174,10 @@ public final class AccessControl {
       return CompletableFuture.completedFuture(CUT_OFF);
     }
     return caller(request, auth)
-        .handle(
-            (caller, failure) ->
-                failure == null
-                    ? verdict(caller, method, path, recursive)
-                    : new Verdict.Unknown(new Failure.NotYet(cause(failure))));
+        .handle((caller, failure) ->
+            failure == null
+                ? verdict(caller, method, path, recursive)
+                : new Verdict.Unknown(new Failure.NotYet(cause(failure))));
   }
 
   /** Checks a v3 token that is sent as {@code Authorization: Bearer}. */
@@ -216,16 +215,15 @@ public final class AccessControl {
         ? CompletableFuture.completedFuture(withoutPassword(request, auth))
         : passwords
             .check(credentials, auth, ClientAddress.from(request).address())
-            .thenApply(
-                caller -> {
-                  if (caller instanceof Caller.Known user) {
-                    ClientRequest.of(request).setUser(user.name());
-                  } else {
-                    ClientRequest.of(request)
-                        .note(line -> line.failedLogin(Passwords.nameIn(credentials)));
-                  }
-                  return caller;
-                });
+            .thenApply(caller -> {
+              if (caller instanceof Caller.Known user) {
+                ClientRequest.of(request).setUser(user.name());
+              } else {
+                ClientRequest.of(request)
+                    .note(line -> line.failedLogin(Passwords.nameIn(credentials)));
+              }
+              return caller;
+            });
   }
 
   /**
@@ -243,14 +241,13 @@ public final class AccessControl {
         first,
         tree ->
             check(request, access.path(), access.recursive())
-                .thenCompose(
-                    verdict ->
-                        switch (verdict) {
-                          case Verdict.Allowed(Access now) ->
-                              by.apply(withCaller(request, now, command));
-                          case Verdict.Denied() -> first;
-                          case Verdict.Unknown(Failure why) -> notProposed(why);
-                        }));
+                .thenCompose(verdict ->
+                    switch (verdict) {
+                      case Verdict.Allowed(Access now) ->
+                          by.apply(withCaller(request, now, command));
+                      case Verdict.Denied() -> first;
+                      case Verdict.Unknown(Failure why) -> notProposed(why);
+                    }));
   }
 
   /**
@@ -265,11 +262,10 @@ public final class AccessControl {
   public CompletionStage<MemberReply<Outcome>> retryIfForbidden(
       CompletionStage<MemberReply<Outcome>> first,
       Function<KeySpace, CompletionStage<MemberReply<Outcome>>> retry) {
-    return first.thenCompose(
-        reply ->
-            reply instanceof MemberReply.Done(Outcome.Forbidden(), LogPosition position)
-                ? afterRead(retry, AccessControl::notProposed)
-                : CompletableFuture.completedFuture(reply));
+    return first.thenCompose(reply ->
+        reply instanceof MemberReply.Done(Outcome.Forbidden(), LogPosition position)
+            ? afterRead(retry, AccessControl::notProposed)
+            : CompletableFuture.completedFuture(reply));
   }
 
   private static CompletionStage<MemberReply<Outcome>> notProposed(Failure why) {
@@ -341,12 +337,11 @@ public final class AccessControl {
   private <T> CompletionStage<T> afterRead(
       Function<KeySpace, CompletionStage<T>> next, Function<Failure, CompletionStage<T>> failed) {
     return read()
-        .thenCompose(
-            reply ->
-                switch (reply) {
-                  case MemberReply.Done(KeySpace tree, LogPosition position) -> next.apply(tree);
-                  case MemberReply.Failed(Failure why) -> failed.apply(why);
-                });
+        .thenCompose(reply ->
+            switch (reply) {
+              case MemberReply.Done(KeySpace tree, LogPosition position) -> next.apply(tree);
+              case MemberReply.Failed(Failure why) -> failed.apply(why);
+            });
   }
 
   /**
@@ -356,13 +351,12 @@ public final class AccessControl {
   public CompletionStage<HttpResponse> recheck(
       HttpRequest request, Access access, Supplier<CompletionStage<HttpResponse>> allowed) {
     return check(request, access.path(), access.recursive())
-        .thenCompose(
-            verdict ->
-                switch (verdict) {
-                  case Verdict.Allowed let -> allowed.get();
-                  case Verdict.Denied() -> Responses.now(refusal(401, DENIED_TEXT));
-                  case Verdict.Unknown(Failure why) -> Responses.now(refusal(503, why.cause()));
-                });
+        .thenCompose(verdict ->
+            switch (verdict) {
+              case Verdict.Allowed let -> allowed.get();
+              case Verdict.Denied() -> Responses.now(refusal(401, DENIED_TEXT));
+              case Verdict.Unknown(Failure why) -> Responses.now(refusal(503, why.cause()));
+            });
   }
 
   private static HttpResponse refusal(int status, String message) {
@@ -380,13 +374,12 @@ public final class AccessControl {
   public CompletionStage<HttpResponse> guard(
       HttpRequest request, Bytes path, Function<Access, CompletionStage<HttpResponse>> allowed) {
     return check(request, path, false)
-        .thenCompose(
-            verdict ->
-                switch (verdict) {
-                  case Verdict.Allowed(Access access) -> allowed.apply(access);
-                  case Verdict.Denied() -> Responses.now(refusal(401, DENIED_TEXT));
-                  case Verdict.Unknown(Failure why) -> Responses.now(refusal(503, why.cause()));
-                });
+        .thenCompose(verdict ->
+            switch (verdict) {
+              case Verdict.Allowed(Access access) -> allowed.apply(access);
+              case Verdict.Denied() -> Responses.now(refusal(401, DENIED_TEXT));
+              case Verdict.Unknown(Failure why) -> Responses.now(refusal(503, why.cause()));
+            });
   }
 
   /**
@@ -413,12 +406,11 @@ public final class AccessControl {
     AtomicReference<Access> last = new AtomicReference<>(access);
     if (applies && !access.auth().isEnabled() && !access.auth().users().isEmpty()) {
       caller(request, access.auth())
-          .whenComplete(
-              (caller, failure) -> {
-                if (caller instanceof Caller.Known) {
-                  last.updateAndGet(opened -> opened.by(caller));
-                }
-              });
+          .whenComplete((caller, failure) -> {
+            if (caller instanceof Caller.Known) {
+              last.updateAndGet(opened -> opened.by(caller));
+            }
+          });
     }
     return () -> {
       KeySpace tree = gateways.published().tree().get();
@@ -448,13 +440,12 @@ public final class AccessControl {
         && gateways.published().view().get().hasLeader()
         && refreshing.compareAndSet(false, true)) {
       read()
-          .thenAccept(
-              reply -> {
-                if (reply instanceof MemberReply.Done<KeySpace>) {
-                  freshNanos = now;
-                }
-                refreshing.set(false);
-              });
+          .thenAccept(reply -> {
+            if (reply instanceof MemberReply.Done<KeySpace>) {
+              freshNanos = now;
+            }
+            refreshing.set(false);
+          });
     }
   }
 

@@ -91,14 +91,13 @@ public final class InitialRoot {
     knownHash = hash;
     boolean isNew = access.auth().user(User.ROOT).isEmpty();
     return propose(new AuthChange.SetPassword(User.ROOT, hash, isNew))
-        .thenCompose(
-            isSet -> {
-              if (!isSet) {
-                return CompletableFuture.completedFuture(false);
-              }
-              LOG.warn("authentication was off: root got the --initial-root-password-file");
-              return propose(new AuthChange.Enable());
-            });
+        .thenCompose(isSet -> {
+          if (!isSet) {
+            return CompletableFuture.completedFuture(false);
+          }
+          LOG.warn("authentication was off: root got the --initial-root-password-file");
+          return propose(new AuthChange.Enable());
+        });
   }
 
   /** Returns whether the change was made. The rules of v3 leave anonymous clients no role. */
@@ -108,17 +107,16 @@ public final class InitialRoot {
     return gateways
         .member()
         .propose(CommandCodec.encode(command), gateways.deadlineNanos())
-        .thenApply(
-            reply -> {
-              if (reply instanceof MemberReply.Failed<Outcome> failed) {
-                LOG.atWarn()
-                    .addKeyValue("cause", failed.why().cause())
-                    .log("cannot enable authentication yet, so no client is served");
-                return false;
-              }
-              knownHash = Bytes.EMPTY; // Storing the same hash again would be refused.
-              return reply instanceof MemberReply.Done(Outcome.AuthChanged(Result result), var at)
-                  && !(result instanceof Result.Refused);
-            });
+        .thenApply(reply -> {
+          if (reply instanceof MemberReply.Failed<Outcome> failed) {
+            LOG.atWarn()
+                .addKeyValue("cause", failed.why().cause())
+                .log("cannot enable authentication yet, so no client is served");
+            return false;
+          }
+          knownHash = Bytes.EMPTY; // Storing the same hash again would be refused.
+          return reply instanceof MemberReply.Done(Outcome.AuthChanged(Result result), var at)
+              && !(result instanceof Result.Refused);
+        });
   }
 }

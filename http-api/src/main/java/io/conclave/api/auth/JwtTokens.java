@@ -100,12 +100,11 @@ public final class JwtTokens implements Tokens {
     return CompletableFuture.supplyAsync(
         () ->
             key.sign(signed.getBytes(US_ASCII))
-                .map(
-                    signature -> {
-                      String token = signed + "." + BASE64.encodeToString(signature);
-                      claimsOf(claims).ifPresent(own -> cache(token, own));
-                      return token;
-                    }),
+                .map(signature -> {
+                  String token = signed + "." + BASE64.encodeToString(signature);
+                  claimsOf(claims).ifPresent(own -> cache(token, own));
+                  return token;
+                }),
         Thread::startVirtualThread);
   }
 
@@ -119,14 +118,12 @@ public final class JwtTokens implements Tokens {
     return Optional.ofNullable(verified.get(token))
         .or(() -> verifyWithinBudget(token, from))
         .filter(claims -> claims.notBefore <= now && now < claims.expires)
-        .flatMap(
-            claims ->
-                auth.user(claims.user)
-                    .filter(
-                        user ->
-                            claims.passwordDigest.isEmpty()
-                                ? claims.revision >= EtcdTokens.revisionMin(auth)
-                                : claims.passwordDigest.equals(digest(user.passwordHash()))))
+        .flatMap(claims ->
+            auth.user(claims.user)
+                .filter(user ->
+                    claims.passwordDigest.isEmpty()
+                        ? claims.revision >= EtcdTokens.revisionMin(auth)
+                        : claims.passwordDigest.equals(digest(user.passwordHash()))))
         .<Caller>map(user -> new Caller.Known(user.name(), user.passwordHash()))
         .orElse(STRANGER);
   }
@@ -182,14 +179,13 @@ public final class JwtTokens implements Tokens {
     return claims
         .path("username")
         .stringValueOpt()
-        .map(
-            user ->
-                new Claims(
-                    Bytes.utf8(user),
-                    passwordDigest,
-                    Math.max(0, claims.path("revision").asDouble(0)),
-                    claims.path("nbf").asDouble(0),
-                    claims.has("exp") ? claims.get("exp").asDouble(0) : Double.MAX_VALUE));
+        .map(user ->
+            new Claims(
+                Bytes.utf8(user),
+                passwordDigest,
+                Math.max(0, claims.path("revision").asDouble(0)),
+                claims.path("nbf").asDouble(0),
+                claims.has("exp") ? claims.get("exp").asDouble(0) : Double.MAX_VALUE));
   }
 
   private synchronized void cache(String token, Claims claims) {

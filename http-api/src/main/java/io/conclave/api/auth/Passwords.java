@@ -209,15 +209,14 @@ public final class Passwords {
     }
     queue
         .add(from, () -> verify(given, auth, List.of(hash, same), from), STRANGER::equals)
-        .whenComplete(
-            (caller, refused) -> {
-              underWay.remove(key);
-              if (refused == null) {
-                mine.complete(caller);
-              } else {
-                mine.completeExceptionally(refused);
-              }
-            });
+        .whenComplete((caller, refused) -> {
+          underWay.remove(key);
+          if (refused == null) {
+            mine.complete(caller);
+          } else {
+            mine.completeExceptionally(refused);
+          }
+        });
     return mine;
   }
 

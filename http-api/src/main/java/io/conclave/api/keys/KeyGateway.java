@@ -161,11 +161,10 @@ public final class KeyGateway {
     return gateways
         .member()
         .read(electedNanos, Requester.MOVING_READER)
-        .thenCompose(
-            reply ->
-                reply instanceof MemberReply.Failed && gateways.published().view().get().hasLeader()
-                    ? linearizable(Requester.MOVING_READER)
-                    : CompletableFuture.completedFuture(reply))
+        .thenCompose(reply ->
+            reply instanceof MemberReply.Failed && gateways.published().view().get().hasLeader()
+                ? linearizable(Requester.MOVING_READER)
+                : CompletableFuture.completedFuture(reply))
         .thenApply(this::confirmedOrLocal);
   }
 
@@ -395,20 +394,18 @@ public final class KeyGateway {
     gateways
         .member()
         .propose(encoded, deadlineNanos, from)
-        .thenAccept(
-            reply -> {
-              count(reply, System.nanoTime() - begunNanos);
-              if (bytesOf(reply) <= WRITTEN_QUICK_BYTES_MAX) {
-                complete(result, reply);
-              } else {
-                Thread.startVirtualThread(() -> complete(result, reply));
-              }
-            })
-        .exceptionally(
-            bug -> {
-              result.completeExceptionally(bug);
-              return null;
-            });
+        .thenAccept(reply -> {
+          count(reply, System.nanoTime() - begunNanos);
+          if (bytesOf(reply) <= WRITTEN_QUICK_BYTES_MAX) {
+            complete(result, reply);
+          } else {
+            Thread.startVirtualThread(() -> complete(result, reply));
+          }
+        })
+        .exceptionally(bug -> {
+          result.completeExceptionally(bug);
+          return null;
+        });
     return result;
   }
 
@@ -423,13 +420,12 @@ public final class KeyGateway {
       return refusedForOwnDisk(from);
     }
     return CompletableFuture.supplyAsync(from.hasGone()::getAsBoolean, AFTER_PAUSE)
-        .thenCompose(
-            hasGone ->
-                hasGone
-                    ? refusedForOwnDisk(Requester.PATIENT)
-                    : lacksOwnRoom(command)
-                        ? awaitRoom(client, command, deadlineNanos, from)
-                        : proposeInTurn(client, command, from));
+        .thenCompose(hasGone ->
+            hasGone
+                ? refusedForOwnDisk(Requester.PATIENT)
+                : lacksOwnRoom(command)
+                    ? awaitRoom(client, command, deadlineNanos, from)
+                    : proposeInTurn(client, command, from));
   }
 
   private CompletionStage<MemberReply<Outcome>> refusedForOwnDisk(Requester from) {

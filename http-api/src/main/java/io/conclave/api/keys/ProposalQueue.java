@@ -149,26 +149,24 @@ final class ProposalQueue {
     // The steps are attached first, so that they run while the write has its turn.
     CompletionStage<MemberReply<T>> reply =
         started
-            .thenCompose(
-                hasWaited -> {
-                  long arrived = write.arrivedNanos();
-                  long deadlineNanos =
-                      arrived + Math.max(0, kind.succeededNanos - arrived) + timeoutNanos;
-                  boolean isPointless =
-                      hasWaited
-                          && (write.clientHasGone().getAsBoolean()
-                              || nanoTime.getAsLong() - deadlineNanos >= 0);
-                  return isPointless
-                      ? write.refused(new Failure.NotTaken(false, false))
-                      : propose.apply(deadlineNanos);
-                })
-            .whenComplete(
-                (given, bug) -> {
-                  if (given instanceof MemberReply.Done) {
-                    kind.succeededNanos = nanoTime.getAsLong();
-                  }
-                  kind.turns.finish(turn);
-                });
+            .thenCompose(hasWaited -> {
+              long arrived = write.arrivedNanos();
+              long deadlineNanos =
+                  arrived + Math.max(0, kind.succeededNanos - arrived) + timeoutNanos;
+              boolean isPointless =
+                  hasWaited
+                      && (write.clientHasGone().getAsBoolean()
+                          || nanoTime.getAsLong() - deadlineNanos >= 0);
+              return isPointless
+                  ? write.refused(new Failure.NotTaken(false, false))
+                  : propose.apply(deadlineNanos);
+            })
+            .whenComplete((given, bug) -> {
+              if (given instanceof MemberReply.Done) {
+                kind.succeededNanos = nanoTime.getAsLong();
+              }
+              kind.turns.finish(turn);
+            });
     return switch (kind.turns.add(turn)) {
       case RUNS -> {
         started.complete(false);

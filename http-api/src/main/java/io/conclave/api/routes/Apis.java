@@ -328,12 +328,11 @@ public final class Apis {
     try {
       Optional<Tokens> signed =
           TokenOptions.parse(settings.access().authToken()).jwt().map(Tokens.class::cast);
-      return signed.orElseGet(
-          () ->
-              new SimpleTokens(
-                  settings.v3Api().tokenTtl(),
-                  () -> published.tree().get().tokenSecret(),
-                  () -> published.now().get().at(System.nanoTime()).wallTime()));
+      return signed.orElseGet(() ->
+          new SimpleTokens(
+              settings.v3Api().tokenTtl(),
+              () -> published.tree().get().tokenSecret(),
+              () -> published.now().get().at(System.nanoTime()).wallTime()));
     } catch (TokenOptions.Invalid invalid) {
       throw new InvalidSettings(List.of("conclave.http.auth-token: " + invalid.getMessage()));
     }

@@ -87,18 +87,16 @@ public final class RootHandlers {
     // All paths share the steps in front of them, which pass the selected handler along.
     RequestHandler steps =
         afterRecovery(
-            forClients(
-                (request, target) ->
-                    (apis.isStopped() ? stopped : request.getAttribute(SELECTED).orElseThrow())
-                        .handle(request, target)));
+            forClients((request, target) ->
+                (apis.isStopped() ? stopped : request.getAttribute(SELECTED).orElseThrow())
+                    .handle(request, target)));
     Routes hosted =
         new Routes(
             apis,
             selected ->
                 HostedHandler.complete(
-                    tracked(
-                        (request, target) ->
-                            steps.handle(request.addAttribute(SELECTED, selected), target))));
+                    tracked((request, target) ->
+                        steps.handle(request.addAttribute(SELECTED, selected), target))));
     return HostedHandler.mountable(hosted.v1AndV2());
   }
 
@@ -126,14 +124,13 @@ public final class RootHandlers {
       account.begin(request.method().value(), target.path(), target.path().length());
       return CompletableFuture.completedFuture(request.addAttribute(ClientRequest.KEY, account))
           .thenCompose(counted -> handler.handle(counted, target))
-          .whenComplete(
-              (response, failure) -> {
-                account.countSentBytes(
-                    failure == null ? response.entity().getContentLengthOption().orElse(0) : 0);
-                int status = failure == null ? response.status().intValue() : 500;
-                account.logAccess(status);
-                account.end(status);
-              });
+          .whenComplete((response, failure) -> {
+            account.countSentBytes(
+                failure == null ? response.entity().getContentLengthOption().orElse(0) : 0);
+            int status = failure == null ? response.status().intValue() : 500;
+            account.logAccess(status);
+            account.end(status);
+          });
     };
   }
 

@@ -230,9 +230,8 @@ final class Routes extends HandlerDirectives {
   private Route ui() {
 
     return concat(
-        pathSingleSlash(
-            () ->
-                extractRequest(request -> UiRoute.wantsPage(request) ? redirect("ui") : reject())),
+        pathSingleSlash(() ->
+            extractRequest(request -> UiRoute.wantsPage(request) ? redirect("ui") : reject())),
         at("ui", onlyGet(guarded(apis.uiFiles::page))),
         at("ui/user", onlyGet(guarded((request, target) -> apis.ui.user(request)))),
         at("ui/save", methods(onPost((request, target) -> apis.ui.save(request)))),
@@ -307,19 +306,17 @@ final class Routes extends HandlerDirectives {
     return (request, target) ->
         handler
             .handle(request, target)
-            .thenApply(
-                response ->
-                    response.status().isSuccess()
-                        ? apis.responseBudget.countedAnyway(response)
-                        : response);
+            .thenApply(response ->
+                response.status().isSuccess()
+                    ? apis.responseBudget.countedAnyway(response)
+                    : response);
   }
 
   /** etcd's store statistics count a read for each of these requests. */
   private Route countingAuthLookup(Route inner) {
-    return extractRequest(
-        request -> {
-          apis.counters.lookUpAuth();
-          return inner;
-        });
+    return extractRequest(request -> {
+      apis.counters.lookUpAuth();
+      return inner;
+    });
   }
 }

@@ -109,11 +109,10 @@ public final class MachinesRoute {
         .filter(url -> url.port().equals(legacyPort) && url.host().equals("localhost"))
         .map(url -> "0.0.0.0:" + legacyPort)
         .findFirst()
-        .orElseGet(
-            () -> {
-              MemberUrl first = all.getFirst();
-              return new HostPort(host.orElse(first.host()), first.port()).toString();
-            });
+        .orElseGet(() -> {
+          MemberUrl first = all.getFirst();
+          return new HostPort(host.orElse(first.host()), first.port()).toString();
+        });
   }
 
   private static String peerUrl(ClusterMember member) {

@@ -202,19 +202,18 @@ final class V1Responses {
   private static NodeView withExpirationOf(KeyEvent event, NodeView removed) {
     return event
         .prevNode()
-        .map(
-            before ->
-                new NodeView(
-                    removed.key(),
-                    false,
-                    Bytes.EMPTY,
-                    before.dir(),
-                    before.hasExpiration(),
-                    before.expiration(),
-                    0,
-                    List.of(),
-                    0,
-                    0))
+        .map(before ->
+            new NodeView(
+                removed.key(),
+                false,
+                Bytes.EMPTY,
+                before.dir(),
+                before.hasExpiration(),
+                before.expiration(),
+                0,
+                List.of(),
+                0,
+                0))
         .orElse(removed);
   }
 

@@ -147,14 +147,13 @@ public final class V1Route implements RequestHandler {
 
   private static Optional<Method> method(String prefix, String name) {
     return Method.of(name)
-        .filter(
-            method ->
-                switch (method) {
-                  case HEAD -> false;
-                  case GET -> true;
-                  case POST -> !prefix.equals(GET);
-                  case PUT, DELETE -> prefix.equals(KEYS);
-                });
+        .filter(method ->
+            switch (method) {
+              case HEAD -> false;
+              case GET -> true;
+              case POST -> !prefix.equals(GET);
+              case PUT, DELETE -> prefix.equals(KEYS);
+            });
   }
 
   private CompletionStage<HttpResponse> respond(
@@ -173,18 +172,17 @@ public final class V1Route implements RequestHandler {
     }
     return access
         .check(request, target.path(), false)
-        .thenCompose(
-            verdict ->
-                switch (verdict) {
-                  case Verdict.Allowed(Access allowed) when prefix.equals(WATCH) ->
-                      watch(method, key, given, allowed, request);
-                  case Verdict.Allowed(Access allowed) ->
-                      metrics.metered(
-                          method.name(),
-                          () -> respond(method, key, given, prefix.equals(GET), allowed, request));
-                  case Verdict.Denied() -> Responses.now(responses.error(AccessControl.REFUSED));
-                  case Verdict.Unknown(Failure why) -> Responses.now(failed(why.cause()));
-                });
+        .thenCompose(verdict ->
+            switch (verdict) {
+              case Verdict.Allowed(Access allowed) when prefix.equals(WATCH) ->
+                  watch(method, key, given, allowed, request);
+              case Verdict.Allowed(Access allowed) ->
+                  metrics.metered(
+                      method.name(),
+                      () -> respond(method, key, given, prefix.equals(GET), allowed, request));
+              case Verdict.Denied() -> Responses.now(responses.error(AccessControl.REFUSED));
+              case Verdict.Unknown(Failure why) -> Responses.now(failed(why.cause()));
+            });
   }
 
   private CompletionStage<HttpResponse> respond(
@@ -352,18 +350,17 @@ public final class V1Route implements RequestHandler {
     return watches
         .open(
             ClientRequest.of(request), query, V1Responses.EVENTS, stillAllowed, system.scheduler())
-        .thenCompose(
-            opened ->
-                switch (opened) {
-                  case Opened.Watching(long index, OpenWatch watch) -> {
-                    ClientRequest.of(request).logAccess(200); // the response may never come
-                    yield new LongPoll(watch, stillAllowed).response(request);
-                  }
-                  case Opened.Refused(V2Error error)
-                      when error.code() == V2Error.Code.EVENT_INDEX_CLEARED ->
-                      watch(WatchQuery.ofV1(query.key(), 0), allowed, request);
-                  case Opened.Refused(V2Error error) -> Responses.now(responses.error(error));
-                });
+        .thenCompose(opened ->
+            switch (opened) {
+              case Opened.Watching(long index, OpenWatch watch) -> {
+                ClientRequest.of(request).logAccess(200); // the response may never come
+                yield new LongPoll(watch, stillAllowed).response(request);
+              }
+              case Opened.Refused(V2Error error)
+                  when error.code() == V2Error.Code.EVENT_INDEX_CLEARED ->
+                  watch(WatchQuery.ofV1(query.key(), 0), allowed, request);
+              case Opened.Refused(V2Error error) -> Responses.now(responses.error(error));
+            });
   }
 
   /** A long poll: nothing is sent, not even headers, until the watch's first event arrives. */

@@ -137,11 +137,10 @@ public final class AuthJsonReader {
       throw new Malformed();
     }
     json.properties()
-        .forEach(
-            field ->
-                fields.accept(
-                    field.getKey().toUpperCase(Locale.ROOT).toLowerCase(Locale.ROOT),
-                    field.getValue()));
+        .forEach(field ->
+            fields.accept(
+                field.getKey().toUpperCase(Locale.ROOT).toLowerCase(Locale.ROOT),
+                field.getValue()));
   }
 
   private static Bytes text(JsonNode json, Bytes before) {

@@ -227,11 +227,10 @@ public final class AuthRoute {
     return access
         .passwords()
         .hash(given.password, ClientAddress.from(request).address())
-        .handle(
-            (hash, failure) ->
-                failure == null
-                    ? change(putUser(given, hash), request, allowed)
-                    : Responses.now(error(503, AccessControl.cause(failure))))
+        .handle((hash, failure) ->
+            failure == null
+                ? change(putUser(given, hash), request, allowed)
+                : Responses.now(error(503, AccessControl.cause(failure))))
         .thenCompose(response -> response);
   }
 
@@ -260,18 +259,17 @@ public final class AuthRoute {
       HttpRequest request, int bytesMax, BodyHandler use) {
     return bodies
         .read(request, bytesMax)
-        .thenCompose(
-            read -> {
-              if (read.isEmpty()) {
-                return Responses.now(MessageErrors.tooManyRequests());
-              }
-              if (read.get().length() > bytesMax) {
-                String tooLarge = "the request body is larger than %d bytes";
-                return Responses.now(error(413, tooLarge.formatted(bytesMax)));
-              }
-              return use.of(read.get().bytes())
-                  .orElseGet(() -> Responses.now(error(400, "Invalid JSON in request body.")));
-            });
+        .thenCompose(read -> {
+          if (read.isEmpty()) {
+            return Responses.now(MessageErrors.tooManyRequests());
+          }
+          if (read.get().length() > bytesMax) {
+            String tooLarge = "the request body is larger than %d bytes";
+            return Responses.now(error(413, tooLarge.formatted(bytesMax)));
+          }
+          return use.of(read.get().bytes())
+              .orElseGet(() -> Responses.now(error(400, "Invalid JSON in request body.")));
+        });
   }
 
   private CompletionStage<HttpResponse> change(
@@ -293,11 +291,10 @@ public final class AuthRoute {
     if (GuestChanges.needsCreation(access.auth(), change, refusal.reason())) {
       // The creation is refused if a concurrent grant was faster, and this grant still applies.
       return propose(GuestChanges.CREATION, request, allowed)
-          .thenCompose(
-              created ->
-                  created instanceof MemberReply.Done
-                      ? propose(change, request, allowed).thenApply(this::changed)
-                      : Responses.now(changed(created)));
+          .thenCompose(created ->
+              created instanceof MemberReply.Done
+                  ? propose(change, request, allowed).thenApply(this::changed)
+                  : Responses.now(changed(created)));
     }
     return Responses.now(
         changed(GuestChanges.alreadyDone(access.auth(), change, refusal.reason()).orElse(refusal)));

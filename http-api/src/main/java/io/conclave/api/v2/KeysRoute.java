@@ -142,14 +142,13 @@ public final class KeysRoute implements RequestHandler {
         .note(line -> line.describe(request instanceof KeyRequest.Watch, request.recursive()));
     return access
         .check(httpRequest, target.path(), request.recursive())
-        .thenCompose(
-            verdict ->
-                switch (verdict) {
-                  case Verdict.Allowed(Access allowed) ->
-                      respond(method, httpRequest, request, allowed);
-                  case Verdict.Denied() -> Responses.now(responses.error(AccessControl.REFUSED));
-                  case Verdict.Unknown(Failure why) -> Responses.now(failed(why.cause()));
-                });
+        .thenCompose(verdict ->
+            switch (verdict) {
+              case Verdict.Allowed(Access allowed) ->
+                  respond(method, httpRequest, request, allowed);
+              case Verdict.Denied() -> Responses.now(responses.error(AccessControl.REFUSED));
+              case Verdict.Unknown(Failure why) -> Responses.now(failed(why.cause()));
+            });
   }
 
   private CompletionStage<HttpResponse> respond(

@@ -127,13 +127,12 @@ public final class MembersRoute {
     }
     return access
         .confirm(request, allowed)
-        .thenCompose(
-            verdict ->
-                switch (verdict) {
-                  case Verdict.Allowed let -> propose(change, Requester.of(ClientGone.of(request)));
-                  case Verdict.Denied() -> Responses.now(error(401, AccessControl.DENIED_TEXT));
-                  case Verdict.Unknown(Failure why) -> Responses.now(notMade(why));
-                });
+        .thenCompose(verdict ->
+            switch (verdict) {
+              case Verdict.Allowed let -> propose(change, Requester.of(ClientGone.of(request)));
+              case Verdict.Denied() -> Responses.now(error(401, AccessControl.DENIED_TEXT));
+              case Verdict.Unknown(Failure why) -> Responses.now(notMade(why));
+            });
   }
 
   private CompletionStage<HttpResponse> propose(MemberRequest request, Requester from) {
@@ -158,18 +157,17 @@ public final class MembersRoute {
   private CompletionStage<HttpResponse> propose(Change change, Requester from, HttpResponse done) {
     return changes
         .make(change, from)
-        .thenApply(
-            result ->
-                switch (result) {
-                  case Result.Done() -> done;
-                  case Result.Unreachable(String problem) -> error(409, problem);
-                  case Result.TooFew(String problem) -> error(500, problem);
-                  case Result.Unhealthy(String problem) ->
-                      error(500, StrictReconfiguration.errorText(problem));
-                  case Result.Refused(Refusal why) -> refused(change, why);
-                  case Result.NotMade(Failure why) -> notMade(why);
-                  case Result.Unknown unknown -> error(500, unknown.text());
-                });
+        .thenApply(result ->
+            switch (result) {
+              case Result.Done() -> done;
+              case Result.Unreachable(String problem) -> error(409, problem);
+              case Result.TooFew(String problem) -> error(500, problem);
+              case Result.Unhealthy(String problem) ->
+                  error(500, StrictReconfiguration.errorText(problem));
+              case Result.Refused(Refusal why) -> refused(change, why);
+              case Result.NotMade(Failure why) -> notMade(why);
+              case Result.Unknown unknown -> error(500, unknown.text());
+            });
   }
 
   private HttpResponse notMade(Failure why) {

@@ -144,11 +144,10 @@ public final class V2Json {
     node(event.node(), json, children);
     event
         .prevNode()
-        .ifPresent(
-            prev -> {
-              json.raw(PREV_NODE);
-              node(prev, json, children);
-            });
+        .ifPresent(prev -> {
+          json.raw(PREV_NODE);
+          node(prev, json, children);
+        });
     return json.raw(END);
   }
 

@@ -112,21 +112,20 @@ public final class AuthCalls implements Calls {
     return gateways
         .member()
         .read(gateways.deadlineNanos(), from.requester())
-        .thenCompose(
-            reply ->
-                switch (reply) {
-                  case MemberReply.Done(KeySpace tree, LogPosition applied) ->
-                      answer(
-                          new CallContext(
-                              (AuthService.Request) request,
-                              from,
-                              tree,
-                              request instanceof AuthenticateRequest
-                                  ? new Caller.Guest()
-                                  : access.caller(from, tree)));
-                  case MemberReply.Failed(Failure why) ->
-                      Reply.now(new Reply.Failed(EtcdError.of(why)));
-                });
+        .thenCompose(reply ->
+            switch (reply) {
+              case MemberReply.Done(KeySpace tree, LogPosition applied) ->
+                  answer(
+                      new CallContext(
+                          (AuthService.Request) request,
+                          from,
+                          tree,
+                          request instanceof AuthenticateRequest
+                              ? new Caller.Guest()
+                              : access.caller(from, tree)));
+              case MemberReply.Failed(Failure why) ->
+                  Reply.now(new Reply.Failed(EtcdError.of(why)));
+            });
   }
 
   private CompletionStage<Reply> authenticate(
@@ -138,15 +137,14 @@ public final class AuthCalls implements Calls {
         .shared()
         .passwords()
         .check(request.nameBytes(), request.passwordBytes(), tree.auth(), from.client().address())
-        .handle(
-            (caller, failure) -> {
-              if (failure != null) {
-                return Reply.now(EtcdError.UNAVAILABLE_PLAIN.reply(AccessControl.cause(failure)));
-              }
-              return caller instanceof Caller.Known known
-                  ? access.token(known, tree).thenApply(token -> loggedIn(token, tree))
-                  : Reply.now(EtcdError.AUTH_FAILED.reply());
-            })
+        .handle((caller, failure) -> {
+          if (failure != null) {
+            return Reply.now(EtcdError.UNAVAILABLE_PLAIN.reply(AccessControl.cause(failure)));
+          }
+          return caller instanceof Caller.Known known
+              ? access.token(known, tree).thenApply(token -> loggedIn(token, tree))
+              : Reply.now(EtcdError.AUTH_FAILED.reply());
+        })
         .thenCompose(reply -> reply);
   }
 
@@ -306,15 +304,14 @@ public final class AuthCalls implements Calls {
     return Stream.concat(read.stream(), write.stream())
         .distinct()
         .sorted(Comparator.comparing(Scope::key).thenComparing(Scope::end))
-        .map(
-            keys ->
-                new Permission()
-                    .permType(
-                        !write.contains(keys)
-                            ? Type.READ
-                            : read.contains(keys) ? Type.READWRITE : Type.WRITE)
-                    .key(keys.key())
-                    .rangeEnd(keys.end()))
+        .map(keys ->
+            new Permission()
+                .permType(
+                    !write.contains(keys)
+                        ? Type.READ
+                        : read.contains(keys) ? Type.READWRITE : Type.WRITE)
+                .key(keys.key())
+                .rangeEnd(keys.end()))
         .toList();
   }
 
@@ -377,11 +374,10 @@ public final class AuthCalls implements Calls {
         .shared()
         .passwords()
         .hash(password, context.from.client().address())
-        .handle(
-            (hash, failure) ->
-                failure == null
-                    ? use.apply(hash)
-                    : Reply.now(EtcdError.UNAVAILABLE_PLAIN.reply(AccessControl.cause(failure))))
+        .handle((hash, failure) ->
+            failure == null
+                ? use.apply(hash)
+                : Reply.now(EtcdError.UNAVAILABLE_PLAIN.reply(AccessControl.cause(failure))))
         .thenCompose(reply -> reply);
   }
 

@@ -117,9 +117,8 @@ final class CallLines {
       case CampaignRequest campaign -> addLease(line, campaign.lease());
       case TxnRequest txn ->
           Stream.concat(txn.success().stream(), txn.failure().stream())
-              .flatMap(
-                  each ->
-                      Optional.<Message>empty().or(each::requestPut).or(each::requestTxn).stream())
+              .flatMap(each ->
+                  Optional.<Message>empty().or(each::requestPut).or(each::requestTxn).stream())
               .forEach(inner -> addPossibleCauses(line, inner));
       default -> {}
     }
@@ -173,13 +172,11 @@ final class CallLines {
 
   private static Stream<Long> deletes(TxnResponse txn) {
     return txn.responses().stream()
-        .flatMap(
-            each ->
-                each.responseTxn()
-                    .map(CallLines::deletes)
-                    .orElseGet(
-                        () ->
-                            each.responseDeleteRange().map(DeleteRangeResponse::deleted).stream()));
+        .flatMap(each ->
+            each.responseTxn()
+                .map(CallLines::deletes)
+                .orElseGet(
+                    () -> each.responseDeleteRange().map(DeleteRangeResponse::deleted).stream()));
   }
 
   /** The response to a renewal reports a missing lease only by its TTL. */

@@ -101,12 +101,9 @@ public final class ClusterCalls implements Calls {
         access
             .userRefusal(from, tree)
             .<Reply>map(Reply.Failed::new)
-            .orElseGet(
-                () ->
-                    Reply.of(
-                        new MemberListResponse()
-                            .header(header.withoutRevision())
-                            .members(members()))));
+            .orElseGet(() ->
+                Reply.of(
+                    new MemberListResponse().header(header.withoutRevision()).members(members()))));
   }
 
   private static Change adding(MemberAddRequest request, List<String> urls) {
@@ -164,13 +161,12 @@ public final class ClusterCalls implements Calls {
     return gateways
         .member()
         .read(gateways.deadlineNanos(), from.requester())
-        .thenCompose(
-            reply ->
-                switch (reply) {
-                  case MemberReply.Done(KeySpace tree, LogPosition applied) -> then.apply(tree);
-                  case MemberReply.Failed(Failure why) ->
-                      Reply.now(EtcdError.UNAVAILABLE_PLAIN.reply(why.cause()));
-                });
+        .thenCompose(reply ->
+            switch (reply) {
+              case MemberReply.Done(KeySpace tree, LogPosition applied) -> then.apply(tree);
+              case MemberReply.Failed(Failure why) ->
+                  Reply.now(EtcdError.UNAVAILABLE_PLAIN.reply(why.cause()));
+            });
   }
 
   private Reply reply(Change change, Result result) {

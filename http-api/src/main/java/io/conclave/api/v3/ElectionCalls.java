@@ -114,11 +114,10 @@ public final class ElectionCalls implements Calls {
         from,
         Reads.Permission.toRead(LockQueue.all(name)),
         tree ->
-            LongReply.of(
-                () ->
-                    LockQueue.first(tree, name)
-                        .map(first -> response(first, tree.revision(), header))
-                        .orElseThrow(() -> new Refused(EtcdError.ELECTION_NO_LEADER.status()))));
+            LongReply.of(() ->
+                LockQueue.first(tree, name)
+                    .map(first -> response(first, tree.revision(), header))
+                    .orElseThrow(() -> new Refused(EtcdError.ELECTION_NO_LEADER.status()))));
   }
 
   static Message response(KeyValue leader, long revision, ReplyHeader header) {

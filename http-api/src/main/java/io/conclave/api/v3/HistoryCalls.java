@@ -204,20 +204,18 @@ public final class HistoryCalls {
             .key(change.key());
     change
         .after()
-        .ifPresent(
-            state ->
-                message
-                    .kv(KeyMessages.of(loaded(state.key(), withValues)))
-                    .valueSize(state.key().content().length())
-                    .hasTtl(state.hasTtl()));
+        .ifPresent(state ->
+            message
+                .kv(KeyMessages.of(loaded(state.key(), withValues)))
+                .valueSize(state.key().content().length())
+                .hasTtl(state.hasTtl()));
     change
         .before()
-        .ifPresent(
-            state ->
-                message
-                    .prevKv(KeyMessages.of(loaded(state.key(), withValues)))
-                    .prevValueSize(state.key().content().length())
-                    .prevHasTtl(state.hasTtl()));
+        .ifPresent(state ->
+            message
+                .prevKv(KeyMessages.of(loaded(state.key(), withValues)))
+                .prevValueSize(state.key().content().length())
+                .prevHasTtl(state.hasTtl()));
     return message;
   }
 

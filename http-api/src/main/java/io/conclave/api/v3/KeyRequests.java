@@ -267,10 +267,8 @@ final class KeyRequests {
   private static <T extends Enum<T>> T enumField(Message request, String name, long number, T[] all)
       throws Refused {
     return constant(number, all)
-        .orElseThrow(
-            () ->
-                new Refused(
-                    EtcdError.UNKNOWN_ENUM_VALUE.status(number, name, request.type().name())));
+        .orElseThrow(() ->
+            new Refused(EtcdError.UNKNOWN_ENUM_VALUE.status(number, name, request.type().name())));
   }
 
   /** Looks up a constant in {@code all}, which must be in the order of etcd's numbers. */

@@ -187,13 +187,12 @@ public final class LeaseCalls implements Calls {
     return gateways
         .member()
         .timeToLive(message.id(), gateways.deadlineNanos())
-        .thenApply(
-            reply ->
-                switch (reply) {
-                  case MemberReply.Done(LeaseResponse response, LogPosition position) ->
-                      Reply.of(message.ttl(response.seconds().getFirst()));
-                  case MemberReply.Failed(Failure why) -> new Reply.Failed(EtcdError.of(why));
-                });
+        .thenApply(reply ->
+            switch (reply) {
+              case MemberReply.Done(LeaseResponse response, LogPosition position) ->
+                  Reply.of(message.ttl(response.seconds().getFirst()));
+              case MemberReply.Failed(Failure why) -> new Reply.Failed(EtcdError.of(why));
+            });
   }
 
   /** Returns the leases that have no key that is hidden from {@code caller}. */

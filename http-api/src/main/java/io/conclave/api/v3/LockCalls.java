@@ -47,12 +47,11 @@ public final class LockCalls implements Calls {
   @Override
   public CompletionStage<Reply> handle(Rpc<?, ?> call, Message request, Credentials from) {
     LockQueue queue = new LockQueue(keys, limits, watches, waiters, access, from);
-    return LongReply.of(
-        () ->
-            switch ((LockService.Request) request) {
-              case LockRequest lock -> lock(queue, lock);
-              case UnlockRequest unlock -> unlock(queue, unlock);
-            });
+    return LongReply.of(() ->
+        switch ((LockService.Request) request) {
+          case LockRequest lock -> lock(queue, lock);
+          case UnlockRequest unlock -> unlock(queue, unlock);
+        });
   }
 
   private Message lock(LockQueue queue, LockRequest request) throws Refused, InterruptedException {

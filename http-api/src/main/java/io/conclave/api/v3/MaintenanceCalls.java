@@ -128,11 +128,10 @@ public final class MaintenanceCalls implements Calls {
     return gateways
         .member()
         .handOver(to, gateways.deadlineNanos())
-        .thenApply(
-            done ->
-                gateways.published().view().get().leader().equals(to)
-                    ? Reply.of(new MoveLeaderResponse()) // etcd sends no header here
-                    : EtcdError.TRANSFER_TIMED_OUT.reply());
+        .thenApply(done ->
+            gateways.published().view().get().leader().equals(to)
+                ? Reply.of(new MoveLeaderResponse()) // etcd sends no header here
+                : EtcdError.TRANSFER_TIMED_OUT.reply());
   }
 
   private Message status() {

@@ -178,12 +178,11 @@ final class Observation implements StreamedCall {
     CompletableFuture<Step> step = CompletableFuture.supplyAsync(work, threads.pool(pool));
     running = Optional.of(step);
     var unused =
-        step.whenComplete(
-            (done, failure) -> {
-              if (!step.isCancelled()) {
-                wakeUp.run();
-              }
-            });
+        step.whenComplete((done, failure) -> {
+          if (!step.isCancelled()) {
+            wakeUp.run();
+          }
+        });
   }
 
   /** Returns whether the step was done. */

@@ -147,19 +147,18 @@ public final class OldTrees {
 
   /** The entry stays however large it is. Others are evicted to make room for it. */
   private void putFirst(ReadView newest, Cached used) {
-    cache.updateAndGet(
-        entries -> {
-          List<Cached> kept = new ArrayList<>(List.of(used));
-          long bytes = used.heapBytes(newest);
-          for (Cached other : entries) {
-            long withOther = bytes + other.heapBytes(newest);
-            if (other.keys != used.keys && kept.size() < CACHED_MAX && withOther <= cacheBytesMax) {
-              kept.add(other);
-              bytes = withOther;
-            }
-          }
-          return kept;
-        });
+    cache.updateAndGet(entries -> {
+      List<Cached> kept = new ArrayList<>(List.of(used));
+      long bytes = used.heapBytes(newest);
+      for (Cached other : entries) {
+        long withOther = bytes + other.heapBytes(newest);
+        if (other.keys != used.keys && kept.size() < CACHED_MAX && withOther <= cacheBytesMax) {
+          kept.add(other);
+          bytes = withOther;
+        }
+      }
+      return kept;
+    });
   }
 
   /** Drops the cached trees that are old or have not been read recently. Called periodically. */

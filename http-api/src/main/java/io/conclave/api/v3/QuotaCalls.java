@@ -89,13 +89,12 @@ public final class QuotaCalls {
   static List<QuotaUse> uses(ClientView tree, Predicate<Bytes> selected) {
     return tree.quotas().list().stream()
         .filter(quota -> selected.test(quota.prefix()))
-        .map(
-            quota ->
-                new QuotaUse()
-                    .prefix(quota.prefix())
-                    .limitBytes(quota.limitBytes())
-                    .usedBytes(tree.usedBytes(quota))
-                    .refusals(quota.refusals()))
+        .map(quota ->
+            new QuotaUse()
+                .prefix(quota.prefix())
+                .limitBytes(quota.limitBytes())
+                .usedBytes(tree.usedBytes(quota))
+                .refusals(quota.refusals()))
         .toList();
   }
 

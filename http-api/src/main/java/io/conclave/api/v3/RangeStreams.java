@@ -75,17 +75,16 @@ public final class RangeStreams {
       stream.finish(EtcdError.STREAM_FILTERED.status());
     } else {
       keys.handle(KvService.RANGE, request, from)
-          .whenComplete(
-              (reply, failure) -> {
-                switch (reply) {
-                  case null -> stream.finish(longResponses.statusOf(failure));
-                  case Reply.Failed(Status status) -> stream.finish(status);
+          .whenComplete((reply, failure) -> {
+            switch (reply) {
+              case null -> stream.finish(longResponses.statusOf(failure));
+              case Reply.Failed(Status status) -> stream.finish(status);
 
-                  case Reply.Done done ->
-                      Thread.startVirtualThread(
-                          () -> run((RangeResponse) done.message(), done.reservation(), stream));
-                }
-              });
+              case Reply.Done done ->
+                  Thread.startVirtualThread(
+                      () -> run((RangeResponse) done.message(), done.reservation(), stream));
+            }
+          });
     }
   }
 
@@ -95,11 +94,10 @@ public final class RangeStreams {
             ? HEAP_BYTES
             : longResponses.sendBytes() / MESSAGES_IN_MEMORY;
     // The connection needs no further memory, for which streams could wait for each other.
-    memory.ifPresent(
-        held -> {
-          held.pin(true);
-          stream.sendWithin(held);
-        });
+    memory.ifPresent(held -> {
+      held.pin(true);
+      stream.sendWithin(held);
+    });
     Runnable evict = () -> stream.abort(EtcdError.READ_TOO_SLOWLY.status());
     Runnable untrack = longResponses.track(evict);
     Runnable releaseFiles = files.holdWhileRoom();

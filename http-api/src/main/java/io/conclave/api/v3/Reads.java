@@ -106,13 +106,12 @@ final class Reads {
   private CompletionStage<Reply> withLinearizableTree(
       Credentials from, Function<KeySpace, CompletionStage<Reply>> read) {
     return keys.linearizable(from.requester())
-        .thenCompose(
-            reply ->
-                switch (reply) {
-                  case MemberReply.Done(KeySpace tree, LogPosition applied) -> read.apply(tree);
-                  case MemberReply.Failed(Failure why) ->
-                      Reply.now(new Reply.Failed(EtcdError.of(why)));
-                });
+        .thenCompose(reply ->
+            switch (reply) {
+              case MemberReply.Done(KeySpace tree, LogPosition applied) -> read.apply(tree);
+              case MemberReply.Failed(Failure why) ->
+                  Reply.now(new Reply.Failed(EtcdError.of(why)));
+            });
   }
 
   /**
@@ -122,15 +121,14 @@ final class Reads {
    */
   CompletionStage<Optional<Status>> latestForRoot(Credentials from, WholeRead read) {
     return keys.latest()
-        .thenApply(
-            reply ->
-                switch (reply) {
-                  case MemberReply.Done(Latest latest, LogPosition position) ->
-                      access.rootRefusal(from, latest.tree()).or(() -> start(read, latest));
-                  case MemberReply.Failed(Failure.DiskFull full) ->
-                      Optional.of(EtcdError.SNAPSHOT_AT_FULL_DISK.status());
-                  case MemberReply.Failed(Failure why) -> Optional.of(EtcdError.of(why));
-                });
+        .thenApply(reply ->
+            switch (reply) {
+              case MemberReply.Done(Latest latest, LogPosition position) ->
+                  access.rootRefusal(from, latest.tree()).or(() -> start(read, latest));
+              case MemberReply.Failed(Failure.DiskFull full) ->
+                  Optional.of(EtcdError.SNAPSHOT_AT_FULL_DISK.status());
+              case MemberReply.Failed(Failure why) -> Optional.of(EtcdError.of(why));
+            });
   }
 
   private static Optional<Status> start(WholeRead read, Latest latest) {

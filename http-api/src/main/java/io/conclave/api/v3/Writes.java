@@ -73,21 +73,19 @@ final class Writes {
     return access
         .shared()
         .retryIfForbidden(write.attempt(keys.newest()), write::attempt)
-        .thenApply(
-            reply ->
-                switch (reply) {
-                  case MemberReply.Done(Outcome.Rejected why, LogPosition position) ->
-                      failed.apply(EtcdError.of(why));
-                  case MemberReply.Done(Outcome.OverQuota over, LogPosition position) -> {
-                    write.from.sender().countQuotaRefusal();
-                    yield failed.apply(EtcdError.OVER_QUOTA.status(over.quota().refusalMessage()));
-                  }
-                  case MemberReply.Done(Outcome.Forbidden forbidden, LogPosition position) ->
-                      failed.apply(write.denial);
-                  case MemberReply.Done(Outcome outcome, LogPosition position) ->
-                      done.apply(outcome);
-                  case MemberReply.Failed(Failure why) -> failed.apply(EtcdError.of(why));
-                });
+        .thenApply(reply ->
+            switch (reply) {
+              case MemberReply.Done(Outcome.Rejected why, LogPosition position) ->
+                  failed.apply(EtcdError.of(why));
+              case MemberReply.Done(Outcome.OverQuota over, LogPosition position) -> {
+                write.from.sender().countQuotaRefusal();
+                yield failed.apply(EtcdError.OVER_QUOTA.status(over.quota().refusalMessage()));
+              }
+              case MemberReply.Done(Outcome.Forbidden forbidden, LogPosition position) ->
+                  failed.apply(write.denial);
+              case MemberReply.Done(Outcome outcome, LogPosition position) -> done.apply(outcome);
+              case MemberReply.Failed(Failure why) -> failed.apply(EtcdError.of(why));
+            });
   }
 
   /** One client's command, which is attempted once or twice. */

@@ -48,11 +48,10 @@ public final class ClientRequest {
   public static ClientRequest of(HttpRequest request) {
     return request
         .getAttribute(KEY)
-        .orElseGet(
-            () ->
-                new ClientRequest(
-                    new ClientConnection(
-                        ClientTracking.withoutUsers(), InetAddress.getLoopbackAddress())));
+        .orElseGet(() ->
+            new ClientRequest(
+                new ClientConnection(
+                    ClientTracking.withoutUsers(), InetAddress.getLoopbackAddress())));
   }
 
   /** Starts the next request, of which {@code bytes} are known so far. */
@@ -89,13 +88,12 @@ public final class ClientRequest {
 
   /** Writes the request's line of the access log, unless that has been done. */
   public void logAccess(int status) {
-    note(
-        request -> {
-          access = Optional.empty();
-          String name = user.isEmpty() ? connection.certificate() : user.utf8();
-          AccessLine line = request.end(name, connection.address(), status);
-          connection.tracking().access().ifPresent(log -> log.add(line));
-        });
+    note(request -> {
+      access = Optional.empty();
+      String name = user.isEmpty() ? connection.certificate() : user.utf8();
+      AccessLine line = request.end(name, connection.address(), status);
+      connection.tracking().access().ifPresent(log -> log.add(line));
+    });
   }
 
   /** Returns the client, which has the user's name once the credentials have been checked. */

@@ -350,12 +350,11 @@ final class GrpcCall implements StreamHandler, IncomingMessages.Receiver {
           awaited = longReply;
         }
         awaitsReply = true;
-        reply.whenComplete(
-            (given, bug) -> {
-              limits.release();
-              memory.ifPresent(Reservation::release);
-              respondOnEventLoop(given, bug);
-            });
+        reply.whenComplete((given, bug) -> {
+          limits.release();
+          memory.ifPresent(Reservation::release);
+          respondOnEventLoop(given, bug);
+        });
       } else {
         move.awaitResponse(true);
         streamed.receive(request);

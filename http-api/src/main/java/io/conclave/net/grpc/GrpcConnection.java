@@ -75,14 +75,12 @@ final class GrpcConnection extends Http2ServerConnection {
   void checkCallsSoon() {
     contextOrNull
         .executor()
-        .execute(
-            () ->
-                forEachHandler(
-                    handler -> {
-                      if (handler instanceof GrpcCall call) {
-                        call.checkSoonIfStuck();
-                      }
-                    }));
+        .execute(() ->
+            forEachHandler(handler -> {
+              if (handler instanceof GrpcCall call) {
+                call.checkSoonIfStuck();
+              }
+            }));
   }
 
   /** Makes the client open another connection for its new calls. Its present calls continue. */

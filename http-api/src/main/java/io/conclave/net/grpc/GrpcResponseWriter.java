@@ -242,12 +242,11 @@ final class GrpcResponseWriter {
                 Protobuf.encode(message),
                 isLast ? Optional.of(SUCCESS) : Optional.empty())
             : queue(head, framed(message, length), reservation);
-    written.addListener(
-        sent -> {
-          reservation.ifPresent(held -> held.recordProgress(length)); // it may be pinned
-          reservation.ifPresent(Reservation::release);
-          sent(length, !isShort);
-        });
+    written.addListener(sent -> {
+      reservation.ifPresent(held -> held.recordProgress(length)); // it may be pinned
+      reservation.ifPresent(Reservation::release);
+      sent(length, !isShort);
+    });
     if (isLast) {
       end(Status.OK, true);
     }
@@ -304,11 +303,10 @@ final class GrpcResponseWriter {
       countSentBytes(bytes);
       queued = true;
       write(Unpooled.wrappedBuffer(piece.get()), bodyOrNull::recordProgress)
-          .addListener(
-              sent -> {
-                queued = false;
-                connection.tasks().add(sendingPiece);
-              });
+          .addListener(sent -> {
+            queued = false;
+            connection.tasks().add(sendingPiece);
+          });
       if (bytes > PIECE_BYTES_MAX) {
         // Encrypting the pieces of all streams in one flush would keep other connections waiting.
         connection.flush(context);

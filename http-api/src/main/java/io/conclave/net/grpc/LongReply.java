@@ -38,12 +38,11 @@ public final class LongReply extends CompletableFuture<Reply> {
   public static LongReply of(Work work) {
     LongReply reply = new LongReply(work);
     reply.thread.start();
-    reply.whenComplete(
-        (done, why) -> {
-          if (reply.isCancelled()) {
-            reply.thread.interrupt();
-          }
-        });
+    reply.whenComplete((done, why) -> {
+      if (reply.isCancelled()) {
+        reply.thread.interrupt();
+      }
+    });
     return reply;
   }
 

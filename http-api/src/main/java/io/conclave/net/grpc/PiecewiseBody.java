@@ -226,9 +226,8 @@ public final class PiecewiseBody implements StreamedBody, ValueLoader {
 
       private List<T> with(List<T> batch, ValueReads reads) {
         return batch.stream()
-            .map(
-                each ->
-                    storedBytes.applyAsLong(each) == 0 ? each : withValuesOrNull.apply(each, reads))
+            .map(each ->
+                storedBytes.applyAsLong(each) == 0 ? each : withValuesOrNull.apply(each, reads))
             .toList();
       }
     };

@@ -35,13 +35,12 @@ public record HostPort(String host, String port) {
   boolean isHost() {
     boolean named = !host.contains(":");
     return host.codePoints()
-        .noneMatch(
-            c ->
-                c <= ' '
-                    || c == 0x7f
-                    || NOT_IN_HOSTS.indexOf(c) >= 0
-                    || (named && c == '%')
-                    || Character.getType(c) == Character.SURROGATE);
+        .noneMatch(c ->
+            c <= ' '
+                || c == 0x7f
+                || NOT_IN_HOSTS.indexOf(c) >= 0
+                || (named && c == '%')
+                || Character.getType(c) == Character.SURROGATE);
   }
 
   @Override

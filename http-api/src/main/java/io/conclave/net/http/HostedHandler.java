@@ -55,13 +55,11 @@ public final class HostedHandler {
 
   /** Makes the paths of {@code route} relative to the place at which the host mounts it. */
   public static Route mountable(Route route) {
-    return Directives.extractMatchedPath(
-        prefix ->
-            Directives.extractUnmatchedPath(
-                path ->
-                    Directives.mapRequest(
-                        request -> request.addAttribute(MOUNT_POINT, new MountPoint(prefix, path)),
-                        () -> route)));
+    return Directives.extractMatchedPath(prefix ->
+        Directives.extractUnmatchedPath(path ->
+            Directives.mapRequest(
+                request -> request.addAttribute(MOUNT_POINT, new MountPoint(prefix, path)),
+                () -> route)));
   }
 
   /**
@@ -80,18 +78,14 @@ public final class HostedHandler {
     HttpRequest request = adapted(hosted, body);
     BooleanSupplier isGone = ClientGone.of(request);
     return CompletableFuture.completedFuture(target(hosted, mount))
-        .thenCompose(
-            target ->
-                target.isPresent()
-                    ? handler.handle(request, target.get())
-                    : Responses.now(Responses.badRequest(INVALID_UTF8)))
+        .thenCompose(target ->
+            target.isPresent()
+                ? handler.handle(request, target.get())
+                : Responses.now(Responses.badRequest(INVALID_UTF8)))
         .exceptionally(failure -> Responses.failed(request, failure))
         // The end of a waiting request may overtake the response of the timeout handler.
-        .thenApply(
-            response ->
-                isGone.getAsBoolean() && response.status().intValue() == 400
-                    ? timedOut()
-                    : response)
+        .thenApply(response ->
+            isGone.getAsBoolean() && response.status().intValue() == 400 ? timedOut() : response)
         .thenApply(response -> withSource(relocated(response, mount.prefix()), materializer))
         .thenCompose(response -> body.consumed().handle((done, failure) -> response));
   }
@@ -142,15 +136,13 @@ public final class HostedHandler {
     ClientGone client = new ClientGone();
     request
         .getHeader(TimeoutAccess.class)
-        .ifPresent(
-            header ->
-                header
-                    .timeoutAccess()
-                    .updateHandler(
-                        late -> {
-                          client.notifyDisconnected();
-                          return timedOut();
-                        }));
+        .ifPresent(header ->
+            header
+                .timeoutAccess()
+                .updateHandler(late -> {
+                  client.notifyDisconnected();
+                  return timedOut();
+                }));
     return client;
   }
 
@@ -210,14 +202,13 @@ public final class HostedHandler {
                   (wanted, bytes) -> wanted && reader.add(bytes.toArray(), 0, bytes.length()),
                   materializer);
       all.whenComplete((wanted, failure) -> consumed.complete(Done.getInstance()));
-      all.whenComplete(
-          (wanted, failure) -> {
-            if (failure != null) {
-              reader.broken();
-            } else if (wanted) {
-              reader.end();
-            }
-          });
+      all.whenComplete((wanted, failure) -> {
+        if (failure != null) {
+          reader.broken();
+        } else if (wanted) {
+          reader.end();
+        }
+      });
     }
 
     /**

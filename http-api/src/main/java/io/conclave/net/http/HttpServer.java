@@ -194,13 +194,12 @@ public final class HttpServer {
         .thenCompose(closed -> connections.drain())
         .toCompletableFuture()
         .orTimeout(settings.stopGrace().toMillis(), TimeUnit.MILLISECONDS)
-        .handle(
-            (done, late) -> {
-              if (late != null) {
-                connections.abort();
-              }
-              return null;
-            });
+        .handle((done, late) -> {
+          if (late != null) {
+            connections.abort();
+          }
+          return null;
+        });
   }
 
   /** Whether {@code url} has the scheme {@code own}, and its address also has {@code other}. */
@@ -219,14 +218,13 @@ public final class HttpServer {
     return MemberUrl.socketFileOf(url)
         .map(path -> loops.listen(path, BACKLOG, accepted))
         .orElseGet(() -> loops.listen(MemberUrl.socketAddressOf(url), BACKLOG, accepted))
-        .handle(
-            (listener, failure) -> {
-              if (failure != null) {
-                throw new BindFailed(url, Causes.unwrapped(failure));
-              }
-              listeners.add(listener);
-              return this;
-            });
+        .handle((listener, failure) -> {
+          if (failure != null) {
+            throw new BindFailed(url, Causes.unwrapped(failure));
+          }
+          listeners.add(listener);
+          return this;
+        });
   }
 
   /**

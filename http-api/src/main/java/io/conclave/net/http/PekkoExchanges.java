@@ -110,13 +110,11 @@ final class PekkoExchanges implements Exchanges {
         && done.state() == CompletableFuture.State.SUCCESS) {
       exchange.respond(new CountedResponse(done.resultNow()));
     } else {
-      pending.whenComplete(
-          (response, failure) -> {
-            clientGone.clearCallback();
-            exchange.respond(
-                new CountedResponse(
-                    failure == null ? response : Responses.failed(request, failure)));
-          });
+      pending.whenComplete((response, failure) -> {
+        clientGone.clearCallback();
+        exchange.respond(
+            new CountedResponse(failure == null ? response : Responses.failed(request, failure)));
+      });
     }
   }
 

@@ -61,21 +61,19 @@ public final class ReadMemory {
       return result;
     }
     return result
-        .handle(
-            (value, failure) -> {
-              Throwable cause =
-                  failure instanceof CompletionException ? failure.getCause() : failure;
-              if (cause instanceof Postponed postponed) {
-                Waiter next =
-                    held.map(had -> had.waiterForMore(postponed.bytes, waiter)).orElse(waiter);
-                release();
-                return repeat(postponed.bytes, next, again, refusal);
-              }
-              release();
-              return failure == null
-                  ? CompletableFuture.completedFuture(value)
-                  : CompletableFuture.<T>failedFuture(failure);
-            })
+        .handle((value, failure) -> {
+          Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+          if (cause instanceof Postponed postponed) {
+            Waiter next =
+                held.map(had -> had.waiterForMore(postponed.bytes, waiter)).orElse(waiter);
+            release();
+            return repeat(postponed.bytes, next, again, refusal);
+          }
+          release();
+          return failure == null
+              ? CompletableFuture.completedFuture(value)
+              : CompletableFuture.<T>failedFuture(failure);
+        })
         .thenCompose(last -> last);
   }
 
@@ -85,15 +83,14 @@ public final class ReadMemory {
         budget.canEverFit(bytes)
             ? part.await(bytes, waiter)
             : CompletableFuture.completedFuture(Optional.empty());
-    return turn.thenCompose(
-        granted -> {
-          if (granted.isEmpty() || waiter.hasGone().getAsBoolean()) {
-            granted.ifPresent(Reservation::release);
-            budget.countRefusal();
-            return CompletableFuture.completedFuture(refusal.apply(budget.refusalMessage(bytes)));
-          }
-          return new ReadMemory(budget, part, granted).run(waiter, again, again, refusal);
-        });
+    return turn.thenCompose(granted -> {
+      if (granted.isEmpty() || waiter.hasGone().getAsBoolean()) {
+        granted.ifPresent(Reservation::release);
+        budget.countRefusal();
+        return CompletableFuture.completedFuture(refusal.apply(budget.refusalMessage(bytes)));
+      }
+      return new ReadMemory(budget, part, granted).run(waiter, again, again, refusal);
+    });
   }
 
   /** Gives up the memory, as an attempt must before it starts another read. */

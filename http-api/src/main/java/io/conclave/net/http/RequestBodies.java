@@ -105,11 +105,10 @@ public final class RequestBodies {
     CompletionStage<CompletionStage<T>> begun =
         collector
             .read()
-            .thenApply(
-                body -> {
-                  refusals.add(body.isEmpty() ? 1 : 0);
-                  return use.apply(body);
-                });
+            .thenApply(body -> {
+              refusals.add(body.isEmpty() ? 1 : 0);
+              return use.apply(body);
+            });
     CompletionStage<T> result = begun.thenCompose(used -> used);
     CompletionStage<?> holding = waits ? begun : result;
     holding.whenComplete((used, failure) -> collector.release());

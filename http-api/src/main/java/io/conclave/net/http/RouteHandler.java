@@ -56,11 +56,10 @@ public final class RouteHandler implements RequestHandler {
 
   /** Returns a route that completes a request with the response of {@code handler}. */
   public static Route complete(RequestHandler handler) {
-    return Directives.handleSync(
-        request -> {
-          RequestTarget target = request.getAttribute(TARGET).orElseThrow();
-          return DEFERRED.addAttribute(PENDING, new Pending(call(handler, request, target)));
-        });
+    return Directives.handleSync(request -> {
+      RequestTarget target = request.getAttribute(TARGET).orElseThrow();
+      return DEFERRED.addAttribute(PENDING, new Pending(call(handler, request, target)));
+    });
   }
 
   private static CompletionStage<HttpResponse> call(

@@ -83,21 +83,18 @@ public final class Revocations {
       open = new HashMap<>(closers);
     }
     Map<String, Integer> closed = new TreeMap<>();
-    open.forEach(
-        (engine, close) ->
-            revokedSubject(engine.getSession())
-                .ifPresent(
-                    subject -> {
-                      closers.remove(engine);
-                      close.accept(engine);
-                      closed.merge(subject, 1, Integer::sum);
-                    }));
-    closed.forEach(
-        (subject, count) ->
-            LOG.atWarn()
-                .addKeyValue("subject", subject)
-                .addKeyValue("connections", count)
-                .log("closed the connections of a revoked certificate: its owner needs a new one"));
+    open.forEach((engine, close) ->
+        revokedSubject(engine.getSession())
+            .ifPresent(subject -> {
+              closers.remove(engine);
+              close.accept(engine);
+              closed.merge(subject, 1, Integer::sum);
+            }));
+    closed.forEach((subject, count) ->
+        LOG.atWarn()
+            .addKeyValue("subject", subject)
+            .addKeyValue("connections", count)
+            .log("closed the connections of a revoked certificate: its owner needs a new one"));
   }
 
   private Optional<String> revokedSubject(SSLSession session) {

@@ -136,15 +136,14 @@ public final class ServerTls implements AutoCloseable {
     SslHandler tls = live.context().apply(connection.alloc());
     PlainText plain = new PlainText();
     tls.handshakeFuture()
-        .addListener(
-            done -> {
-              if (!done.isSuccess()) {
-                failed(connection.remoteAddress(), plain.responded ? PLAIN : done.cause());
-              } else if (demandsCertificate) {
-                recordOffer(connection);
-                verifyClient(connection, tls.engine().getSession());
-              }
-            });
+        .addListener(done -> {
+          if (!done.isSuccess()) {
+            failed(connection.remoteAddress(), plain.responded ? PLAIN : done.cause());
+          } else if (demandsCertificate) {
+            recordOffer(connection);
+            verifyClient(connection, tls.engine().getSession());
+          }
+        });
     HandshakeQueue.secure(connection, tls);
     live.revocations().watch(connection);
     String name = connection.pipeline().context(tls).name();

@@ -147,11 +147,10 @@ final class Trust extends X509ExtendedTrustManager {
         refusal = refusal.or(() -> Optional.of(refused));
       }
     }
-    throw refusal.orElseGet(
-        () ->
-            new CertificateException(
-                "%s: it is not signed by a trusted CA; its issuer is %s"
-                    .formatted(name(presented[0]), presented[0].getIssuerX500Principal())));
+    throw refusal.orElseGet(() ->
+        new CertificateException(
+            "%s: it is not signed by a trusted CA; its issuer is %s"
+                .formatted(name(presented[0]), presented[0].getIssuerX500Principal())));
   }
 
   private static void checkUse(X509Certificate certificate, Set<String> uses, String whom)

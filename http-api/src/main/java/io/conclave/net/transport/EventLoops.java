@@ -287,14 +287,13 @@ public final class EventLoops implements AutoCloseable {
 
   private static CompletableFuture<Channel> done(ChannelFuture future) {
     CompletableFuture<Channel> done = new CompletableFuture<>();
-    future.addListener(
-        ended -> {
-          if (ended.isSuccess()) {
-            done.complete(future.channel());
-          } else {
-            done.completeExceptionally(withPlainMessage(ended.cause()));
-          }
-        });
+    future.addListener(ended -> {
+      if (ended.isSuccess()) {
+        done.complete(future.channel());
+      } else {
+        done.completeExceptionally(withPlainMessage(ended.cause()));
+      }
+    });
     return done;
   }
 

@@ -89,12 +89,11 @@ final class Http2ResponseWriter {
   private static Http2Headers headers(Response outgoing, long length) {
     Http2Headers headers = new DefaultHttp2Headers(false, 8);
     headers.status(Integer.toString(outgoing.status()));
-    outgoing.writeHeaders(
-        (name, value) -> {
-          if (value.chars().noneMatch(HeadWriter::isControl)) {
-            headers.add(name.toLowerCase(Locale.ROOT), value.strip());
-          }
-        });
+    outgoing.writeHeaders((name, value) -> {
+      if (value.chars().noneMatch(HeadWriter::isControl)) {
+        headers.add(name.toLowerCase(Locale.ROOT), value.strip());
+      }
+    });
     headers.set(HttpHeaderNames.DATE, HeadWriter.currentDate());
     if (!outgoing.contentType().isEmpty()) {
       headers.set(HttpHeaderNames.CONTENT_TYPE, outgoing.contentType());
@@ -161,20 +160,19 @@ final class Http2ResponseWriter {
     response.ifPresent(
         sent -> sent.onBlocked(bytes, Holder.of(exchange::cut, exchange::waitsForMember)));
     exchange.startIdleTimer();
-    written.addListener(
-        done -> {
-          writing = false;
-          exchange.stopIdleTimer();
-          if (!done.isSuccess()) {
-            close();
-            exchange.cut();
-          } else if (isLast) {
-            close();
-            resetIfClientKeepsSending();
-          } else {
-            connection.tasks().add(sending);
-          }
-        });
+    written.addListener(done -> {
+      writing = false;
+      exchange.stopIdleTimer();
+      if (!done.isSuccess()) {
+        close();
+        exchange.cut();
+      } else if (isLast) {
+        close();
+        resetIfClientKeepsSending();
+      } else {
+        connection.tasks().add(sending);
+      }
+    });
   }
 
   /**

@@ -223,11 +223,10 @@ public class Http2ServerConnection extends Http2ConnectionHandler {
     @Override
     public void onSettingsAckRead(ChannelHandlerContext context) throws Http2Exception {
       connection()
-          .forEachActiveStream(
-              stream -> {
-                connection().local().flowController().incrementWindowSize(stream, 0);
-                return true;
-              });
+          .forEachActiveStream(stream -> {
+            connection().local().flowController().incrementWindowSize(stream, 0);
+            return true;
+          });
       awaitsSettingsAck = false;
       announceWindow();
     }
@@ -425,13 +424,12 @@ public class Http2ServerConnection extends Http2ConnectionHandler {
   protected final void forEachHandler(Consumer<StreamHandler> action) {
     try {
       connection()
-          .forEachActiveStream(
-              stream -> {
-                if (stream.getProperty(handlers) instanceof StreamHandler handler) {
-                  action.accept(handler);
-                }
-                return true;
-              });
+          .forEachActiveStream(stream -> {
+            if (stream.getProperty(handlers) instanceof StreamHandler handler) {
+              action.accept(handler);
+            }
+            return true;
+          });
     } catch (Http2Exception never) {
       throw new IllegalStateException(never); // Only the visitor could throw it.
     }
@@ -507,12 +505,11 @@ public class Http2ServerConnection extends Http2ConnectionHandler {
   public void resume(Http2Stream stream) {
     Http2LocalFlowController windows = connection().local().flowController();
     // A frame that is being read now would otherwise be consumed twice.
-    tasks.add(
-        () -> {
-          if (stream.state().remoteSideOpen() && !isPaused(stream)) {
-            changeWindow(() -> windows.consumeBytes(stream, windows.unconsumedBytes(stream)));
-          }
-        });
+    tasks.add(() -> {
+      if (stream.state().remoteSideOpen() && !isPaused(stream)) {
+        changeWindow(() -> windows.consumeBytes(stream, windows.unconsumedBytes(stream)));
+      }
+    });
   }
 
   @FunctionalInterface

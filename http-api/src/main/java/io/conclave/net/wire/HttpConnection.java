@@ -139,14 +139,13 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
 
   /** Closes the connection after the response in progress. May be called from any thread. */
   void finish() {
-    later(
-        () -> {
-          closing = true;
-          if (upgraded) {
-            outgoing.readerGone();
-          }
-          run();
-        });
+    later(() -> {
+      closing = true;
+      if (upgraded) {
+        outgoing.readerGone();
+      }
+      run();
+    });
   }
 
   /** Resets the connection, so that the client does not mistake a partial response for a whole. */
@@ -163,12 +162,11 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
    */
   void giveUpIfIdleSince(long nanoTime) {
     if (isIdleSince(nanoTime)) {
-      later(
-          () -> {
-            if (isIdleSince(nanoTime)) {
-              giveUp();
-            }
-          });
+      later(() -> {
+        if (isIdleSince(nanoTime)) {
+          giveUp();
+        }
+      });
     }
   }
 

@@ -218,17 +218,15 @@ final class ResponseWriter {
     ChannelFuture taken = channel.writeAndFlush(piece);
     if (!taken.isDone()) {
       full = true;
-      response.ifPresent(
-          sent ->
-              sent.onBlocked(
-                  bytes, Holder.of(connection::cut, () -> SocketFacts.lagsInSending(channel))));
+      response.ifPresent(sent ->
+          sent.onBlocked(
+              bytes, Holder.of(connection::cut, () -> SocketFacts.lagsInSending(channel))));
       connection.startIdleTimer();
-      taken.addListener(
-          done -> {
-            full = false;
-            connection.stopIdleTimer();
-            connection.sendSoon();
-          });
+      taken.addListener(done -> {
+        full = false;
+        connection.stopIdleTimer();
+        connection.sendSoon();
+      });
     }
   }
 

@@ -130,12 +130,11 @@ final class WaitingList {
       timerRuns = true;
     }
     var unused =
-        entry.result.exceptionally(
-            canceled -> {
-              remove(entry);
-              onRelease(); // the next request may need less
-              return Optional.empty();
-            });
+        entry.result.exceptionally(canceled -> {
+          remove(entry);
+          onRelease(); // the next request may need less
+          return Optional.empty();
+        });
     if (startsTimer) {
       timer.execute(this::check);
     }

@@ -181,13 +181,12 @@ final class OpenWatchesTest {
     Semaphore woken = new Semaphore(0);
     watch.attach(woken::release);
     CompletableFuture<Void> writes =
-        CompletableFuture.runAsync(
-            () -> {
-              for (int i = 0; i < rounds; i++) {
-                set("/other", 1);
-                set("/a", 1);
-              }
-            });
+        CompletableFuture.runAsync(() -> {
+          for (int i = 0; i < rounds; i++) {
+            set("/other", 1);
+            set("/a", 1);
+          }
+        });
     for (int round = 1; round <= rounds; round++) {
       Optional<ByteString> text = watch.poll();
       for (; text.isEmpty(); text = watch.poll()) {

@@ -26,15 +26,14 @@ final class AgreementGateTest {
   private final class Endless implements Calls {
     @Override
     public CompletionStage<Reply> handle(Rpc<?, ?> call, Message request, Credentials from) {
-      return LongReply.of(
-          () -> {
-            try {
-              new CountDownLatch(1).await();
-              return request;
-            } finally {
-              ended.countDown();
-            }
-          });
+      return LongReply.of(() -> {
+        try {
+          new CountDownLatch(1).await();
+          return request;
+        } finally {
+          ended.countDown();
+        }
+      });
     }
 
     @Override

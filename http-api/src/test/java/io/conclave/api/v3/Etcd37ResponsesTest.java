@@ -80,22 +80,21 @@ final class Etcd37ResponsesTest {
 
   @Test
   void aSnapshotNamesTheReportedVersion() throws Exception {
-    server.serveSnapshots(
-        (tree, position, demand) ->
-            new SnapshotFile() {
-              @Override
-              public long sizeBytes() {
-                return 1;
-              }
+    server.serveSnapshots((tree, position, demand) ->
+        new SnapshotFile() {
+          @Override
+          public long sizeBytes() {
+            return 1;
+          }
 
-              @Override
-              public void writeTo(OutputStream out) throws IOException {
-                out.write(new byte[1 + HASH_BYTES]);
-              }
+          @Override
+          public void writeTo(OutputStream out) throws IOException {
+            out.write(new byte[1 + HASH_BYTES]);
+          }
 
-              @Override
-              public void close() {}
-            });
+          @Override
+          public void close() {}
+        });
     var stream = client.open(MaintenanceService.SNAPSHOT);
     stream.send(new SnapshotRequest());
     assertEquals("3.7.0", stream.next().version());

@@ -76,9 +76,8 @@ final class GatewayRouteTest {
     private String numbered(String answer) {
       return REVISION
           .matcher(answer)
-          .replaceAll(
-              found ->
-                  found.group(1) + revisions.headSet(Long.parseLong(found.group(2)), true).size());
+          .replaceAll(found ->
+              found.group(1) + revisions.headSet(Long.parseLong(found.group(2)), true).size());
     }
   }
 

@@ -79,12 +79,11 @@ final class KeyCallsTest {
     var txn = V3.client().call(KvService.TXN, new TxnRequest().success(steps));
     List<Long> revisions =
         txn.responses().stream()
-            .flatMap(
-                part ->
-                    Stream.of(
-                        part.responseRangeOrEmpty().header(),
-                        part.responsePutOrEmpty().header(),
-                        part.responseDeleteRangeOrEmpty().header()))
+            .flatMap(part ->
+                Stream.of(
+                    part.responseRangeOrEmpty().header(),
+                    part.responsePutOrEmpty().header(),
+                    part.responseDeleteRangeOrEmpty().header()))
             .flatMap(Optional::stream)
             .map(ResponseHeader::revision)
             .toList();

@@ -212,11 +212,10 @@ final class LoggedCallsTest implements Calls {
     assertEquals(
         List.of(
             "{'user':'ann','call':'etcdserverpb.KV/Put','keys':[],'result':'failed','status':'INTERNAL','revision':1}"),
-        lines(
-            calls -> {
-              calls.onEndedEarly(KvService.PUT.path(), FROM, quoting);
-              calls.onEndedEarly(KvService.RANGE.path(), FROM, quoting);
-            }));
+        lines(calls -> {
+          calls.onEndedEarly(KvService.PUT.path(), FROM, quoting);
+          calls.onEndedEarly(KvService.RANGE.path(), FROM, quoting);
+        }));
   }
 
   @ParameterizedTest
@@ -249,17 +248,16 @@ final class LoggedCallsTest implements Calls {
   @Test
   void eachRenewalGetsOneLineWithItsResult() {
     List<String> lines =
-        lines(
-            calls -> {
-              StreamedCall stream = calls.open(LeaseService.LEASE_KEEP_ALIVE, FROM, () -> {});
-              List.of(LEASE, 1L, LEASE)
-                  .forEach(id -> stream.receive(new LeaseKeepAliveRequest().id(id)));
-              assertTrue(stream.next().isPresent());
-              stream.takeBack();
-              assertTrue(stream.next().isPresent(), "the repeated response");
-              assertTrue(stream.next().isPresent(), "the second response");
-              stream.close();
-            });
+        lines(calls -> {
+          StreamedCall stream = calls.open(LeaseService.LEASE_KEEP_ALIVE, FROM, () -> {});
+          List.of(LEASE, 1L, LEASE)
+              .forEach(id -> stream.receive(new LeaseKeepAliveRequest().id(id)));
+          assertTrue(stream.next().isPresent());
+          stream.takeBack();
+          assertTrue(stream.next().isPresent(), "the repeated response");
+          assertTrue(stream.next().isPresent(), "the second response");
+          stream.close();
+        });
     assertEquals(
         List.of("OK", "NOT_FOUND", "CANCELED"),
         lines.stream().map(line -> line.replaceAll(".*'status':'(\\w+)'.*", "$1")).toList());

@@ -49,26 +49,25 @@ final class SnapshotCallsTest {
   }
 
   private void serve(TestServer server, long databaseBytes, Content content) {
-    server.serveSnapshots(
-        (unused, unused2, unused3) -> {
-          openFiles.incrementAndGet();
-          return new SnapshotFile() {
-            @Override
-            public long sizeBytes() {
-              return databaseBytes;
-            }
+    server.serveSnapshots((unused, unused2, unused3) -> {
+      openFiles.incrementAndGet();
+      return new SnapshotFile() {
+        @Override
+        public long sizeBytes() {
+          return databaseBytes;
+        }
 
-            @Override
-            public void writeTo(OutputStream out) throws IOException {
-              content.writeTo(out);
-            }
+        @Override
+        public void writeTo(OutputStream out) throws IOException {
+          content.writeTo(out);
+        }
 
-            @Override
-            public void close() {
-              openFiles.decrementAndGet();
-            }
-          };
-        });
+        @Override
+        public void close() {
+          openFiles.decrementAndGet();
+        }
+      };
+    });
   }
 
   private byte[] serveRandom(int databaseBytes) {

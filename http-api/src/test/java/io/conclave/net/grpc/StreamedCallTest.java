@@ -128,11 +128,10 @@ final class StreamedCallTest {
 
         @Override
         public void clientEnds() {
-          CompletableFuture.runAsync(
-              () -> {
-                over = true;
-                wakeUp.run();
-              });
+          CompletableFuture.runAsync(() -> {
+            over = true;
+            wakeUp.run();
+          });
         }
 
         @Override

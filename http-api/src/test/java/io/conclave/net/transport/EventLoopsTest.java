@@ -53,17 +53,15 @@ final class EventLoopsTest {
   @Test
   void theTurnOfAnActorWaitsForNoSockets() throws Exception {
     EventLoop loop = loopOfNewClient();
-    loop.execute(
-        () -> {
-          for (int i = 0; i < 10; i++) {
-            loop.execute(
-                () -> {
-                  LockSupport.parkNanos(2_000_000);
-                  done.add("task");
-                });
-          }
-          ((LentThreads.Loan) loop).runSoon(() -> done.add("turn"));
+    loop.execute(() -> {
+      for (int i = 0; i < 10; i++) {
+        loop.execute(() -> {
+          LockSupport.parkNanos(2_000_000);
+          done.add("task");
         });
+      }
+      ((LentThreads.Loan) loop).runSoon(() -> done.add("turn"));
+    });
     List<String> order = new ArrayList<>();
     for (int i = 0; i <= 10; i++) {
       order.add(done.poll(30, TimeUnit.SECONDS));
@@ -76,14 +74,13 @@ final class EventLoopsTest {
     EventLoop loop = loopOfNewClient();
     SharedTaskQueue turns = new SharedTaskQueue(loop, () -> {});
     Runnable withdrawn = step("withdrawn");
-    loop.execute(
-        () -> {
-          turns.add(withdrawn);
-          turns.add(step("second"));
-          turns.addFirst(step("first"));
-          turns.remove(withdrawn);
-          loop.execute(step("other task"));
-        });
+    loop.execute(() -> {
+      turns.add(withdrawn);
+      turns.add(step("second"));
+      turns.addFirst(step("first"));
+      turns.remove(withdrawn);
+      loop.execute(step("other task"));
+    });
     for (String expected : List.of("first", "other task", "second")) {
       assertEquals(expected, done.poll(30, TimeUnit.SECONDS));
     }

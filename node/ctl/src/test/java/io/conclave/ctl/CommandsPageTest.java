@@ -48,9 +48,8 @@ final class CommandsPageTest {
 
   private static String table(String title, Map<String, String> rows) {
     var table = new StringBuilder("\n## " + title + "\n\n| Command | Purpose |\n|---|---|\n");
-    rows.forEach(
-        (name, rest) ->
-            table.append("| `%s` | %s |\n".formatted(name, rest.replaceAll("[<*|]", "\\\\$0"))));
+    rows.forEach((name, rest) ->
+        table.append("| `%s` | %s |\n".formatted(name, rest.replaceAll("[<*|]", "\\\\$0"))));
     return table.toString();
   }
 

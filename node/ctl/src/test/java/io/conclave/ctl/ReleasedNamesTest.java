@@ -101,10 +101,8 @@ final class ReleasedNamesTest {
         present,
         "declared-metric",
         matches(METRIC_ROW, Files.readString(METRICS_PAGE))
-            .filter(
-                name ->
-                    listed.contains("declared-metric " + name)
-                        || !present.contains("metric " + name)));
+            .filter(name ->
+                listed.contains("declared-metric " + name) || !present.contains("metric " + name)));
     // ReleasedKitNamesTest checks the JUnit kit, which is built after this module.
     assertEquals(
         List.of(),

@@ -114,20 +114,19 @@ public final class AuthMerge {
   private <T> NavigableMap<Bytes, T> union(
       String kind, NavigableMap<Bytes, T> v2, NavigableMap<Bytes, T> v3, BiPredicate<T, T> same) {
     NavigableMap<Bytes, T> union = new TreeMap<>(v3);
-    v2.forEach(
-        (name, ofV2) -> {
-          T ofV3 = union.putIfAbsent(name, ofV2);
-          if (ofV3 == null || same.test(ofV2, ofV3)) {
-            return;
-          }
-          String conflict = "the %s %s differs in the two stores".formatted(kind, name.utf8());
-          if (winner.isEmpty()) {
-            conflicts.add(conflict);
-          } else {
-            warnings.add("%s: the %s %s is kept".formatted(conflict, text(winner.get()), kind));
-            union.put(name, winner.get() == Store.V2 ? ofV2 : ofV3);
-          }
-        });
+    v2.forEach((name, ofV2) -> {
+      T ofV3 = union.putIfAbsent(name, ofV2);
+      if (ofV3 == null || same.test(ofV2, ofV3)) {
+        return;
+      }
+      String conflict = "the %s %s differs in the two stores".formatted(kind, name.utf8());
+      if (winner.isEmpty()) {
+        conflicts.add(conflict);
+      } else {
+        warnings.add("%s: the %s %s is kept".formatted(conflict, text(winner.get()), kind));
+        union.put(name, winner.get() == Store.V2 ? ofV2 : ofV3);
+      }
+    });
     return union;
   }
 
@@ -189,9 +188,8 @@ public final class AuthMerge {
     return now.roles().list().stream()
         .flatMap(role -> merged.role(role).stream())
         .filter(role -> role.patterns() > 0)
-        .anyMatch(
-            role ->
-                old.isEmpty() || before.role(role.name()).filter(it -> isSame(it, role)).isEmpty());
+        .anyMatch(role ->
+            old.isEmpty() || before.role(role.name()).filter(it -> isSame(it, role)).isEmpty());
   }
 
   private void warn(String sentence, List<Bytes> names) {

@@ -77,20 +77,19 @@ final class BaseKeys implements Closeable {
 
   /** Visits the keys in ascending order of their mod revisions, and reads no large value. */
   void forEach(Visitor visitor) throws IOException {
-    sort.forEach(
-        (modified, record) -> {
-          var in = new BinaryReader(record);
-          Bytes key = in.readBytes();
-          var revisions = new Revisions(in.readVarint(), modified, in.readVarint());
-          long lease = in.readVarint();
-          Value value =
-              switch (in.readByte()) {
-                case LIVE -> new LiveValue(key, (int) in.readVarint());
-                case REPLACED_SMALL -> in.readBytes();
-                default -> replacedLarge.get((int) in.readVarint());
-              };
-          visitor.visit(new KeyValue(key, value, revisions, lease));
-        });
+    sort.forEach((modified, record) -> {
+      var in = new BinaryReader(record);
+      Bytes key = in.readBytes();
+      var revisions = new Revisions(in.readVarint(), modified, in.readVarint());
+      long lease = in.readVarint();
+      Value value =
+          switch (in.readByte()) {
+            case LIVE -> new LiveValue(key, (int) in.readVarint());
+            case REPLACED_SMALL -> in.readBytes();
+            default -> replacedLarge.get((int) in.readVarint());
+          };
+      visitor.visit(new KeyValue(key, value, revisions, lease));
+    });
   }
 
   @Override

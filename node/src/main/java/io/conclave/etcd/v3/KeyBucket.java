@@ -145,11 +145,10 @@ final class KeyBucket implements BoltWriter.Bucket, Closeable {
   @Override
   public void writeTo(BoltWriter.Entries entries) throws IOException {
     Records records = new Records(entries);
-    base.forEach(
-        key -> {
-          demand.require();
-          records.put(key);
-        });
+    base.forEach(key -> {
+      demand.require();
+      records.put(key);
+    });
     forEachChange(
         false,
         change -> {

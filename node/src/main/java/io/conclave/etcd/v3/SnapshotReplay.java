@@ -155,14 +155,13 @@ public final class SnapshotReplay implements Closeable {
   /** Returns the current keys in ascending order. */
   public Iterator<KeySummary> keys() {
     return BaseKeys.live(store.current(), KeyRange.ALL).stream()
-        .map(
-            key ->
-                new KeySummary(
-                    key.key(),
-                    key.revisions(),
-                    key.lease(),
-                    key.content().length(),
-                    checksumOf(key.content())))
+        .map(key ->
+            new KeySummary(
+                key.key(),
+                key.revisions(),
+                key.lease(),
+                key.content().length(),
+                checksumOf(key.content())))
         .iterator();
   }
 

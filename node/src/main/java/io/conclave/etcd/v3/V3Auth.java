@@ -92,19 +92,17 @@ public final class V3Auth {
       return AuthState.NONE;
     }
     List<User> users = new ArrayList<>();
-    records.users.forEach(
-        (name, record) -> {
-          users.add(original(name, record).orElseGet(() -> user(name, record)));
-          warnAbout(name, record, warnings);
-        });
+    records.users.forEach((name, record) -> {
+      users.add(original(name, record).orElseGet(() -> user(name, record)));
+      warnAbout(name, record, warnings);
+    });
     List<Role> roles = new ArrayList<>();
-    records.roles.forEach(
-        (name, record) -> {
-          if (!isImpliedRoot(records, name)) {
-            roles.add(original(name, record).orElseGet(() -> role(name, record.permissions())));
-            warnAbout(name, record, warnings);
-          }
-        });
+    records.roles.forEach((name, record) -> {
+      if (!isImpliedRoot(records, name)) {
+        roles.add(original(name, record).orElseGet(() -> role(name, record.permissions())));
+        warnAbout(name, record, warnings);
+      }
+    });
     AuthState auth = AuthState.of(records.isEnabled, 0, users, roles).withMarks(marks(records));
     boolean predatesMarks =
         records.isAsSaved()
@@ -121,22 +119,20 @@ public final class V3Auth {
   /** Combines the marks of all records. Version 1.0.0 saved most records without an original. */
   private static V3Marks marks(AuthRecords records) {
     List<V3Marks> parts = new ArrayList<>();
-    records.users.forEach(
-        (name, record) -> {
-          if (original(name, record).isPresent()) {
-            parts.add(decode(record.original()).orElseThrow().marks());
-          } else if (!records.isAsSaved()) {
-            parts.add(new V3Marks(true, false, new TreeSet<>()));
-          }
-        });
-    records.roles.forEach(
-        (name, record) -> {
-          if (original(name, record).isPresent()) {
-            parts.add(decode(record.original()).orElseThrow().marks());
-          } else if (!records.isAsSaved() && !isImpliedRoot(records, name)) {
-            parts.add(V3Marks.NONE.withRole(name));
-          }
-        });
+    records.users.forEach((name, record) -> {
+      if (original(name, record).isPresent()) {
+        parts.add(decode(record.original()).orElseThrow().marks());
+      } else if (!records.isAsSaved()) {
+        parts.add(new V3Marks(true, false, new TreeSet<>()));
+      }
+    });
+    records.roles.forEach((name, record) -> {
+      if (original(name, record).isPresent()) {
+        parts.add(decode(record.original()).orElseThrow().marks());
+      } else if (!records.isAsSaved() && !isImpliedRoot(records, name)) {
+        parts.add(V3Marks.NONE.withRole(name));
+      }
+    });
     SortedSet<Bytes> roles = new TreeSet<>();
     parts.forEach(part -> roles.addAll(part.roles()));
     RoleRecord guest = records.roles.get(Role.GUEST);
@@ -188,11 +184,10 @@ public final class V3Auth {
   static Bytes unusedRoleName(String wanted, AuthState... states) {
     Set<Bytes> used =
         Stream.of(states)
-            .flatMap(
-                auth ->
-                    Stream.concat(
-                        auth.roles().stream().map(Role::name),
-                        auth.users().stream().flatMap(user -> user.roles().list().stream())))
+            .flatMap(auth ->
+                Stream.concat(
+                    auth.roles().stream().map(Role::name),
+                    auth.users().stream().flatMap(user -> user.roles().list().stream())))
             .collect(Collectors.toSet());
     Bytes name = Bytes.utf8(wanted);
     for (int number = 2; used.contains(name); number++) {
@@ -261,13 +256,12 @@ public final class V3Auth {
     return Stream.concat(read.stream(), write.stream())
         .distinct()
         .sorted(Comparator.comparing(Scope::key).thenComparing(Scope::end))
-        .map(
-            keys ->
-                new Permission(
-                    !write.contains(keys)
-                        ? Permission.READ
-                        : read.contains(keys) ? Permission.BOTH : Permission.WRITE,
-                    keys))
+        .map(keys ->
+            new Permission(
+                !write.contains(keys)
+                    ? Permission.READ
+                    : read.contains(keys) ? Permission.BOTH : Permission.WRITE,
+                keys))
         .toList();
   }
 
@@ -287,11 +281,10 @@ public final class V3Auth {
     return Stream.of(role.permissions().read(), role.permissions().write())
         .flatMap(patterns -> patterns.list().stream())
         .filter(Scope::isRange)
-        .allMatch(
-            range ->
-                range.length() > Integer.BYTES
-                    && Integer.toUnsignedLong(range.asBuffer().getInt(1))
-                        < range.length() - Integer.BYTES);
+        .allMatch(range ->
+            range.length() > Integer.BYTES
+                && Integer.toUnsignedLong(range.asBuffer().getInt(1))
+                    < range.length() - Integer.BYTES);
   }
 
   private static Bytes encode(List<User> users, List<Role> roles, V3Marks all) {

@@ -256,11 +256,10 @@ public final class V3Replay {
     List<KeyOperation> checked =
         outermost(txn)
             .filter(each -> !(each instanceof Txn))
-            .map(
-                each ->
-                    each instanceof Put put
-                        ? new Put(put.key(), Bytes.EMPTY, false, false, false)
-                        : each)
+            .map(each ->
+                each instanceof Put put
+                    ? new Put(put.key(), Bytes.EMPTY, false, false, false)
+                    : each)
             .toList();
     return checked.isEmpty() && txn.compares().isEmpty()
         || allows(header, new Command.Operate(new Txn(txn.compares(), checked, List.of())));

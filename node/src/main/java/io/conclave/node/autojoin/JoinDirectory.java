@@ -141,9 +141,8 @@ public final class JoinDirectory {
         && settings.restoreFrom().isEmpty()
         && new JoinProtocol(settings)
             .survey().values().stream()
-                .allMatch(
-                    peer ->
-                        peer instanceof JoinReport.Empty || peer instanceof JoinReport.Unknown)) {
+                .allMatch(peer ->
+                    peer instanceof JoinReport.Empty || peer instanceof JoinReport.Unknown)) {
       throw objection.get();
     }
     if (DataDirectory.isUnused(settings)) {

@@ -205,11 +205,10 @@ final class JoinProtocol {
     var client = new RemoteCluster.Client(TIMEOUT, settings.peerTls(), problems::add);
     return client
         .note(urls, target)
-        .flatMap(
-            body ->
-                body.isEmpty()
-                    ? client.members(urls).map(JoinProtocol::manual)
-                    : Optional.of(decode(body)))
+        .flatMap(body ->
+            body.isEmpty()
+                ? client.members(urls).map(JoinProtocol::manual)
+                : Optional.of(decode(body)))
         .orElseGet(() -> unknown(String.join(", ", problems)));
   }
 
@@ -217,9 +216,8 @@ final class JoinProtocol {
     return new Signed(
         new JoinReport.Manual(
             cluster.members().stream()
-                .map(
-                    one ->
-                        new ClusterMember(one.id(), one.name(), one.peerUrls(), one.clientUrls()))
+                .map(one ->
+                    new ClusterMember(one.id(), one.name(), one.peerUrls(), one.clientUrls()))
                 .toList()),
         "");
   }
@@ -260,11 +258,10 @@ final class JoinProtocol {
   private static <T, R> List<R> inParallel(Collection<T> items, Function<T, R> request) {
     List<CompletableFuture<R>> pending =
         items.stream()
-            .map(
-                item ->
-                    CompletableFuture.supplyAsync(
-                        () -> request.apply(item),
-                        Thread.ofPlatform().name("auto-join-request").daemon()::start))
+            .map(item ->
+                CompletableFuture.supplyAsync(
+                    () -> request.apply(item),
+                    Thread.ofPlatform().name("auto-join-request").daemon()::start))
             .toList();
     return pending.stream().map(CompletableFuture::join).toList();
   }

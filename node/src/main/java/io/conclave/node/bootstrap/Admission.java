@@ -80,9 +80,8 @@ final class Admission {
       Optional<RemoteCluster> running =
           peerClient
               .members(seedUrls)
-              .or(
-                  () ->
-                      apiClient.peerUrls(withClientScheme(seedUrls)).flatMap(peerClient::members));
+              .or(() ->
+                  apiClient.peerUrls(withClientScheme(seedUrls)).flatMap(peerClient::members));
       if (running.isPresent()) {
         Optional<RemoteCluster.Member> self = running.get().memberAt(settings.advertisePeerUrls());
         if (self.isEmpty()) {

@@ -123,12 +123,11 @@ public record Bootstrap(
       throw new IllegalArgumentException("not in the initial cluster: " + name);
     }
     var members = new TreeMap<MemberId, Membership.Member>();
-    founders.forEach(
-        (founder, urls) -> {
-          List<String> texts = urls.stream().map(MemberUrl::toString).toList();
-          MemberId id = MemberIds.ofFounder(texts, token);
-          members.put(id, new Membership.Member(id, founder, texts, false));
-        });
+    founders.forEach((founder, urls) -> {
+      List<String> texts = urls.stream().map(MemberUrl::toString).toList();
+      MemberId id = MemberIds.ofFounder(texts, token);
+      members.put(id, new Membership.Member(id, founder, texts, false));
+    });
     List<String> own = founders.get(name).stream().map(MemberUrl::toString).toList();
     var peerUrls = new TreeMap<MemberId, List<String>>();
     members.forEach((id, member) -> peerUrls.put(id, member.peerUrls()));

@@ -261,27 +261,25 @@ public final class DataChoice {
         dataOf(note)
             .filter(data -> !own.stores().isEmpty())
             .flatMap(data -> vote.objection(data, own.stores().getFirst()));
-    objection.ifPresent(
-        cause ->
-            warnings.accept(
-                "this member refuses to join the running cluster, because "
-                    + cause
-                    + ": start all other members, so that a majority decides. If they run already,"
-                    + " keep this directory, check the cluster's keys, and add the member again"
-                    + " with an empty --data-dir"));
+    objection.ifPresent(cause ->
+        warnings.accept(
+            "this member refuses to join the running cluster, because "
+                + cause
+                + ": start all other members, so that a majority decides. If they run already,"
+                + " keep this directory, check the cluster's keys, and add the member again"
+                + " with an empty --data-dir"));
     return objection.isEmpty();
   }
 
   private static boolean mayFollow(TakeoverNote note, StoreVote vote, Consumer<String> warnings) {
     Optional<String> objection = dataOf(note).flatMap(vote::objection);
-    objection.ifPresent(
-        cause ->
-            warnings.accept(
-                "this member refuses another member's data, because "
-                    + cause
-                    + ": start all other members, so that a majority decides. If no cluster forms"
-                    + " then, stop the damaged member. If no majority is left, stop all, and start"
-                    + " the one with the right data with --force-new-cluster"));
+    objection.ifPresent(cause ->
+        warnings.accept(
+            "this member refuses another member's data, because "
+                + cause
+                + ": start all other members, so that a majority decides. If no cluster forms"
+                + " then, stop the damaged member. If no majority is left, stop all, and start"
+                + " the one with the right data with --force-new-cluster"));
     return objection.isEmpty();
   }
 
@@ -299,9 +297,8 @@ public final class DataChoice {
   private static boolean isNewestOf(List<Peer> peers, TakeoverNote note) {
     return !note.position().equals(LogPosition.ORIGIN)
         && peers.stream()
-            .allMatch(
-                peer ->
-                    peer.note().filter(other -> UP_TO_DATE.compare(other, note) <= 0).isPresent());
+            .allMatch(peer ->
+                peer.note().filter(other -> UP_TO_DATE.compare(other, note) <= 0).isPresent());
   }
 
   private static Optional<StoreDigest> dataOf(TakeoverNote note) {

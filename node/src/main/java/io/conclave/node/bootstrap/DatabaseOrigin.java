@@ -51,12 +51,10 @@ public final class DatabaseOrigin {
   public static ClusterOrigin stored(DataLayout layout, Optional<Path> restoredFrom)
       throws IOException, StartRefused {
     return OriginNote.read(layout.member())
-        .orElseGet(
-            () ->
-                new ClusterOrigin(
-                    isEtcd3(layout.root())
-                        || restoredFrom.filter(DatabaseOrigin::isEtcd3).isPresent(),
-                    true));
+        .orElseGet(() ->
+            new ClusterOrigin(
+                isEtcd3(layout.root()) || restoredFrom.filter(DatabaseOrigin::isEtcd3).isPresent(),
+                true));
   }
 
   private static ClusterOrigin read(Path file) {

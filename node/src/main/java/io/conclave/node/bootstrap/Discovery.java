@@ -187,16 +187,15 @@ public final class Discovery {
       throws ClusterIsFull, StartRefused {
     List<String> pairs = urls.stream().map(peerUrl -> name + "=" + peerUrl).toList();
     Registration own = new Registration(self.toString(), String.join(",", pairs), 0);
-    return withRetries(
-        () -> {
-          Listing before = list();
-          refuseIfFull(before, own);
-          writeMarker(before, own, marker);
-          register(own);
-          Listing listing = list();
-          refuseIfFull(listing, own);
-          return await(listing);
-        });
+    return withRetries(() -> {
+      Listing before = list();
+      refuseIfFull(before, own);
+      writeMarker(before, own, marker);
+      register(own);
+      Listing listing = list();
+      refuseIfFull(listing, own);
+      return await(listing);
+    });
   }
 
   /**
@@ -207,11 +206,10 @@ public final class Discovery {
    */
   public void checkNotFull(MemberId self) throws ClusterIsFull, StartRefused {
     Registration own = new Registration(self.toString(), "", 0);
-    withRetries(
-        () -> {
-          refuseIfFull(list(), own);
-          return "";
-        });
+    withRetries(() -> {
+      refuseIfFull(list(), own);
+      return "";
+    });
   }
 
   /** Waits until all founders have registered, and returns them. Used by a proxy. */

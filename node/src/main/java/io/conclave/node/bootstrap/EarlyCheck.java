@@ -38,11 +38,10 @@ final class EarlyCheck implements AutoCloseable {
     this.reachesPeers = start(new FutureTask<>(() -> peers.isEmpty() || peers.get().passes()));
     this.data =
         start(
-            new FutureTask<>(
-                () -> {
-                  directory.read(EtcdTakeover.options(settings, log).withoutRetries());
-                  return true; // The result must not keep the keys in the heap.
-                }));
+            new FutureTask<>(() -> {
+              directory.read(EtcdTakeover.options(settings, log).withoutRetries());
+              return true; // The result must not keep the keys in the heap.
+            }));
   }
 
   private static <T> Future<T> start(FutureTask<T> task) {

@@ -212,12 +212,11 @@ final class EtcdTakeover {
     long bytes = data.tree().treeBytes();
     StorageFlags.quota(settings)
         .filter(quota -> bytes >= quota)
-        .ifPresent(
-            quota ->
-                log.warn(
-                    ("the imported keys take %d bytes, and --quota-backend-bytes is %d: writes that"
-                            + " add data are refused until the members restart with a larger quota")
-                        .formatted(bytes, quota)));
+        .ifPresent(quota ->
+            log.warn(
+                ("the imported keys take %d bytes, and --quota-backend-bytes is %d: writes that"
+                        + " add data are refused until the members restart with a larger quota")
+                    .formatted(bytes, quota)));
   }
 
   /**

@@ -27,10 +27,8 @@ final class FallbackUrls {
     return Stream.concat(
             advertised.stream(),
             listening.stream()
-                .filter(
-                    url ->
-                        !confirmed
-                            || registered.stream().anyMatch(old -> differsOnlyInIp(old, url))))
+                .filter(url ->
+                    !confirmed || registered.stream().anyMatch(old -> differsOnlyInIp(old, url))))
         .filter(url -> !registered.contains(url))
         .filter(url -> !url.isLocal() || registered.stream().anyMatch(MemberUrl::isLocal))
         .distinct()

@@ -92,10 +92,9 @@ public final class Founders {
       throws StartRefused {
     Optional<MemberUrl> self =
         members.stream()
-            .filter(
-                member ->
-                    settings.advertisePeerUrls().stream()
-                        .anyMatch(own -> Bootstrap.sameUrls(List.of(own), List.of(member))))
+            .filter(member ->
+                settings.advertisePeerUrls().stream()
+                    .anyMatch(own -> Bootstrap.sameUrls(List.of(own), List.of(member))))
             .findFirst();
     if (self.isEmpty()) {
       throw StartRefused.because(

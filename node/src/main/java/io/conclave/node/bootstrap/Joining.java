@@ -122,11 +122,10 @@ public final class Joining {
     RemoteCluster running =
         client
             .members(othersUrls())
-            .orElseThrow(
-                () ->
-                    StartRefused.because(
-                        "cannot fetch cluster info from peer urls: could not retrieve cluster"
-                            + " information from the given urls"));
+            .orElseThrow(() ->
+                StartRefused.because(
+                    "cannot fetch cluster info from peer urls: could not retrieve cluster"
+                        + " information from the given urls"));
     return begin(running, match(running).get(settings.name()));
   }
 
@@ -162,18 +161,16 @@ public final class Joining {
     List<RemoteCluster.Member> left = new ArrayList<>(running.members());
     Map<String, RemoteCluster.Member> byName = new TreeMap<>();
     List<String> unmatched = new ArrayList<>();
-    given.forEach(
-        (name, urls) ->
-            left.stream()
-                .filter(
-                    member -> addresses.areSame(urls, MemberUrl.parseReachable(member.peerUrls())))
-                .findFirst()
-                .ifPresentOrElse(
-                    member -> {
-                      left.remove(member);
-                      byName.put(name, member);
-                    },
-                    () -> unmatched.add(name + "=" + MemberUrl.join(urls))));
+    given.forEach((name, urls) ->
+        left.stream()
+            .filter(member -> addresses.areSame(urls, MemberUrl.parseReachable(member.peerUrls())))
+            .findFirst()
+            .ifPresentOrElse(
+                member -> {
+                  left.remove(member);
+                  byName.put(name, member);
+                },
+                () -> unmatched.add(name + "=" + MemberUrl.join(urls))));
     if (!unmatched.isEmpty()) {
       throw invalid(
           running,

@@ -27,9 +27,8 @@ record PeerCheck(NodeSettings settings, Optional<String> loopbackObstacle, Start
     List<CompletableFuture<Optional<String>>> probes =
         members.stream()
             .filter(member -> !member.isSelf())
-            .map(
-                peer ->
-                    CompletableFuture.supplyAsync(() -> connect(peer), Thread::startVirtualThread))
+            .map(peer ->
+                CompletableFuture.supplyAsync(() -> connect(peer), Thread::startVirtualThread))
             .toList();
     List<String> obstacles = new ArrayList<>();
     probes.forEach(probe -> probe.join().ifPresent(obstacles::add));
@@ -65,15 +64,13 @@ record PeerCheck(NodeSettings settings, Optional<String> loopbackObstacle, Start
             .toList();
     return new RemoteCluster.Client(TIMEOUT, settings.peerTls(), ignored -> {})
         .members(own)
-        .map(
-            cluster ->
-                cluster.members().stream()
-                    .filter(member -> MemberUrl.problemOf(member.peerUrls()).isEmpty())
-                    .map(member -> founder(member.name(), MemberUrl.parse(member.peerUrls()), own)))
-        .orElseGet(
-            () ->
-                settings.initialCluster().members().entrySet().stream()
-                    .map(member -> founder(member.getKey(), member.getValue(), own)))
+        .map(cluster ->
+            cluster.members().stream()
+                .filter(member -> MemberUrl.problemOf(member.peerUrls()).isEmpty())
+                .map(member -> founder(member.name(), MemberUrl.parse(member.peerUrls()), own)))
+        .orElseGet(() ->
+            settings.initialCluster().members().entrySet().stream()
+                .map(member -> founder(member.getKey(), member.getValue(), own)))
         .toList();
   }
 

@@ -31,15 +31,14 @@ public final class RouteSearch {
     Map<String, String> routes = new HashMap<>();
     known
         .byMember()
-        .forEach(
-            (member, texts) -> {
-              List<MemberUrl> urls = MemberUrl.parseReachable(texts);
-              if (!member.equals(identity.member()) && !urls.isEmpty()) {
-                routes.put(
-                    ArteryAddress.of(urls).toString(),
-                    ArteryAddress.of(List.of(choose(urls, this::responds))).toString());
-              }
-            });
+        .forEach((member, texts) -> {
+          List<MemberUrl> urls = MemberUrl.parseReachable(texts);
+          if (!member.equals(identity.member()) && !urls.isEmpty()) {
+            routes.put(
+                ArteryAddress.of(urls).toString(),
+                ArteryAddress.of(List.of(choose(urls, this::responds))).toString());
+          }
+        });
     return routes;
   }
 

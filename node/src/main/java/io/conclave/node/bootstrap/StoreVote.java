@@ -55,10 +55,8 @@ final class StoreVote {
   private Optional<String> alarm(StoreDigest source) {
     boolean isConfirmed =
         stores.stream()
-            .anyMatch(
-                other ->
-                    other.member() != source.member()
-                        && other.confirms(source, source.committed()));
+            .anyMatch(other ->
+                other.member() != source.member() && other.confirms(source, source.committed()));
     return isConfirmed || stores.stream().noneMatch(store -> store.accuses(source))
         ? Optional.empty()
         : Optional.of(

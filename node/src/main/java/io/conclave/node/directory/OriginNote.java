@@ -65,11 +65,10 @@ public final class OriginNote {
   public static Optional<ClusterOrigin> decode(String text) {
     return CheckedLines.open(text)
         .filter(lines -> lines.indexOf(VERSION) == 0)
-        .map(
-            lines ->
-                new ClusterOrigin(
-                    lines.contains(FROM_ETCD_3 + true),
-                    lines.contains(PREDATES + true),
-                    lines.contains(ONLY_V3)));
+        .map(lines ->
+            new ClusterOrigin(
+                lines.contains(FROM_ETCD_3 + true),
+                lines.contains(PREDATES + true),
+                lines.contains(ONLY_V3)));
   }
 }

@@ -56,9 +56,8 @@ public final class RepairFile {
     }
     List<String> lines = new ArrayList<>();
     new TreeMap<>(tallies)
-        .forEach(
-            (kind, tally) ->
-                lines.add(kind.label() + " " + tally.count() + " " + tally.lastMillis()));
+        .forEach((kind, tally) ->
+            lines.add(kind.label() + " " + tally.count() + " " + tally.lastMillis()));
     try {
       DurableFiles.createDirectories(member);
       DurableFiles.write(DataFile.REPAIRS.in(member), Bytes.utf8(CheckedLines.seal(lines)));

@@ -68,17 +68,16 @@ public record TakeoverNote(
         .filter(lines -> lines.size() >= LINES && lines.getFirst().equals(VERSION))
         .map(lines -> lines.stream().map(line -> line.substring(line.indexOf(' ') + 1)).toList())
         .filter(values -> values.get(3).matches("\\d{1,18}") && values.get(4).matches("\\d{1,18}"))
-        .map(
-            values ->
-                new TakeoverNote(
-                    values.get(1),
-                    values.get(2),
-                    new LogPosition(Long.parseLong(values.get(3)), Long.parseLong(values.get(4))),
-                    values.get(5),
-                    values.stream()
-                        .skip(LINES)
-                        .flatMap(line -> StoreDigest.decode(line).stream())
-                        .toList()));
+        .map(values ->
+            new TakeoverNote(
+                values.get(1),
+                values.get(2),
+                new LogPosition(Long.parseLong(values.get(3)), Long.parseLong(values.get(4))),
+                values.get(5),
+                values.stream()
+                    .skip(LINES)
+                    .flatMap(line -> StoreDigest.decode(line).stream())
+                    .toList()));
   }
 
   public String encode() {

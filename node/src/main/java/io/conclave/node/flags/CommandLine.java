@@ -104,23 +104,22 @@ public final class CommandLine {
     log.info("reading the configuration file " + file);
     Map<Flag, String> inFile = ConfigFile.read(Path.of(file), log).values();
     Path ofEtcd = dataDirectory(inFile);
-    given.forEach(
-        (flag, text) -> {
-          String ofFile = inFile.getOrDefault(flag, "");
-          if (flag.restrictsAccess() && (flag.isDefault(ofFile) || ofFile.equals("*"))) {
-            inFile.put(flag, text);
-          } else if (flag.appliesBesideFile()) {
-            inFile.putIfAbsent(flag, text);
-          }
-          if (!text.equals(inFile.getOrDefault(flag, flag.etcd3DefaultText()))) {
-            log.warn(
-                "%s has no effect, because a configuration file is used: set %s in %s"
-                    .formatted(
-                        flags.containsKey(flag) ? "--" + flag.flagName() : variables.nameOf(flag),
-                        flag.flagName(),
-                        file));
-          }
-        });
+    given.forEach((flag, text) -> {
+      String ofFile = inFile.getOrDefault(flag, "");
+      if (flag.restrictsAccess() && (flag.isDefault(ofFile) || ofFile.equals("*"))) {
+        inFile.put(flag, text);
+      } else if (flag.appliesBesideFile()) {
+        inFile.putIfAbsent(flag, text);
+      }
+      if (!text.equals(inFile.getOrDefault(flag, flag.etcd3DefaultText()))) {
+        log.warn(
+            "%s has no effect, because a configuration file is used: set %s in %s"
+                .formatted(
+                    flags.containsKey(flag) ? "--" + flag.flagName() : variables.nameOf(flag),
+                    flag.flagName(),
+                    file));
+      }
+    });
     var values = new FlagValues(inFile);
     OverlookedData.checkEarlierRelease(dataDirectory(given), values.dataDirectory(), file);
     OverlookedData.checkEtcd(ofEtcd, values, "it reads only " + file, log);
@@ -160,10 +159,8 @@ public final class CommandLine {
     return Optional.of(problem)
         .filter(text -> text.startsWith(GoArguments.UNKNOWN))
         .map(text -> text.substring(GoArguments.UNKNOWN.length()))
-        .flatMap(
-            typed ->
-                NearestWord.to(
-                    typed, Stream.of(Flag.values()).map(Flag::flagName).sorted().toList()))
+        .flatMap(typed ->
+            NearestWord.to(typed, Stream.of(Flag.values()).map(Flag::flagName).sorted().toList()))
         .map(name -> "; did you mean --" + name + "?")
         .orElse(problem.endsWith(".") ? "" : ".");
   }

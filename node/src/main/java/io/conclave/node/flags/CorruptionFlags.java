@@ -17,22 +17,20 @@ final class CorruptionFlags {
   static Map<String, Object> settings(FlagValues values, StartupLog log) {
     Map<String, Object> settings = new HashMap<>();
     choice(values, FeatureGate.INITIAL_CORRUPT_CHECK, Flag.EXPERIMENTAL_INITIAL_CORRUPT_CHECK)
-        .ifPresent(
-            on -> {
-              settings.put(SECTION + "at-start", on);
-              settings.put(SECTION + "before-serving", on);
-            });
+        .ifPresent(on -> {
+          settings.put(SECTION + "at-start", on);
+          settings.put(SECTION + "before-serving", on);
+        });
     if (values.isGiven(Flag.CORRUPT_CHECK_TIME)) {
       settings.put(SECTION + "interval", interval(values, Flag.CORRUPT_CHECK_TIME));
     }
     Optional<Boolean> afterCompactions =
         choice(
             values, FeatureGate.COMPACT_HASH_CHECK, Flag.EXPERIMENTAL_COMPACT_HASH_CHECK_ENABLED);
-    afterCompactions.ifPresent(
-        on ->
-            settings.put(
-                SECTION + "compaction-interval",
-                on ? interval(values, Flag.COMPACT_HASH_CHECK_TIME) : Duration.ZERO));
+    afterCompactions.ifPresent(on ->
+        settings.put(
+            SECTION + "compaction-interval",
+            on ? interval(values, Flag.COMPACT_HASH_CHECK_TIME) : Duration.ZERO));
     if (values.isGiven(Flag.COMPACT_HASH_CHECK_TIME) && afterCompactions.isEmpty()) {
       log.info("--compact-hash-check-time applies only with --feature-gates=CompactHashCheck=true");
     }

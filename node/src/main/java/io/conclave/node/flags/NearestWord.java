@@ -15,10 +15,9 @@ public final class NearestWord {
    */
   public static Optional<String> to(String typed, Collection<String> known) {
     return known.stream()
-        .filter(
-            candidate ->
-                typed.length() > NEAR + 1 && candidate.startsWith(typed)
-                    || distance(typed, candidate) <= Math.min(NEAR, typed.length() / 2))
+        .filter(candidate ->
+            typed.length() > NEAR + 1 && candidate.startsWith(typed)
+                || distance(typed, candidate) <= Math.min(NEAR, typed.length() / 2))
         .findFirst();
   }
 

@@ -58,11 +58,10 @@ public final class InheritedOutput implements AccessLog.Output {
     Optional<Object> identity = OutputLocks.identity(path);
     List<InheritedOutput> found =
         (path.equals(ERR.device) ? Stream.of(ERR, OUT) : Stream.of(OUT, ERR))
-            .filter(
-                output ->
-                    output.device.equals(path)
-                        || (identity.isPresent()
-                            && identity.equals(OutputLocks.identity(output.device))))
+            .filter(output ->
+                output.device.equals(path)
+                    || (identity.isPresent()
+                        && identity.equals(OutputLocks.identity(output.device))))
             .toList();
     found.forEach(
         output -> output.shared = output.shared.or(() -> Optional.of(output.new Writer())));

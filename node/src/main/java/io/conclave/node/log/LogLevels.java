@@ -46,14 +46,11 @@ public record LogLevels(Map<String, Level> levels) {
     var context = (LoggerContext) LoggerFactory.getILoggerFactory();
     // In the order of names, so that the level of "http/wire" overrides that of "http".
     new TreeMap<>(levels)
-        .forEach(
-            (origin, level) -> {
-              List<String> loggers =
-                  origin.equals("*")
-                      ? List.of(Logger.ROOT_LOGGER_NAME)
-                      : LogOrigins.loggers(origin);
-              loggers.forEach(name -> context.getLogger(name).setLevel(level));
-            });
+        .forEach((origin, level) -> {
+          List<String> loggers =
+              origin.equals("*") ? List.of(Logger.ROOT_LOGGER_NAME) : LogOrigins.loggers(origin);
+          loggers.forEach(name -> context.getLogger(name).setLevel(level));
+        });
   }
 
   /** Sets the root logger's level, for {@code /config/local/log}. */

@@ -46,12 +46,11 @@ final class LogOrigins {
   static List<String> loggers(String origin) {
     String path = origin.replace('.', '/');
     List<String> paths = new ArrayList<>(List.of(path));
-    RELEASED_ORIGINS.forEach(
-        (actual, shown) -> {
-          if (shown.equals(path)) {
-            paths.add(actual);
-          }
-        });
+    RELEASED_ORIGINS.forEach((actual, shown) -> {
+      if (shown.equals(path)) {
+        paths.add(actual);
+      }
+    });
     if (path.equals("http")) {
       paths.add("net/wire"); // the only origin whose package is not below those of its parent
     }

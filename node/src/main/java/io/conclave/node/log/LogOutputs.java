@@ -104,11 +104,10 @@ public final class LogOutputs {
       List<Output> named, boolean stdoutIsJournal, boolean stderrIsJournal) {
     List<Output> toJournal =
         named.stream()
-            .filter(
-                output ->
-                    output instanceof Journal
-                        || (stdoutIsJournal && output.equals(STDOUT))
-                        || (stderrIsJournal && output.equals(STDERR)))
+            .filter(output ->
+                output instanceof Journal
+                    || (stdoutIsJournal && output.equals(STDOUT))
+                    || (stderrIsJournal && output.equals(STDERR)))
             .sorted(Comparator.comparing(output -> !(output instanceof Journal)))
             .toList();
     List<Output> outputs = new ArrayList<>(named.stream().distinct().toList());

@@ -155,20 +155,19 @@ final class ConnectionSlots<H extends ConnectionSlots.Holder> {
     long newcomerSlots = slotsByAddress.getOrDefault(newcomer, 0L);
     Comparator<H> bySlots = comparingLong(holder -> slotsByAddress.get(holder.address()));
     return holders.stream()
-        .filter(
-            holder -> {
-              long holderSlots = slotsByAddress.get(holder.address());
-              boolean same = holder.address().equals(newcomer);
-              // The connection may have received a frame since the clock was read.
-              long silent = Math.max(0, now - holder.lastReceivedNanos());
-              boolean firstFrameOverdue =
-                  !holder.hasSentFrame()
-                      && silenceNanos > 0
-                      && silent >= silenceNanos / FIRST_FRAME_TIMEOUT_DIVISOR;
-              return firstFrameOverdue
-                  || silent >= silenceNanos && (same || holderSlots > newcomerSlots)
-                  || !same && holderSlots > max / 2;
-            })
+        .filter(holder -> {
+          long holderSlots = slotsByAddress.get(holder.address());
+          boolean same = holder.address().equals(newcomer);
+          // The connection may have received a frame since the clock was read.
+          long silent = Math.max(0, now - holder.lastReceivedNanos());
+          boolean firstFrameOverdue =
+              !holder.hasSentFrame()
+                  && silenceNanos > 0
+                  && silent >= silenceNanos / FIRST_FRAME_TIMEOUT_DIVISOR;
+          return firstFrameOverdue
+              || silent >= silenceNanos && (same || holderSlots > newcomerSlots)
+              || !same && holderSlots > max / 2;
+        })
         .max(bySlots.thenComparingLong(holder -> now - holder.lastReceivedNanos()));
   }
 }

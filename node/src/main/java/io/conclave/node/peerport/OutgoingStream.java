@@ -161,12 +161,11 @@ final class OutgoingStream {
                     }
                   })
               .connect(new InetSocketAddress(address, port), target.from().orElse(null));
-      connecting.addListener(
-          done -> {
-            if (!done.isSuccess()) {
-              failedToConnect(RETRY_NANOS);
-            }
-          });
+      connecting.addListener(done -> {
+        if (!done.isSuccess()) {
+          failedToConnect(RETRY_NANOS);
+        }
+      });
     } catch (UnknownHostException | RejectedExecutionException notNow) {
       failedToConnect(RETRY_NANOS);
     }

@@ -93,14 +93,13 @@ final class PeerEngine extends SSLEngine {
     }
     ByteBuffer clear = to[offset].duplicate();
     SSLEngineResult result =
-        handshaking(
-            () -> {
-              SSLEngineResult one = tls.unwrap(from, to, offset, length);
-              if (one.bytesProduced() > 0) {
-                verifyPeer(); // Data can arrive before the end of the handshake is reported.
-              }
-              return one;
-            });
+        handshaking(() -> {
+          SSLEngineResult one = tls.unwrap(from, to, offset, length);
+          if (one.bytesProduced() > 0) {
+            verifyPeer(); // Data can arrive before the end of the handshake is reported.
+          }
+          return one;
+        });
     if (result.bytesProduced() > 0) {
       inspect(clear.limit(clear.position() + result.bytesProduced()), server.orElseThrow().guard());
     }

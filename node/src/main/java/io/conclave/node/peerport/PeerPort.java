@@ -260,11 +260,10 @@ public final class PeerPort implements AutoCloseable {
     open.add(connection);
     channel
         .closeFuture()
-        .addListener(
-            future -> {
-              open.remove(connection);
-              otherSlots.release(connection);
-            });
+        .addListener(future -> {
+          open.remove(connection);
+          otherSlots.release(connection);
+        });
     if (closed) {
       connection.reset();
     }

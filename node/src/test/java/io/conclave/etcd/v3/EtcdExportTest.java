@@ -318,17 +318,16 @@ class EtcdExportTest {
   private static List<String> v2Nodes(KeySpace tree) {
     List<String> nodes = new ArrayList<>();
     tree.storedNodes()
-        .forEachRemaining(
-            node ->
-                nodes.add(
-                    "%d %s %s %d %d %d"
-                        .formatted(
-                            node.depth(),
-                            node.name(),
-                            node.kind(),
-                            node.createdIndex(),
-                            node.modifiedIndex(),
-                            node.deadline())));
+        .forEachRemaining(node ->
+            nodes.add(
+                "%d %s %s %d %d %d"
+                    .formatted(
+                        node.depth(),
+                        node.name(),
+                        node.kind(),
+                        node.createdIndex(),
+                        node.modifiedIndex(),
+                        node.deadline())));
     return nodes;
   }
 

@@ -168,15 +168,14 @@ final class MessageStreamsTest {
       await(() -> streams.send(address, PeerLane.MEMBER, message(1)));
       await(() -> !streams.send(address, PeerLane.MEMBER, message(1)));
       frozen.setSoTimeout(100);
-      await(
-          () -> {
-            streams.send(address, PeerLane.MEMBER, message(1));
-            try {
-              return keep(frozen.accept()).isConnected();
-            } catch (SocketTimeoutException notYet) {
-              return false;
-            }
-          });
+      await(() -> {
+        streams.send(address, PeerLane.MEMBER, message(1));
+        try {
+          return keep(frozen.accept()).isConnected();
+        } catch (SocketTimeoutException notYet) {
+          return false;
+        }
+      });
     }
   }
 
@@ -211,11 +210,10 @@ final class MessageStreamsTest {
     PeerPort strict = port(Optional.of(tls("hosts/m1", true, "revoked.crl")));
     var far = new MessageStreams(new PeerRoutes(), loops, Optional.of(tls("hosts/far")), "");
     far.connect(address(strict), BOOT, traffic);
-    await(
-        () -> {
-          assertFalse(far.send(address(strict), PeerLane.BULK, message(1)));
-          return strict.refused(ResetReason.TLS) > 0;
-        });
+    await(() -> {
+      assertFalse(far.send(address(strict), PeerLane.BULK, message(1)));
+      return strict.refused(ResetReason.TLS) > 0;
+    });
     assertArrive(
         new MessageStreams(new PeerRoutes(), loops, Optional.of(tls("hosts/named")), ""), strict);
     assertArrive(far, port(Optional.of(tls("hosts/m1"))));

@@ -402,14 +402,13 @@ final class PeerPortTest {
       try {
         Socket accepted = server.accept();
         Thread.ofVirtual()
-            .start(
-                () -> {
-                  try (accepted) {
-                    received.add(accepted.getInputStream().transferTo(nullOutputStream()));
-                  } catch (IOException reset) {
-                    // A connection that was reset is not counted.
-                  }
-                });
+            .start(() -> {
+              try (accepted) {
+                received.add(accepted.getInputStream().transferTo(nullOutputStream()));
+              } catch (IOException reset) {
+                // A connection that was reset is not counted.
+              }
+            });
       } catch (IOException closed) {
         return;
       }

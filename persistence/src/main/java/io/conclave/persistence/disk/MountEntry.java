@@ -41,10 +41,8 @@ public record MountEntry(
     String point =
         OCTAL_ESCAPE
             .matcher(fields.get(4))
-            .replaceAll(
-                code ->
-                    Matcher.quoteReplacement(
-                        Character.toString(Integer.parseInt(code.group(1), 8))));
+            .replaceAll(code ->
+                Matcher.quoteReplacement(Character.toString(Integer.parseInt(code.group(1), 8))));
     return new MountEntry(
         fields.get(2),
         fields.get(3),

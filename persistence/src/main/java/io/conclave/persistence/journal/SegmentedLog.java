@@ -184,12 +184,11 @@ public final class SegmentedLog implements Closeable {
    * meanwhile.
    */
   public Future<Void> replay(long from, long to, long max, EventVisitor visitor) {
-    return inBackground(
-        () -> {
-          Replay replay = new Replay(from, to, max, visitor);
-          JournalFileCheck.read(settings.journalDirectory(), replay);
-          return null;
-        });
+    return inBackground(() -> {
+      Replay replay = new Replay(from, to, max, visitor);
+      JournalFileCheck.read(settings.journalDirectory(), replay);
+      return null;
+    });
   }
 
   /** Deletes the segments with no event above {@code sequenceNr}, but never the newest event. */
@@ -200,15 +199,14 @@ public final class SegmentedLog implements Closeable {
         && JournalFold.isObsolete(closed.getFirst().last(), sequenceNr, newest)) {
       gone.add(closed.removeFirst().directory());
     }
-    return inBackground(
-        () -> {
-          segmentsToDelete.addAll(gone);
-          while (!segmentsToDelete.isEmpty()) {
-            drop(segmentsToDelete.peek());
-            segmentsToDelete.remove();
-          }
-          return null;
-        });
+    return inBackground(() -> {
+      segmentsToDelete.addAll(gone);
+      while (!segmentsToDelete.isEmpty()) {
+        drop(segmentsToDelete.peek());
+        segmentsToDelete.remove();
+      }
+      return null;
+    });
   }
 
   /** Seals the newest event and closes the open segments. */
@@ -232,23 +230,21 @@ public final class SegmentedLog implements Closeable {
         new Closed(Segment.directory(settings.journalDirectory(), full.number()), full.last()));
     active = following;
     prepareNextSegment();
-    inBackground(
-        () -> {
-          full.close();
-          return null;
-        });
+    inBackground(() -> {
+      full.close();
+      return null;
+    });
   }
 
   private void prepareNextSegment() {
     long previous = active.number();
     Future<LeveldbSegment> created =
-        inBackground(
-            () -> {
-              if (reserve.isLow() || !reserve.fits(GROWTH_BYTES)) {
-                throw new IOException("No space to preallocate a journal segment");
-              }
-              return create(previous + 1, previous);
-            });
+        inBackground(() -> {
+          if (reserve.isLow() || !reserve.fits(GROWTH_BYTES)) {
+            throw new IOException("No space to preallocate a journal segment");
+          }
+          return create(previous + 1, previous);
+        });
     next = asJava(created).toCompletableFuture();
   }
 

@@ -62,11 +62,10 @@ final class ReadAhead implements AutoCloseable {
     return Thread.ofPlatform()
         .name("conclave-read-ahead")
         .daemon()
-        .unstarted(
-            () -> {
-              ThreadPriority.lower(ThreadPriority.OWN);
-              work.run();
-            });
+        .unstarted(() -> {
+          ThreadPriority.lower(ThreadPriority.OWN);
+          work.run();
+        });
   }
 
   /** Fills {@code target} with the bytes from {@code offset} on. */

@@ -213,10 +213,8 @@ public final class SnapshotDirectory {
     List<Reclamation.Snapshot<SnapshotName>> valid = new ArrayList<>();
     for (SnapshotName name : names(directory).reversed()) {
       largeValuesOf(name)
-          .map(
-              its ->
-                  new Reclamation.Snapshot<>(
-                      name, name.installed(), its.files(), its.containedBytes()))
+          .map(its ->
+              new Reclamation.Snapshot<>(name, name.installed(), its.files(), its.containedBytes()))
           .ifPresent(valid::add);
     }
     Reclamation<SnapshotName> unneeded = Reclamation.of(dead, valid, MARGIN_BYTES);

@@ -137,12 +137,11 @@ final class Liveness {
     inUse.stream()
         .filter(file -> percent.get(file) < percentMin || merges && isShort(file))
         .sorted(Comparator.comparing(percent::get))
-        .forEach(
-            file -> {
-              for (Iterator<StoredValue> rest = live.get(file).iterator(); rest.hasNext(); ) {
-                planned.add(new Move(rest.next(), file, !rest.hasNext()));
-              }
-            });
+        .forEach(file -> {
+          for (Iterator<StoredValue> rest = live.get(file).iterator(); rest.hasNext(); ) {
+            planned.add(new Move(rest.next(), file, !rest.hasNext()));
+          }
+        });
     return planned;
   }
 

@@ -124,19 +124,18 @@ final class JournalCrashTest {
     AtomicLong acknowledged = new AtomicLong();
     AtomicBoolean enough = new AtomicBoolean();
     Thread writer =
-        new Thread(
-            () -> {
-              Random random = new Random(1);
-              try (SegmentedLog log = JournalFixture.open(live)) {
-                while (!enough.get()) {
-                  int count = 1 + random.nextInt(20);
-                  log.append(JournalFixture.batch(log.last() + 1, count, 50 + random.nextInt(200)));
-                  acknowledged.set(log.last());
-                }
-              } catch (IOException e) {
-                throw new IllegalStateException(e);
-              }
-            });
+        new Thread(() -> {
+          Random random = new Random(1);
+          try (SegmentedLog log = JournalFixture.open(live)) {
+            while (!enough.get()) {
+              int count = 1 + random.nextInt(20);
+              log.append(JournalFixture.batch(log.last() + 1, count, 50 + random.nextInt(200)));
+              acknowledged.set(log.last());
+            }
+          } catch (IOException e) {
+            throw new IllegalStateException(e);
+          }
+        });
     writer.start();
     try {
       for (int round = 0; round < 8; round++) {

@@ -150,14 +150,10 @@ final class Members {
     return member
         .state()
         .filter(own -> reached.size() >= own.quorum())
-        .filter(
-            own ->
-                reached.stream()
-                    .allMatch(
-                        other ->
-                            other.ready()
-                                && other.leader() == own.id()
-                                && other.term() == own.term()))
+        .filter(own ->
+            reached.stream()
+                .allMatch(other ->
+                    other.ready() && other.leader() == own.id() && other.term() == own.term()))
         .isPresent();
   }
 

@@ -24,13 +24,12 @@ final class KitMeasurement {
       measurement.useClusterOfThree();
     }
     System.out.println("| Operation | First time, ms | Median | Longest |\n|---|---:|---:|---:|");
-    measurement.millis.forEach(
-        (name, all) -> {
-          List<Long> sorted = all.stream().sorted().toList();
-          System.out.printf(
-              "| %s | %d | %d | %d |%n",
-              name, all.getFirst(), sorted.get(sorted.size() / 2), sorted.getLast());
-        });
+    measurement.millis.forEach((name, all) -> {
+      List<Long> sorted = all.stream().sorted().toList();
+      System.out.printf(
+          "| %s | %d | %d | %d |%n",
+          name, all.getFirst(), sorted.get(sorted.size() / 2), sorted.getLast());
+    });
   }
 
   private void useClusterOfThree() {

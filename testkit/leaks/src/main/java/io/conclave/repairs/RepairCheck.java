@@ -38,11 +38,10 @@ public final class RepairCheck
   static {
     System.setProperty("io.conclave.junit.inherit-thread-locals", "true");
     TRACE.setLevel(Level.ALL);
-    TRACE.setFilter(
-        line -> {
-          CURRENT.get().add(line.getMessage());
-          return false;
-        });
+    TRACE.setFilter(line -> {
+      CURRENT.get().add(line.getMessage());
+      return false;
+    });
   }
 
   /** A scope, and the one that its thread had before. A thread that waits may run another class. */

@@ -108,11 +108,10 @@ final class BalancingClient implements AutoCloseable {
 
   private synchronized Optional<Connection> next() {
     Optional<Connection> next = Optional.ofNullable(ready.poll());
-    next.ifPresent(
-        connection -> {
-          connection.register();
-          ready.add(connection);
-        });
+    next.ifPresent(connection -> {
+      connection.register();
+      ready.add(connection);
+    });
     return next;
   }
 

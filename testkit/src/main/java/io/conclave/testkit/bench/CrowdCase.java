@@ -87,11 +87,10 @@ enum CrowdCase {
     crowd.fill(prefix, size, 0);
     List<WatchCreateRequest> watches =
         IntStream.range(0, size)
-            .mapToObj(
-                n ->
-                    new WatchCreateRequest()
-                        .key(key(prefix, n))
-                        .startRevision(from + (last - from) * n / size))
+            .mapToObj(n ->
+                new WatchCreateRequest()
+                    .key(key(prefix, n))
+                    .startRevision(from + (last - from) * n / size))
             .toList();
     return () -> await(crowd.watch(0, watches), size);
   }

@@ -71,16 +71,15 @@ final class EverydayRun {
     for (int each = 0; each < clusters.size(); each++) {
       int side = each;
       before[side] = processorSeconds(side);
-      clients.add(
-          () -> {
-            if (compacts && rate > 0) {
-              clusters.get(side).compact();
-            }
-            pace.send(
-                side,
-                turn -> turn < turns,
-                turn -> puts.get(side).record(clusters.get(side).putAndRead()));
-          });
+      clients.add(() -> {
+        if (compacts && rate > 0) {
+          clusters.get(side).compact();
+        }
+        pace.send(
+            side,
+            turn -> turn < turns,
+            turn -> puts.get(side).record(clusters.get(side).putAndRead()));
+      });
     }
     Tasks.runAll(clients);
     TimeUnit.NANOSECONDS.sleep(length.toNanos() - pace.nanos());

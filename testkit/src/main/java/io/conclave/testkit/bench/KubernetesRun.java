@@ -171,14 +171,13 @@ final class KubernetesRun {
       int[] own = Arrays.stream(updated).filter(object -> object % WRITERS == remainder).toArray();
       LatencyRecorder recorder = new LatencyRecorder();
       recorders.add(recorder);
-      tasks.add(
-          () -> {
-            for (int object : own) {
-              long sent = System.nanoTime();
-              client.update(object);
-              recorder.record(System.nanoTime() - sent);
-            }
-          });
+      tasks.add(() -> {
+        for (int object : own) {
+          long sent = System.nanoTime();
+          client.update(object);
+          recorder.record(System.nanoTime() - sent);
+        }
+      });
     }
     for (int each = 0; each < RESOURCES; each++) {
       int resource = each;
@@ -217,14 +216,13 @@ final class KubernetesRun {
     long revision = client.revision();
     PacedUpdates updates = new PacedUpdates(client, left, 200, 16);
     AtomicLong end = new AtomicLong();
-    updates.runDuring(
-        () -> {
-          client.compact(revision, true);
-          if (isEtcd) {
-            client.defragment();
-          }
-          end.set(isEtcd ? updates.nanos() : settle(updates));
-        });
+    updates.runDuring(() -> {
+      client.compact(revision, true);
+      if (isEtcd) {
+        client.defragment();
+      }
+      end.set(isEtcd ? updates.nanos() : settle(updates));
+    });
     LatencyRecorder meanwhile = updates.until(end.get());
     report(Figure.RECLAIM_SECONDS, end.get() / 1e9);
     report(Figure.RECLAIM_P99, meanwhile.nanosAt(0.99) / 1e6);

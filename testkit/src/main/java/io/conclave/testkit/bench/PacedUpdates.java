@@ -44,11 +44,10 @@ final class PacedUpdates {
   void runDuring(Tasks.Task other) throws IOException, InterruptedException {
     List<Tasks.Task> tasks = new ArrayList<>();
     IntStream.range(0, writers).forEach(writer -> tasks.add(() -> write(writer)));
-    tasks.add(
-        () -> {
-          other.run();
-          end = nanos();
-        });
+    tasks.add(() -> {
+      other.run();
+      end = nanos();
+    });
     Tasks.runAll(tasks);
   }
 
@@ -71,12 +70,11 @@ final class PacedUpdates {
   /** Returns the latencies of the updates that were due until a value of {@link #nanos}. */
   LatencyRecorder until(long nanos) {
     LatencyRecorder recorder = new LatencyRecorder();
-    latencies.forEach(
-        (due, latency) -> {
-          if (due <= nanos) {
-            recorder.record(latency);
-          }
-        });
+    latencies.forEach((due, latency) -> {
+      if (due <= nanos) {
+        recorder.record(latency);
+      }
+    });
     return recorder;
   }
 }

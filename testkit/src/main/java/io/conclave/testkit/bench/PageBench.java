@@ -185,10 +185,8 @@ final class PageBench implements Callable<Integer> {
           launcher + " is Conclave. Put the real etcd first on the PATH, or set ETCD35_BIN.");
     }
     return (side == Side.ETCD ? field(text, "etcd Version") : conclave)
-        .orElseThrow(
-            () ->
-                new IOException(
-                    launcher + " is not the expected server. Its version is:\n" + text));
+        .orElseThrow(() ->
+            new IOException(launcher + " is not the expected server. Its version is:\n" + text));
   }
 
   private static Optional<String> field(String text, String name) {

@@ -30,12 +30,11 @@ record RequestSections(Servers servers, Scale scale, Origin origin) {
           var etcd = new EverydayCluster(servers.prepare(Side.ETCD, 3))) {
         new EverydayRun(List.of(ours, etcd), true, System.err::println)
             .run(10, scale.millis(60_000), 50)
-            .forEach(
-                (figure, values) -> {
-                  if (figure.matches(EVERYDAY_FIGURES)) {
-                    samples.sideBySide(figure, values.getFirst(), values.getLast());
-                  }
-                });
+            .forEach((figure, values) -> {
+              if (figure.matches(EVERYDAY_FIGURES)) {
+                samples.sideBySide(figure, values.getFirst(), values.getLast());
+              }
+            });
       }
     }
     return new Table(

@@ -158,20 +158,17 @@ final class RollingRestart {
           number -> pace.due(number) < loadEnd,
           number -> {
             long due = System.nanoTime() - pace.nanos() + pace.due(number);
-            threads.execute(
-                () -> {
-                  String error = errorOf(() -> call(number, due + TIMEOUT.toNanos()));
-                  if (pace.due(number) >= firstStop) {
-                    count(System.nanoTime() - due, error);
-                  }
-                });
+            threads.execute(() -> {
+              String error = errorOf(() -> call(number, due + TIMEOUT.toNanos()));
+              if (pace.due(number) >= firstStop) {
+                count(System.nanoTime() - due, error);
+              }
+            });
             if (number % perSecond == 0) {
               // A renewal may fail, as long as the lease is alive at the end.
-              threads.execute(
-                  () ->
-                      errorOf(
-                          () ->
-                              client.call(LeaseService.LEASE_KEEP_ALIVE, renewal, after(TIMEOUT))));
+              threads.execute(() ->
+                  errorOf(
+                      () -> client.call(LeaseService.LEASE_KEEP_ALIVE, renewal, after(TIMEOUT))));
             }
           });
     }

@@ -137,11 +137,8 @@ final class Servers implements AutoCloseable {
     var builder = new ProcessBuilder(command).directory(LaunchCommand.projectRoot().toFile());
     builder.environment().keySet().removeIf(name -> name.startsWith("ETCDCTL_"));
     builder.environment().putAll(Map.of("ETCDCTL_API", "3", "JAVA_OPTS", javaOptions));
-    etcdDirectory.ifPresent(
-        first ->
-            builder
-                .environment()
-                .merge("PATH", first.toString(), (old, added) -> added + ":" + old));
+    etcdDirectory.ifPresent(first ->
+        builder.environment().merge("PATH", first.toString(), (old, added) -> added + ":" + old));
     Process process = builder.redirectOutput(out.toFile()).redirectError(errors.toFile()).start();
     Runtime.getRuntime().addShutdownHook(new Thread(process::destroy));
     if (!process.waitFor(COMMAND_TIMEOUT.toSeconds(), TimeUnit.SECONDS)

@@ -21,11 +21,10 @@ final class Tasks {
     try (ExecutorService threads = Executors.newCachedThreadPool()) {
       CompletionService<Void> ended = new ExecutorCompletionService<>(threads);
       for (Task task : tasks) {
-        ended.submit(
-            () -> {
-              task.run();
-              return null;
-            });
+        ended.submit(() -> {
+          task.run();
+          return null;
+        });
       }
       try {
         for (int i = 0; i < tasks.size(); i++) {

@@ -52,14 +52,12 @@ record ThreadTimes(Map<Path, Usage> threads) {
   /** Returns the use since an earlier reading, without the threads that have ended meanwhile. */
   ThreadTimes since(ThreadTimes earlier) {
     Map<Path, Usage> used = new HashMap<>();
-    threads.forEach(
-        (task, now) -> {
-          Usage before = earlier.threads.getOrDefault(task, new Usage(now.name(), 0, 0));
-          used.put(
-              task,
-              new Usage(
-                  now.name(), now.nanos() - before.nanos(), now.switches() - before.switches()));
-        });
+    threads.forEach((task, now) -> {
+      Usage before = earlier.threads.getOrDefault(task, new Usage(now.name(), 0, 0));
+      used.put(
+          task,
+          new Usage(now.name(), now.nanos() - before.nanos(), now.switches() - before.switches()));
+    });
     return new ThreadTimes(used);
   }
 

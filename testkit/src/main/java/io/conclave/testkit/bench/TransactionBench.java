@@ -75,11 +75,10 @@ final class TransactionBench implements Callable<Integer> {
   private List<List<Target>> targets() {
     List<List<Target>> targets =
         clusters.stream()
-            .map(
-                urls ->
-                    Stream.of(urls.split(",", -1))
-                        .map(url -> Target.parse(url, "", allowRemote))
-                        .toList())
+            .map(urls ->
+                Stream.of(urls.split(",", -1))
+                    .map(url -> Target.parse(url, "", allowRemote))
+                    .toList())
             .toList();
     List<String> problems = new ArrayList<>();
     BenchPlan.within(problems, "--clients", clients, 1, TransactionLoad.CLIENTS_MAX);

@@ -57,13 +57,12 @@ final class UsageBench implements Callable<Integer> {
       throw new IllegalArgumentException(
           "--keys must be positive, and --size at most " + VALUE_BYTES_MAX + " bytes for each");
     }
-    return options.runInDirectory(
-        home -> {
-          cells.add(List.of("call", "first, ms", "median of the next five, ms"));
-          measure("1,000 directories", home.resolve("many"), key -> key % 1000 + "/key-" + key);
-          measure("one directory", home.resolve("one"), key -> "key-" + key);
-          System.out.print(options.render(cells));
-        });
+    return options.runInDirectory(home -> {
+      cells.add(List.of("call", "first, ms", "median of the next five, ms"));
+      measure("1,000 directories", home.resolve("many"), key -> key % 1000 + "/key-" + key);
+      measure("one directory", home.resolve("one"), key -> "key-" + key);
+      System.out.print(options.render(cells));
+    });
   }
 
   private void measure(String layout, Path home, IntFunction<String> names)

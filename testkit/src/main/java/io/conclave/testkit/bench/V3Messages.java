@@ -98,9 +98,8 @@ final class V3Messages {
     return new RequestSource.Once(
         IntStream.rangeClosed(0, (keys - 1) / KEYS_PER_DIRECTORY)
             .mapToObj(V3Messages::directory)
-            .map(
-                directory ->
-                    new DeleteRangeRequest().key(directory + "/").rangeEnd(directory + "0"))
+            .map(directory ->
+                new DeleteRangeRequest().key(directory + "/").rangeEnd(directory + "0"))
             .map(V3Messages::framed)
             .toList());
   }

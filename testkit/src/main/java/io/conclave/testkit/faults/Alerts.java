@@ -36,15 +36,14 @@ final class Alerts {
           .matcher(metrics)
           .results()
           .filter(sample -> rules.contains(sample.group(1)))
-          .forEach(
-              sample ->
-                  series.append(
-                      "      - {series: '%s{instance=\"%s\",%s}', values: %s+0x12}\n"
-                          .formatted(
-                              sample.group(1),
-                              host.name(),
-                              Objects.requireNonNullElse(sample.group(2), ""),
-                              sample.group(3))));
+          .forEach(sample ->
+              series.append(
+                  "      - {series: '%s{instance=\"%s\",%s}', values: %s+0x12}\n"
+                      .formatted(
+                          sample.group(1),
+                          host.name(),
+                          Objects.requireNonNullElse(sample.group(2), ""),
+                          sample.group(3))));
     }
     Files.writeString(cluster.shell.directory().resolve("alerts.yml"), rules);
     // The test expects no alert, so its failure lists them.

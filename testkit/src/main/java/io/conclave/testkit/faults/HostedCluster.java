@@ -203,13 +203,12 @@ final class HostedCluster implements AutoCloseable {
 
   /** Stops the members for 400 of every 500 ms. */
   void starve(List<Host> some) {
-    repeat(
-        () -> {
-          signal("STOP", some);
-          Thread.sleep(400);
-          signal("CONT", some);
-          Thread.sleep(100);
-        });
+    repeat(() -> {
+      signal("STOP", some);
+      Thread.sleep(400);
+      signal("CONT", some);
+      Thread.sleep(100);
+    });
   }
 
   /** Stops these members without closing their connections, and resumes those stopped before. */
@@ -234,13 +233,12 @@ final class HostedCluster implements AutoCloseable {
   /** Repeats a step on another thread until {@link #heal}. */
   void repeat(Step step) {
     var task =
-        new FutureTask<Void>(
-            () -> {
-              while (!isHealing) {
-                step.run();
-              }
-              return null;
-            });
+        new FutureTask<Void>(() -> {
+          while (!isHealing) {
+            step.run();
+          }
+          return null;
+        });
     repeated.add(task);
     Thread.ofPlatform().daemon().start(task);
   }

@@ -48,11 +48,10 @@ final class Load implements AutoCloseable {
   /** Sends each member ten puts and ten reads a second, at random moments. */
   void steadyUntil(double end) throws InterruptedException {
     while (seconds() < end) {
-      clients.forEach(
-          (host, client) -> {
-            callSoon(host, true, client::put);
-            callSoon(host, false, client::read);
-          });
+      clients.forEach((host, client) -> {
+        callSoon(host, true, client::put);
+        callSoon(host, false, client::read);
+      });
       Thread.sleep(INTERVAL_MILLIS);
     }
   }
@@ -68,13 +67,12 @@ final class Load implements AutoCloseable {
   }
 
   private void callSoon(Host host, boolean isPut, BooleanSupplier call) {
-    threads.execute(
-        () -> {
-          LockSupport.parkNanos(ThreadLocalRandom.current().nextLong(INTERVAL_MILLIS * 1_000_000L));
-          double begun = seconds();
-          boolean succeeded = call.getAsBoolean();
-          calls.add(new Call(host, isPut, begun, seconds(), succeeded));
-        });
+    threads.execute(() -> {
+      LockSupport.parkNanos(ThreadLocalRandom.current().nextLong(INTERVAL_MILLIS * 1_000_000L));
+      double begun = seconds();
+      boolean succeeded = call.getAsBoolean();
+      calls.add(new Call(host, isPut, begun, seconds(), succeeded));
+    });
   }
 
   /** Waits for the open calls, and returns all. */

@@ -60,9 +60,8 @@ record Observation(List<Member> members, Statement doctor, Set<String> alerts) {
       List<Client> due =
           clients.values().stream().filter(client -> client.isEventDue(clients.values())).toList();
       List<Future<Member>> pending = new ArrayList<>();
-      clients.forEach(
-          (host, client) ->
-              pending.add(threads.submit(() -> at(host, client, due.contains(client), threads))));
+      clients.forEach((host, client) ->
+          pending.add(threads.submit(() -> at(host, client, due.contains(client), threads))));
       List<Member> members = new ArrayList<>();
       for (Future<Member> member : pending) {
         members.add(member.get());

@@ -80,13 +80,12 @@ record Row(String name, Place place, Kind kind, Injection injection) {
     return ALL.stream()
         .filter(row -> row.name.equals(name))
         .findAny()
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    "there is no row "
-                        + name
-                        + ": choose from "
-                        + ALL.stream().map(Row::name).toList()));
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                "there is no row "
+                    + name
+                    + ": choose from "
+                    + ALL.stream().map(Row::name).toList()));
   }
 
   private static List<Row> all() {
@@ -212,13 +211,12 @@ record Row(String name, Place place, Kind kind, Injection injection) {
 
   private static List<Row> at(String fault, Kind kind, Injection injection, Place... places) {
     return Stream.of(places)
-        .map(
-            place ->
-                new Row(
-                    fault + "-" + place.name().toLowerCase(Locale.ROOT).replace('_', '-'),
-                    place,
-                    kind,
-                    injection))
+        .map(place ->
+            new Row(
+                fault + "-" + place.name().toLowerCase(Locale.ROOT).replace('_', '-'),
+                place,
+                kind,
+                injection))
         .toList();
   }
 
@@ -228,13 +226,12 @@ record Row(String name, Place place, Kind kind, Injection injection) {
   }
 
   private static void flap(HostedCluster cluster, List<Host> hit) {
-    cluster.repeat(
-        () -> {
-          isolate(cluster, hit);
-          Thread.sleep(2500);
-          cluster.network.heal();
-          Thread.sleep(1500);
-        });
+    cluster.repeat(() -> {
+      isolate(cluster, hit);
+      Thread.sleep(2500);
+      cluster.network.heal();
+      Thread.sleep(1500);
+    });
   }
 
   /** Writes as much as the follower's link carries in half a minute. */

@@ -86,12 +86,11 @@ public final class RowRun {
     try (var load = new Load(cluster.hosts());
         var threads = Executors.newSingleThreadExecutor()) {
       Future<List<Load.Call>> ended =
-          threads.submit(
-              () -> {
-                load.steadyUntil(STEADY_SECONDS);
-                load.pausingUntil(FAULT_SECONDS);
-                return load.end();
-              });
+          threads.submit(() -> {
+            load.steadyUntil(STEADY_SECONDS);
+            load.pausingUntil(FAULT_SECONDS);
+            return load.end();
+          });
       row.injection().inject(cluster, hit);
       if (checks) {
         Thread.sleep(Duration.ofSeconds(JUDGED_AT_SECONDS - 3));

@@ -36,11 +36,10 @@ record Shell(Path directory, List<String> runner) {
     builder
         .environment()
         .keySet()
-        .removeIf(
-            name ->
-                name.startsWith("ETCDCTL_")
-                    || name.equals("JAVA_OPTS")
-                    || name.matches("(?i).*_proxy"));
+        .removeIf(name ->
+            name.startsWith("ETCDCTL_")
+                || name.equals("JAVA_OPTS")
+                || name.matches("(?i).*_proxy"));
     return builder.redirectErrorStream(true).start();
   }
 }

@@ -158,14 +158,11 @@ final class SiteClients implements AutoCloseable {
       int before = written.size();
       written
           .entrySet()
-          .removeIf(
-              write ->
-                  !stored.containsKey(write.getKey()) && write.getValue().nanos - safeNanos > 0);
-      written.forEach(
-          (key, write) ->
-              check(
-                  stored.getOrDefault(key, 0L) == write.revision,
-                  "the write of " + key + " is lost"));
+          .removeIf(write ->
+              !stored.containsKey(write.getKey()) && write.getValue().nanos - safeNanos > 0);
+      written.forEach((key, write) ->
+          check(
+              stored.getOrDefault(key, 0L) == write.revision, "the write of " + key + " is lost"));
       for (Mirror mirror : mirrors) {
         // A write that has timed out may still arrive, so the keys are read again.
         Polling.await(

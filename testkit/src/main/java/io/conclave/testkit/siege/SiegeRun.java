@@ -113,9 +113,8 @@ final class SiegeRun {
   /** Returns the report lines: runs and responses per kind, latencies, memory and start times. */
   synchronized List<String> report() {
     List<String> lines = new ArrayList<>();
-    times.forEach(
-        (kind, count) ->
-            lines.add("%-20s %5d  %s".formatted(kind.word(), count, responses.get(kind))));
+    times.forEach((kind, count) ->
+        lines.add("%-20s %5d  %s".formatted(kind.word(), count, responses.get(kind))));
     lines.add(canary.summary());
     lines.add(checker.summary());
     lines.add("memory of the process: %d MB at most".formatted(residentKilobytes / 1024));

@@ -75,11 +75,10 @@ final class HeldLeases {
       keys.addAll(List.of("lease/" + id, "/lease/" + id, taken()));
       before
           .filter(old -> old.keysAt != NOT_YET && !old.takeRequested)
-          .ifPresent(
-              old -> {
-                old.takeRequested = true;
-                keys.add(old.taken());
-              });
+          .ifPresent(old -> {
+            old.takeRequested = true;
+            keys.add(old.taken());
+          });
     }
 
     private String taken() {

@@ -73,9 +73,8 @@ final class IdentityFaults {
     Boot boot = victim.member().directory().origin().boot();
     return cluster.memberHosts().stream()
         .filter(host -> host != victim && host.standing() == SimHost.Standing.GOOD)
-        .allMatch(
-            host ->
-                host.disk().pins().of(victim.id).map(Pin::boot).filter(boot::equals).isPresent());
+        .allMatch(host ->
+            host.disk().pins().of(victim.id).map(Pin::boot).filter(boot::equals).isPresent());
   }
 
   private void wipe(SimHost victim) {
@@ -115,11 +114,10 @@ final class IdentityFaults {
   private void startStale(SimHost victim) {
     List<SimHost> hosts = List.copyOf(cluster.memberHosts());
     if (!hosts.stream()
-        .allMatch(
-            host ->
-                host.isSound()
-                    && host.isUp()
-                    && host.member().core().membership().equals(cluster.applied()))) {
+        .allMatch(host ->
+            host.isSound()
+                && host.isUp()
+                && host.member().core().membership().equals(cluster.applied()))) {
       return; // a member with an older configuration may depend on the victim for its quorum
     }
     if (hosts.stream().anyMatch(host -> host != victim && !hasDurableKeys(host.member()))) {

@@ -100,10 +100,9 @@ final class SimJournalFiles {
   int deleteNeedless(long olderVerifiedCut) {
     long newest = last();
     int before = segments.size();
-    segments.removeIf(
-        segment ->
-            segment != segments.getLast()
-                && JournalFold.isObsolete(segment.last(), olderVerifiedCut, newest));
+    segments.removeIf(segment ->
+        segment != segments.getLast()
+            && JournalFold.isObsolete(segment.last(), olderVerifiedCut, newest));
     return before - segments.size();
   }
 

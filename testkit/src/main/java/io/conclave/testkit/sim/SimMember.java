@@ -362,11 +362,9 @@ final class SimMember implements MemberPort {
         .snapshots
         .backlog()
         .carryOut(task)
-        .ifPresent(
-            result ->
-                life.after(
-                    cluster.random.nextInt(2000),
-                    () -> deliver(member -> member.backlogRead(result))));
+        .ifPresent(result ->
+            life.after(
+                cluster.random.nextInt(2000), () -> deliver(member -> member.backlogRead(result))));
   }
 
   /** Looks up a snapshot file. Sometimes this outlasts the offer's timeout, as on a slow disk. */
@@ -429,10 +427,8 @@ final class SimMember implements MemberPort {
   public Optional<Fitness.Link> linkTo(MemberId peer) {
     return peers
         .addressOf(peer)
-        .flatMap(
-            to ->
-                cluster.network.observe(
-                    host.address(), to, 5 * cluster.plan.pace().greetingMicros()));
+        .flatMap(to ->
+            cluster.network.observe(host.address(), to, 5 * cluster.plan.pace().greetingMicros()));
   }
 
   @Override
@@ -476,11 +472,10 @@ final class SimMember implements MemberPort {
   public void replace(KeySpace tree, LogPosition position) {
     host.values().ifPresent(unused -> ValueChecks.expectReadable(host, tree));
     expectSameTree(position, tree);
-    keySpace.send(
-        applied -> {
-          applied.replace(tree, position);
-          watches.snapshotFollows();
-        });
+    keySpace.send(applied -> {
+      applied.replace(tree, position);
+      watches.snapshotFollows();
+    });
   }
 
   @Override

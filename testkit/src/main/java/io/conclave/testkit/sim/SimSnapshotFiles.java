@@ -310,9 +310,8 @@ final class SimSnapshotFiles implements SnapshotFiles {
     arriving = Optional.empty();
     save(meta, named.bytes, owner);
     values.ifPresent(present -> present.log.installed(meta.position().index()));
-    values.ifPresent(
-        present ->
-            present.log.copiedInSnapshots(SimValueSnapshot.decode(named.bytes).containedBytes()));
+    values.ifPresent(present ->
+        present.log.copiedInSnapshots(SimValueSnapshot.decode(named.bytes).containedBytes()));
     return find(meta).orElseThrow();
   }
 }

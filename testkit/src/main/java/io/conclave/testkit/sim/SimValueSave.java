@@ -132,11 +132,10 @@ final class SimValueSave {
 
   private void saved(Bytes part) {
     save.saved();
-    then(
-        () -> {
-          values.reclaim();
-          ValueChecks.expectFilesOfSnapshots(host);
-          onEnd.accept(OptionalInt.of(part.length()));
-        });
+    then(() -> {
+      values.reclaim();
+      ValueChecks.expectFilesOfSnapshots(host);
+      onEnd.accept(OptionalInt.of(part.length()));
+    });
   }
 }

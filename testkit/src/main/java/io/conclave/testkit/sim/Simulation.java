@@ -311,9 +311,8 @@ public final class Simulation {
     Set<MemberId> current = cluster.applied().members().keySet();
     return cluster.up().stream()
         .filter(host -> cluster.applied().removed().contains(host.id))
-        .filter(
-            host ->
-                current.stream().anyMatch(host.member().core().membership().members()::containsKey))
+        .filter(host ->
+            current.stream().anyMatch(host.member().core().membership().members()::containsKey))
         .map(host -> host.id)
         .toList();
   }
@@ -471,15 +470,10 @@ public final class Simulation {
     cluster
         .history
         .byKey()
-        .forEach(
-            (key, operations) -> {
-              Verdict verdict = LinearizabilityChecker.check(operations, CONFIGURATIONS_MAX);
-              SafetyChecker.check(
-                  verdict instanceof Verdict.Linearizable,
-                  "%s: %s of%n%s",
-                  key,
-                  verdict,
-                  operations);
-            });
+        .forEach((key, operations) -> {
+          Verdict verdict = LinearizabilityChecker.check(operations, CONFIGURATIONS_MAX);
+          SafetyChecker.check(
+              verdict instanceof Verdict.Linearizable, "%s: %s of%n%s", key, verdict, operations);
+        });
   }
 }

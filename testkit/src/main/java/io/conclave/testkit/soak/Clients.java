@@ -270,11 +270,10 @@ final class Clients implements AutoCloseable {
         "the first page of " + page.count() + " keys is " + keys);
     Map<String, Long> due =
         keys.size() < PAGE ? acknowledged : acknowledged.headMap(keys.getLast(), true);
-    due.forEach(
-        (key, revision) ->
-            WrongResponse.check(
-                keys.contains(key) && page.kvs().get(keys.indexOf(key)).modRevision() >= revision,
-                "a page lacks the write of " + key + " in revision " + revision));
+    due.forEach((key, revision) ->
+        WrongResponse.check(
+            keys.contains(key) && page.kvs().get(keys.indexOf(key)).modRevision() >= revision,
+            "a page lacks the write of " + key + " in revision " + revision));
     page.kvs().stream()
         .filter(found -> found.key().utf8().startsWith(OBJECTS))
         .forEach(this::checkValue);

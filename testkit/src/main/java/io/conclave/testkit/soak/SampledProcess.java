@@ -46,9 +46,8 @@ final class SampledProcess {
       add(Resource.LIVE_HEAP, liveBytes(directory.resolve(name)) / MIB);
     }
     return samples.entrySet().stream()
-        .map(
-            of ->
-                String.format(Locale.ROOT, "%s: %.1f", of.getKey().label, of.getValue().getLast()))
+        .map(of ->
+            String.format(Locale.ROOT, "%s: %.1f", of.getKey().label, of.getValue().getLast()))
         .collect(Collectors.joining("; ", name + "  ", ""));
   }
 

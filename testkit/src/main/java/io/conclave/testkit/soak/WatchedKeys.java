@@ -66,10 +66,9 @@ final class WatchedKeys {
             ? !isDeletion && now.version() == 1
             : (isDeletion || now.version() == before.version() + 1)
                 && event.prevKv().stream()
-                    .allMatch(
-                        previous ->
-                            previous.modRevision() == before.modRevision()
-                                && previous.value().equals(before.value()));
+                    .allMatch(previous ->
+                        previous.modRevision() == before.modRevision()
+                            && previous.value().equals(before.value()));
     check(follows, now.key(), now.modRevision());
   }
 

@@ -130,16 +130,15 @@ enum Fault {
    */
   static List<Fault> parse(List<String> words) {
     return words.stream()
-        .flatMap(
-            word ->
-                switch (word) {
-                  case "all" ->
-                      Arrays.stream(values())
-                          .filter(fault -> !fault.delaysSyncs() && !fault.impairsLinks());
-                  case "links" -> Arrays.stream(values()).filter(Fault::impairsLinks);
-                  case "disk" -> Arrays.stream(values()).filter(Fault::delaysSyncs);
-                  default -> Stream.of(parse(word));
-                })
+        .flatMap(word ->
+            switch (word) {
+              case "all" ->
+                  Arrays.stream(values())
+                      .filter(fault -> !fault.delaysSyncs() && !fault.impairsLinks());
+              case "links" -> Arrays.stream(values()).filter(Fault::impairsLinks);
+              case "disk" -> Arrays.stream(values()).filter(Fault::delaysSyncs);
+              default -> Stream.of(parse(word));
+            })
         .distinct()
         .toList();
   }
@@ -152,9 +151,8 @@ enum Fault {
     return Arrays.stream(values())
         .filter(fault -> fault.word().equals(word))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    "--fault takes all, links, disk, " + words() + "; not '" + word + "'"));
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                "--fault takes all, links, disk, " + words() + "; not '" + word + "'"));
   }
 }

@@ -87,14 +87,13 @@ final class InOrderSets implements Workload {
       byDirectory.computeIfAbsent(addition.directory(), unused -> new ArrayList<>()).add(addition);
     }
     List<String> violations = new ArrayList<>();
-    byDirectory.forEach(
-        (directory, some) -> {
-          try {
-            violations.addAll(SetCheck.check(some, stored(directory)));
-          } catch (IOException | WrongResponse e) {
-            violations.add(directory + " can't be read: " + e);
-          }
-        });
+    byDirectory.forEach((directory, some) -> {
+      try {
+        violations.addAll(SetCheck.check(some, stored(directory)));
+      } catch (IOException | WrongResponse e) {
+        violations.add(directory + " can't be read: " + e);
+      }
+    });
     return violations;
   }
 

@@ -86,9 +86,8 @@ final class TortureRun {
     this.gentle =
         new FaultDeck(
             plan.faults().stream()
-                .filter(
-                    fault ->
-                        !fault.endsProcesses() && !fault.delaysSyncs() && !fault.impairsLinks())
+                .filter(fault ->
+                    !fault.endsProcesses() && !fault.delaysSyncs() && !fault.impairsLinks())
                 .toList(),
             random);
   }

@@ -93,14 +93,13 @@ final class V3Ledger {
     reads.stream()
         .filter(read -> !isPossible(read, watched))
         .forEach(read -> all.add("a read contradicts the writes and events: " + read));
-    refused.forEach(
-        (value, response) -> {
-          if (revisions.containsKey(value)) {
-            all.add(
-                "the refused write of %s was applied at revision %d: %s"
-                    .formatted(value, revisions.get(value), response));
-          }
-        });
+    refused.forEach((value, response) -> {
+      if (revisions.containsKey(value)) {
+        all.add(
+            "the refused write of %s was applied at revision %d: %s"
+                .formatted(value, revisions.get(value), response));
+      }
+    });
     return all;
   }
 

@@ -207,11 +207,10 @@ public final class GrpcClient implements AutoCloseable {
   public int sendWindowBytes() {
     Http2Connection http2 = channel.pipeline().get(Http2FrameCodec.class).connection();
     Http2RemoteFlowController windows = http2.remote().flowController();
-    return loop.submit(
-            () ->
-                Math.min(
-                    windows.windowSize(http2.stream(http2.local().lastStreamCreated())),
-                    windows.windowSize(http2.connectionStream())))
+    return loop.submit(() ->
+            Math.min(
+                windows.windowSize(http2.stream(http2.local().lastStreamCreated())),
+                windows.windowSize(http2.connectionStream())))
         .syncUninterruptibly()
         .getNow();
   }
@@ -252,11 +251,10 @@ public final class GrpcClient implements AutoCloseable {
             .path("/" + method.path())
             .set("content-type", "application/grpc")
             .set("te", "trailers");
-    metadata.forEach(
-        (name, value) -> {
-          headers.remove(name);
-          headers.add(name, value);
-        });
+    metadata.forEach((name, value) -> {
+      headers.remove(name);
+      headers.add(name, value);
+    });
     stream.writeHeaders(headers, last);
     return stream;
   }

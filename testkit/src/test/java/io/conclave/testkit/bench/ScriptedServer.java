@@ -40,11 +40,10 @@ final class ScriptedServer implements AutoCloseable {
   private Void accept() throws IOException {
     while (true) {
       Socket socket = server.accept();
-      threads.submit(
-          () -> {
-            serve(socket);
-            return null;
-          });
+      threads.submit(() -> {
+        serve(socket);
+        return null;
+      });
     }
   }
 

@@ -139,10 +139,9 @@ final class CertificateUsersTest {
   private static ClientBuilder withCertificate() throws IOException {
     return Client.builder()
         .endpoints(secured)
-        .sslContext(
-            tls ->
-                tls.trustManager(new File(file("ca.crt")))
-                    .keyManager(new File(file("me.crt")), new File(file("me.key"))));
+        .sslContext(tls ->
+            tls.trustManager(new File(file("ca.crt")))
+                .keyManager(new File(file("me.crt")), new File(file("me.key"))));
   }
 
   private static long countKeys(ClientBuilder builder) throws Exception {

@@ -376,13 +376,12 @@ class ArchiveRestoreCampaignTest {
 
   private static List<String> describe(RangeResponse range) {
     return range.kvs().stream()
-        .map(
-            key ->
-                describe(
-                    key.key(),
-                    key.value(),
-                    new Revisions(key.createRevision(), key.modRevision(), key.version()),
-                    key.lease()))
+        .map(key ->
+            describe(
+                key.key(),
+                key.value(),
+                new Revisions(key.createRevision(), key.modRevision(), key.version()),
+                key.lease()))
         .toList();
   }
 

@@ -235,10 +235,8 @@ final class CommandLineTest {
     List<String> said =
         dead.output()
             .lines()
-            .filter(
-                line ->
-                    !line.matches(
-                        "(the disk of|.* to spare|note: .* follows?|note: round trips:) .*"))
+            .filter(line ->
+                !line.matches("(the disk of|.* to spare|note: .* follows?|note: round trips:) .*"))
             .toList();
     assertEquals(2, said.size(), dead::output);
     assertTrue(said.getFirst().startsWith("Needs attention: 3 of 3"), dead::output);

@@ -66,10 +66,9 @@ record CommandRecording(
               TIME_LIMIT
                   .matcher(String.join(" ", arguments()))
                   .results()
-                  .map(
-                      found ->
-                          Duration.parse("PT" + found.group(1) + "S")
-                              .dividedBy(found.group(2) == null ? 1 : 1000)),
+                  .map(found ->
+                      Duration.parse("PT" + found.group(1) + "S")
+                          .dividedBy(found.group(2) == null ? 1 : 1000)),
               isAboutHealth() ? Stream.of(HEALTH_TIMEOUT) : Stream.empty())
           .min(Duration::compareTo);
     }
@@ -134,10 +133,8 @@ record CommandRecording(
     expected
         .find("rc")
         .filter(status -> !status.text().equals(got.status().map(Object::toString).orElse("")))
-        .ifPresent(
-            status ->
-                differences.add(
-                    "status " + got.status().orElse(null) + ", expected " + status.text()));
+        .ifPresent(status ->
+            differences.add("status " + got.status().orElse(null) + ", expected " + status.text()));
     if (expected.has("mode") && !got.out().equals(Optional.of(text(expected, "mode")))) {
       differences.add("mode " + got.out().orElse(""));
     }

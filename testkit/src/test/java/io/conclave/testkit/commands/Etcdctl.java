@@ -153,14 +153,13 @@ public final class Etcdctl {
     var text = new CompletableFuture<String>();
     Thread.ofPlatform()
         .daemon()
-        .start(
-            () -> {
-              try (in) {
-                text.complete(new String(in.readAllBytes(), ISO_8859_1));
-              } catch (IOException failed) {
-                text.completeExceptionally(failed);
-              }
-            });
+        .start(() -> {
+          try (in) {
+            text.complete(new String(in.readAllBytes(), ISO_8859_1));
+          } catch (IOException failed) {
+            text.completeExceptionally(failed);
+          }
+        });
     return text;
   }
 }

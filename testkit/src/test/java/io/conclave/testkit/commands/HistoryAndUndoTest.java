@@ -517,11 +517,10 @@ final class HistoryAndUndoTest extends HistoryFixture {
             "in the future",
             "/a --by root",
             "undo needs --revision")
-        .forEach(
-            (flags, message) -> {
-              assertTrue(ctl("undo --yes " + flags) != 0, flags);
-              assertPrinted(message);
-            });
+        .forEach((flags, message) -> {
+          assertTrue(ctl("undo --yes " + flags) != 0, flags);
+          assertPrinted(message);
+        });
     assertEquals(now, revision());
   }
 

@@ -79,12 +79,11 @@ class Http1ProxyTest {
       int status = upstream.getResponseCode();
       upstream
           .getHeaderFields()
-          .forEach(
-              (name, values) -> {
-                if (name != null && name.startsWith("X-")) {
-                  exchange.getResponseHeaders().put(name, values);
-                }
-              });
+          .forEach((name, values) -> {
+            if (name != null && name.startsWith("X-")) {
+              exchange.getResponseHeaders().put(name, values);
+            }
+          });
       exchange.sendResponseHeaders(status, 0);
       if (target.equals("/v3/watch")) {
         watched.countDown();

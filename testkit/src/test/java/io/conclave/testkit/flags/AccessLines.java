@@ -66,12 +66,11 @@ final class AccessLines {
   static List<String> keys(JsonNode line) {
     return line.required("keys")
         .valueStream()
-        .map(
-            keys ->
-                keys.path("op").asString()
-                    + " "
-                    + keys.path("key").asString()
-                    + (keys.has("range_end") ? ".." + keys.path("range_end").asString() : ""))
+        .map(keys ->
+            keys.path("op").asString()
+                + " "
+                + keys.path("key").asString()
+                + (keys.has("range_end") ? ".." + keys.path("range_end").asString() : ""))
         .toList();
   }
 }

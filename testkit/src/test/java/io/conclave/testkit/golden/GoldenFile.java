@@ -125,12 +125,11 @@ public final class GoldenFile {
     List<WireHeader> headers = new ArrayList<>();
     request
         .find("headers")
-        .ifPresent(
-            fields -> {
-              for (Json.Member field : ((Json.Obj) fields).members()) {
-                headers.add(new WireHeader(field.name(), ((Json.Str) field.value()).value()));
-              }
-            });
+        .ifPresent(fields -> {
+          for (Json.Member field : ((Json.Obj) fields).members()) {
+            headers.add(new WireHeader(field.name(), ((Json.Str) field.value()).value()));
+          }
+        });
     Optional<Json.Arr> repeat = request.find("bodyRepeat").map(pair -> (Json.Arr) pair);
     return new Request(
         text(request, "method").orElseThrow(),

@@ -63,11 +63,10 @@ final class LongHistoryTest {
     Operation first = reads.get(reads.size() / 2);
     boolean overwrittenBetween =
         reads.stream()
-            .anyMatch(
-                read ->
-                    first.returned() < read.invoked()
-                        && read.returned() < last.invoked()
-                        && !value(read).equals(value(first)));
+            .anyMatch(read ->
+                first.returned() < read.invoked()
+                    && read.returned() < last.invoked()
+                    && !value(read).equals(value(first)));
     if (overwrittenBetween) {
       operations.set(
           operations.indexOf(last),

@@ -136,10 +136,9 @@ final class ReleasedComparisonTest {
   void aMemberAcceptsEachValueThatTheReleaseAccepted() throws Exception {
     List<String> settings = new ArrayList<>();
     defaults()
-        .forEach(
-            (name, value) ->
-                Stream.concat(Stream.of(value), VALUES.stream())
-                    .forEach(one -> settings.add(name + "=" + one)));
+        .forEach((name, value) ->
+            Stream.concat(Stream.of(value), VALUES.stream())
+                .forEach(one -> settings.add(name + "=" + one)));
     List<String> before = MemberVariables.accepted(ReleasedBuild.launcher(), settings, false, home);
     assertTrue(before.size() > settings.size() / 4, before::toString);
     Set<String> refused = new TreeSet<>(before);

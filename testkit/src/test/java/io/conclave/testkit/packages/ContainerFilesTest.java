@@ -128,12 +128,11 @@ final class ContainerFilesTest {
   void aLostQuorumMakesThePodsUnreadyButDoesNotRestartThem() throws Exception {
     JsonNode container = object("StatefulSet", "conclave").at("/spec/template/spec/containers/0");
     Map.of("startupProbe", Probes.LIVE, "livenessProbe", Probes.LIVE, "readinessProbe", "/readyz")
-        .forEach(
-            (probe, path) -> {
-              JsonNode request = container.required(probe).required("httpGet");
-              assertEquals(path, request.required("path").asString(), probe);
-              assertEquals("metrics", request.required("port").asString(), probe);
-            });
+        .forEach((probe, path) -> {
+          JsonNode request = container.required(probe).required("httpGet");
+          assertEquals(path, request.required("path").asString(), probe);
+          assertEquals("metrics", request.required("port").asString(), probe);
+        });
   }
 
   private static void assertReachableAt(String host, NodeSettings member) {

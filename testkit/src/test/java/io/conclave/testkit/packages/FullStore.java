@@ -23,9 +23,8 @@ final class FullStore {
     host.write(
         "transaction.json",
         IntStream.range(0, KEYS_PER_TRANSACTION)
-            .mapToObj(
-                key ->
-                    "{\"requestPut\":{\"key\":\"@%04d\",\"value\":\"%s\"}}".formatted(key, encoded))
+            .mapToObj(key ->
+                "{\"requestPut\":{\"key\":\"@%04d\",\"value\":\"%s\"}}".formatted(key, encoded))
             .collect(Collectors.joining(",", "{\"success\":[", "]}")));
     String accepted =
         host.run(

@@ -78,16 +78,15 @@ record PodCommands(ControlPlane api, JsonNode pod, String address, Path home) {
 
   private String localize(String text, Map<String, Path> mounts) {
     return PATH.matcher(text.replace("0.0.0.0", address))
-        .replaceAll(
-            path -> {
-              for (var mount : mounts.entrySet()) {
-                if (path.group().startsWith(mount.getKey())) {
-                  return Matcher.quoteReplacement(
-                      mount.getValue() + "/" + path.group().substring(mount.getKey().length()));
-                }
-              }
-              return "/dev/null/unmounted$0";
-            });
+        .replaceAll(path -> {
+          for (var mount : mounts.entrySet()) {
+            if (path.group().startsWith(mount.getKey())) {
+              return Matcher.quoteReplacement(
+                  mount.getValue() + "/" + path.group().substring(mount.getKey().length()));
+            }
+          }
+          return "/dev/null/unmounted$0";
+        });
   }
 
   private static String expand(String text, Map<String, String> variables) {

@@ -54,10 +54,9 @@ record JoinPlan(
     for (int place = 0; place < size; place++) {
       choices =
           choices.stream()
-              .flatMap(
-                  first ->
-                      Stream.of(Kind.CURRENT, Kind.EMPTY, Kind.OLD_COPY)
-                          .map(next -> Stream.concat(first.stream(), Stream.of(next)).toList()))
+              .flatMap(first ->
+                  Stream.of(Kind.CURRENT, Kind.EMPTY, Kind.OLD_COPY)
+                      .map(next -> Stream.concat(first.stream(), Stream.of(next)).toList()))
               .toList();
     }
     List<JoinPlan> plans = new ArrayList<>();

@@ -158,10 +158,9 @@ final class JoinTrial {
       case WIPE -> {
         long otherVoters =
             machines.running.values().stream()
-                .filter(
-                    other ->
-                        other.place != victim
-                            && other.loop.core().membership().isVoter(other.volume.member))
+                .filter(other ->
+                    other.place != victim
+                        && other.loop.core().membership().isVoter(other.volume.member))
                 .count();
         isWipedEarly = plan.founds() && otherVoters <= plan.size() / 2;
         cluster.empty.add(victim);
@@ -188,12 +187,10 @@ final class JoinTrial {
       require(cluster.foundings == 0, "a cluster was founded beside data");
       places()
           .filter(plan::isIntact)
-          .forEach(
-              place -> {
-                require(machines.running.containsKey(place), "an intact member was stopped");
-                require(
-                    machines.volumes.get(place).holds(Oracle.LAST_WRITE), "a write was destroyed");
-              });
+          .forEach(place -> {
+            require(machines.running.containsKey(place), "an intact member was stopped");
+            require(machines.volumes.get(place).holds(Oracle.LAST_WRITE), "a write was destroyed");
+          });
     }
     if (keepsQuorum()) {
       addForgottenMembers();

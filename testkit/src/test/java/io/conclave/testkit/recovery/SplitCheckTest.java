@@ -60,10 +60,9 @@ public final class SplitCheckTest {
   /** Skews the clocks only for old copies, where they matter most. */
   private static List<Split> regular() {
     return shuffled(3).stream()
-        .filter(
-            plan ->
-                plan.isMisdirected()
-                    && (plan.skew() == Split.Skew.NONE || plan.story() == Split.Story.OLD_COPIES))
+        .filter(plan ->
+            plan.isMisdirected()
+                && (plan.skew() == Split.Skew.NONE || plan.story() == Split.Story.OLD_COPIES))
         .toList();
   }
 

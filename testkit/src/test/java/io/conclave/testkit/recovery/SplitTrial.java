@@ -87,12 +87,11 @@ final class SplitTrial {
     List<Volume> files = new ArrayList<>(machines.volumes);
     autoJoin.ifPresent(cluster -> files.addAll(cluster.setAside));
     acknowledged()
-        .forEach(
-            key ->
-                require(
-                    files.stream().anyMatch(volume -> volume.holds(key)),
-                    "the write %s was destroyed",
-                    key));
+        .forEach(key ->
+            require(
+                files.stream().anyMatch(volume -> volume.holds(key)),
+                "the write %s was destroyed",
+                key));
   }
 
   private Stream<String> acknowledged() {
@@ -107,13 +106,12 @@ final class SplitTrial {
       List<String> missing = acknowledged().filter(key -> !Volume.has(member.tree(), key)).toList();
       require(missing.isEmpty() || reports(member), "%s is neither served nor reported", missing);
       require(!missing.isEmpty() || !reports(member), "a conflict is reported without a loss");
-      autoJoin.ifPresent(
-          cluster ->
-              require(
-                  cluster.setAside.stream()
-                      .noneMatch(volume -> missing.stream().anyMatch(volume::holds)),
-                  "a member with %s has joined by itself",
-                  missing));
+      autoJoin.ifPresent(cluster ->
+          require(
+              cluster.setAside.stream()
+                  .noneMatch(volume -> missing.stream().anyMatch(volume::holds)),
+              "a member with %s has joined by itself",
+              missing));
     }
   }
 

@@ -113,12 +113,11 @@ record TakeoverPlan(
 
   private static List<List<Integer>> subsets(List<Integer> items) {
     return IntStream.range(0, 1 << items.size())
-        .mapToObj(
-            bits ->
-                IntStream.range(0, items.size())
-                    .filter(at -> (bits >> at & 1) == 1)
-                    .mapToObj(items::get)
-                    .toList())
+        .mapToObj(bits ->
+            IntStream.range(0, items.size())
+                .filter(at -> (bits >> at & 1) == 1)
+                .mapToObj(items::get)
+                .toList())
         .toList();
   }
 }

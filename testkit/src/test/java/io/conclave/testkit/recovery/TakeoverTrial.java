@@ -114,9 +114,8 @@ final class TakeoverTrial {
   private void requireUndecided() {
     List<Integer> writers =
         machines.running.keySet().stream()
-            .filter(
-                place ->
-                    machines.volumes.get(place).holds(TakeoverHistory.keyOf(plan.sideOf(place))))
+            .filter(place ->
+                machines.volumes.get(place).holds(TakeoverHistory.keyOf(plan.sideOf(place))))
             .toList();
     require(writers.stream().map(plan::sideOf).distinct().count() == 2, "a side has stopped");
     requireConflictAt(writers);
@@ -176,13 +175,12 @@ final class TakeoverTrial {
   }
 
   private void requireNoFutureRevision(int winner, KeySpace tree) {
-    history.seenIndexes.forEach(
-        (side, seen) ->
-            require(
-                side == winner || tree.index() >= seen,
-                "a client of side %d waits for the future revision %d",
-                side,
-                seen));
+    history.seenIndexes.forEach((side, seen) ->
+        require(
+            side == winner || tree.index() >= seen,
+            "a client of side %d waits for the future revision %d",
+            side,
+            seen));
   }
 
   /** All members come back. The operator only starts them, and gives up overruled writes. */
@@ -237,9 +235,8 @@ final class TakeoverTrial {
   /** A member that an operator has removed need not return. */
   private Stream<Integer> expected() {
     return places()
-        .filter(
-            place ->
-                plan.firstSite() != FirstSite.REMOVES_FORCED || !plan.forced().contains(place));
+        .filter(place ->
+            plan.firstSite() != FirstSite.REMOVES_FORCED || !plan.forced().contains(place));
   }
 
   private boolean hasRole(int place, int winner) {

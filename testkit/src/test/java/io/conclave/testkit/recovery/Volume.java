@@ -91,13 +91,12 @@ final class Volume {
   static Volume founder(int place, int size, Source source, SplittableRandom random) {
     List<Membership.Member> founders =
         IntStream.range(0, size)
-            .mapToObj(
-                each ->
-                    new Membership.Member(
-                        new MemberId(source.firstId + each),
-                        "m" + each,
-                        List.of("http://" + Machines.address(each)),
-                        false))
+            .mapToObj(each ->
+                new Membership.Member(
+                    new MemberId(source.firstId + each),
+                    "m" + each,
+                    List.of("http://" + Machines.address(each)),
+                    false))
             .toList();
     var volume = new Volume(source.clusterId, founders.get(place).id(), Incarnation.random(random));
     volume.restoreFlags = source.flags;

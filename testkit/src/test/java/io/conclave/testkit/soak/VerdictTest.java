@@ -45,12 +45,11 @@ final class VerdictTest {
   }
 
   private static Activity after100Rounds(int timeouts) {
-    return after100Rounds(
-        round -> {
-          if (round < timeouts) {
-            throw new SocketTimeoutException("planted");
-          }
-        });
+    return after100Rounds(round -> {
+      if (round < timeouts) {
+        throw new SocketTimeoutException("planted");
+      }
+    });
   }
 
   private static Activity after100Rounds(Activity.Step step) {

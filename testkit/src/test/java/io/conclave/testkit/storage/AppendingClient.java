@@ -38,21 +38,19 @@ final class AppendingClient extends WritingClient {
   @Override
   void check(StoredTree tree, List<String> problems) {
     Map<String, StoredNode> stored = new HashMap<>(tree.below(directory()));
-    acknowledged.forEach(
-        (key, expected) -> {
-          if (!expected.equals(stored.remove(key))) {
-            problems.add("%s: acknowledged %s, stored %s".formatted(key, expected, tree.find(key)));
-          }
-        });
-    stored.forEach(
-        (key, node) -> {
-          if (doubt.equals(Optional.of(node.value()))) {
-            acknowledged.put(key, node);
-            doubt = Optional.empty();
-          } else {
-            problems.add("%s: %s was appended by nobody, or twice".formatted(key, node));
-          }
-        });
+    acknowledged.forEach((key, expected) -> {
+      if (!expected.equals(stored.remove(key))) {
+        problems.add("%s: acknowledged %s, stored %s".formatted(key, expected, tree.find(key)));
+      }
+    });
+    stored.forEach((key, node) -> {
+      if (doubt.equals(Optional.of(node.value()))) {
+        acknowledged.put(key, node);
+        doubt = Optional.empty();
+      } else {
+        problems.add("%s: %s was appended by nobody, or twice".formatted(key, node));
+      }
+    });
     doubt = Optional.empty();
   }
 }

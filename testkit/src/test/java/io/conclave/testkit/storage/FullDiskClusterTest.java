@@ -167,9 +167,8 @@ class FullDiskClusterTest {
 
   private static boolean hasMetSecondBoot(String log) {
     return log.lines()
-        .anyMatch(
-            line ->
-                line.contains("completed the handshake with a peer") && line.contains("boot=2"));
+        .anyMatch(line ->
+            line.contains("completed the handshake with a peer") && line.contains("boot=2"));
   }
 
   private MemberProcess leader() throws Exception {

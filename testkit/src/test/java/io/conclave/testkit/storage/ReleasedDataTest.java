@@ -186,14 +186,12 @@ final class ReleasedDataTest {
     assertEquals(expected, found, path);
     assertEquals(ttls.keySet(), left.keySet(), path);
     // No time passes for a TTL while all is down, and a test may take its time.
-    ttls.forEach(
-        (key, ttl) -> {
-          long passed = ttl - left.get(key);
-          // An election extends leases, and so the TTLs of their keys.
-          long gainMax = key.matches("lease .*|/\\w+/leased/.*") ? 60 : 2;
-          assertTrue(
-              passed >= -gainMax && passed < 600, path + ": " + key + " lost " + passed + " s");
-        });
+    ttls.forEach((key, ttl) -> {
+      long passed = ttl - left.get(key);
+      // An election extends leases, and so the TTLs of their keys.
+      long gainMax = key.matches("lease .*|/\\w+/leased/.*") ? 60 : 2;
+      assertTrue(passed >= -gainMax && passed < 600, path + ": " + key + " lost " + passed + " s");
+    });
   }
 
   /** Removes the fields in which two responses may differ, and returns the TTLs by key. */

@@ -53,15 +53,14 @@ record StoredTree(long index, Map<String, StoredNode> nodes) {
   /** Adds a problem for each index that no correct store could have. */
   void checkIndexes(List<String> problems) {
     Set<Long> modified = new HashSet<>();
-    nodes.forEach(
-        (key, node) -> {
-          if (node.modifiedIndex() > index || node.createdIndex() > node.modifiedIndex()) {
-            problems.add("%s has impossible indexes at %d: %s".formatted(key, index, node));
-          }
-          if (!modified.add(node.modifiedIndex())) {
-            problems.add("two keys were modified at " + node.modifiedIndex());
-          }
-        });
+    nodes.forEach((key, node) -> {
+      if (node.modifiedIndex() > index || node.createdIndex() > node.modifiedIndex()) {
+        problems.add("%s has impossible indexes at %d: %s".formatted(key, index, node));
+      }
+      if (!modified.add(node.modifiedIndex())) {
+        problems.add("two keys were modified at " + node.modifiedIndex());
+      }
+    });
   }
 
   private static void collect(JsonNode node, Map<String, StoredNode> nodes) {

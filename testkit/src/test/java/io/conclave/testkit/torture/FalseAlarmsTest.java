@@ -81,10 +81,9 @@ final class FalseAlarmsTest {
   }
 
   private static TamperingRelay delaying(Duration delay) {
-    return new TamperingRelay(
-        (request, piece) -> {
-          Pace.sleep(delay);
-          return piece;
-        });
+    return new TamperingRelay((request, piece) -> {
+      Pace.sleep(delay);
+      return piece;
+    });
   }
 }

@@ -168,14 +168,13 @@ final class V3WatchesTest {
   private void receive(List<Entry> changes) {
     String events =
         changes.stream()
-            .map(
-                change ->
-                    "{'type':'%s','kv':{'key':'%s','value':'%s','mod_revision':'%d'}}"
-                        .formatted(
-                            change.value().isEmpty() ? "DELETE" : "PUT",
-                            V3Requests.encode(change.key()),
-                            V3Requests.encode(change.value()),
-                            change.revision()))
+            .map(change ->
+                "{'type':'%s','kv':{'key':'%s','value':'%s','mod_revision':'%d'}}"
+                    .formatted(
+                        change.value().isEmpty() ? "DELETE" : "PUT",
+                        V3Requests.encode(change.key()),
+                        V3Requests.encode(change.value()),
+                        change.revision()))
             .collect(Collectors.joining(","));
     assertTrue(client.receive(line("'events':[" + events + "]")));
   }

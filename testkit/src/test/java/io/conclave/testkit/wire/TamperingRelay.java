@@ -195,14 +195,13 @@ public final class TamperingRelay implements AutoCloseable {
     sockets.add(socket);
     Thread.ofPlatform()
         .daemon()
-        .start(
-            () -> {
-              try (socket) {
-                work.run();
-              } catch (IOException closed) {
-                sockets.remove(socket);
-              }
-            });
+        .start(() -> {
+          try (socket) {
+            work.run();
+          } catch (IOException closed) {
+            sockets.remove(socket);
+          }
+        });
   }
 
   @Override

@@ -222,15 +222,14 @@ public final class GatewayRoute {
         lacksLeader(http)
             ? Reply.now(EtcdError.NO_LEADER.reply())
             : calls.handle(call, request, credentials(http));
-    reply.whenComplete(
-        (given, failure) -> {
-          if (given instanceof Reply.Done) {
-            method.sent();
-          } else if (given instanceof Reply.Failed(Status status) && status.isOverQuota()) {
-            method.refusedByQuota();
-          }
-          method.handled(code(given, failure).number(), start);
-        });
+    reply.whenComplete((given, failure) -> {
+      if (given instanceof Reply.Done) {
+        method.sent();
+      } else if (given instanceof Reply.Failed(Status status) && status.isOverQuota()) {
+        method.refusedByQuota();
+      }
+      method.handled(code(given, failure).number(), start);
+    });
     return reply;
   }
 
@@ -317,14 +316,13 @@ public final class GatewayRoute {
     long bytes = longResponses.sendBytes(message);
     return budget
         .awaitForRead(bytes, credentials(request).waiter(message))
-        .thenApply(
-            granted -> {
-              if (granted.isEmpty()) {
-                budget.countRefusal();
-                return format.error(EtcdError.TOO_MANY_REQUESTS.status());
-              }
-              return within(granted.get().withSendBytes(bytes), message, sentBytes);
-            });
+        .thenApply(granted -> {
+          if (granted.isEmpty()) {
+            budget.countRefusal();
+            return format.error(EtcdError.TOO_MANY_REQUESTS.status());
+          }
+          return within(granted.get().withSendBytes(bytes), message, sentBytes);
+        });
   }
 
   private HttpResponse within(Reservation memory, Message message, LongConsumer sentBytes) {

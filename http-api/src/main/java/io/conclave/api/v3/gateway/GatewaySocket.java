@@ -213,11 +213,10 @@ final class GatewaySocket implements WebSocket.Endpoint {
   public void close() {
     if (!closed) {
       closed = true;
-      response.thenAccept(
-          result -> {
-            result.stream().ifPresent(StreamedBody::close);
-            result.onFinished();
-          });
+      response.thenAccept(result -> {
+        result.stream().ifPresent(StreamedBody::close);
+        result.onFinished();
+      });
     }
   }
 }

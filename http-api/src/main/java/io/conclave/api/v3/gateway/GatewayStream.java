@@ -150,10 +150,9 @@ final class GatewayStream implements StreamedBody {
       longLine =
           call.memory()
               .or(() -> memory.take(bytes).map(held -> held.withSendBytes(bytes)))
-              .map(
-                  held ->
-                      longResponses.openJson(
-                          message.get(), held, BEFORE, "}" + lineEnd, call::countSentBytes));
+              .map(held ->
+                  longResponses.openJson(
+                      message.get(), held, BEFORE, "}" + lineEnd, call::countSentBytes));
       longLine.ifPresentOrElse(line -> line.begin(this::wakeUp), call::takeBack);
       return Optional.empty();
     }

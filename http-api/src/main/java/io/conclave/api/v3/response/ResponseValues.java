@@ -102,16 +102,15 @@ public final class ResponseValues {
   private CompletionStage<Reply> reply(
       Message response, UnaryOperator<Message> read, Pool pool, Optional<Reservation> reservation) {
     return CompletableFuture.supplyAsync(() -> read.apply(response), responses.threads().pool(pool))
-        .handle(
-            (message, failure) -> {
-              if (failure == null) {
-                return new Reply.Done(message, reservation);
-              }
-              reservation.ifPresent(Reservation::release);
-              return ValueReads.isReleased(failure)
-                  ? new Reply.Failed(responses.statusOf(failure, response))
-                  : failed(failure);
-            });
+        .handle((message, failure) -> {
+          if (failure == null) {
+            return new Reply.Done(message, reservation);
+          }
+          reservation.ifPresent(Reservation::release);
+          return ValueReads.isReleased(failure)
+              ? new Reply.Failed(responses.statusOf(failure, response))
+              : failed(failure);
+        });
   }
 
   private static Message readResponse(Message response) {
@@ -206,12 +205,11 @@ public final class ResponseValues {
       taken = false;
       CompletableFuture<Message> result = new CompletableFuture<>();
       loadOrNull = new Load(result, reservation.get());
-      result.whenComplete(
-          (loaded, failure) -> {
-            if (!result.isCancelled()) {
-              wakeUp.run();
-            }
-          });
+      result.whenComplete((loaded, failure) -> {
+        if (!result.isCancelled()) {
+          wakeUp.run();
+        }
+      });
       result.completeAsync(
           () -> message.withValuesOrNull(ValueReads.SHARED), responses.threads().pool(Pool.VALUES));
       return Optional.empty();

@@ -77,12 +77,11 @@ public final class ResultMemory {
     return CompletableFuture.completedFuture(
             Optional.of(memory.withSendBytes(LongResponses.SEND_BYTES_MIN)))
         .thenCompose(write)
-        .whenComplete(
-            (reply, bug) -> {
-              if (!(reply instanceof Reply.Done)) {
-                memory.release();
-              }
-            });
+        .whenComplete((reply, bug) -> {
+          if (!(reply instanceof Reply.Done)) {
+            memory.release();
+          }
+        });
   }
 
   private CompletionStage<Reply> refuse(long bytes) {

@@ -95,19 +95,16 @@ final class ArchiveHistory implements History {
     } catch (StoreFailure failure) {
       obstacle = Optional.of(String.valueOf(failure.getMessage()));
     }
-    obstacle.ifPresent(
-        why ->
-            remarks.accept(
-                "Only the archive is listed, up to %s: %s.".formatted(history.end(), why)));
+    obstacle.ifPresent(why ->
+        remarks.accept("Only the archive is listed, up to %s: %s.".formatted(history.end(), why)));
     history
         .lineage
         .predecessor()
-        .ifPresent(
-            earlier ->
-                remarks.accept(
-                    "The archive also has changes from before a restore, or of another cluster. To"
-                        + " list them, add --until "
-                        + format(earlier.end())));
+        .ifPresent(earlier ->
+            remarks.accept(
+                "The archive also has changes from before a restore, or of another cluster. To"
+                    + " list them, add --until "
+                    + format(earlier.end())));
     return history;
   }
 
@@ -306,12 +303,11 @@ final class ArchiveHistory implements History {
     }
     Optional<Span> skipped =
         isDamaged ? Optional.of(new Gap(/* after= */ last, /* last= */ timeline.last())) : gap;
-    skipped.ifPresent(
-        found ->
-            remarks.accept(
-                ("Warning: %s, so the plan compares the keys before it with the current ones."
-                        + " A delete since then counts as made at the current revision.")
-                    .formatted(found)));
+    skipped.ifPresent(found ->
+        remarks.accept(
+            ("Warning: %s, so the plan compares the keys before it with the current ones."
+                    + " A delete since then counts as made at the current revision.")
+                .formatted(found)));
     Path base = StoreFailure.reading(timeline.baseAt(last)::fetch);
     try (SavedKeys saved = SavedKeys.read(base, scope, remarks)) {
       lineage.read(
@@ -376,11 +372,10 @@ final class ArchiveHistory implements History {
     if (isNumbered
         && mistake.first() > (lineage.beginsAnArchive() ? lineage.oldest().first() : 0)
         && lineage.archive.timelines().stream()
-            .anyMatch(
-                other ->
-                    !lineage.timelines.contains(other)
-                        && other.first() < mistake.first()
-                        && mistake.first() <= other.last())) {
+            .anyMatch(other ->
+                !lineage.timelines.contains(other)
+                    && other.first() < mistake.first()
+                    && mistake.first() <= other.last())) {
       remarks.accept(
           ("Warning: there was another revision %d before the cluster was restored or replaced."
                   + " This plan is about the cluster's present history.")
@@ -404,11 +399,10 @@ final class ArchiveHistory implements History {
     long oldest = lineage.oldest().first();
     if (target >= oldest) {
       return nextGap
-          .map(
-              gap ->
-                  new StoreFailure(
-                      "%s; the nearest possible targets are --to %d and --to %d"
-                          .formatted(gap, gap.after(), gap.last())))
+          .map(gap ->
+              new StoreFailure(
+                  "%s; the nearest possible targets are --to %d and --to %d"
+                      .formatted(gap, gap.after(), gap.last())))
           .orElseGet(StoreFailure::compacted);
     }
     if (lineage.predecessor().isPresent() && lineage.beginsAnArchive()) {

@@ -35,16 +35,15 @@ public final class TerminalText {
   public static String line(String line) {
     StringBuilder text = new StringBuilder(line.length());
     line.codePoints()
-        .forEach(
-            point -> {
-              if (point == '\t' || !isControl(point)) {
-                text.appendCodePoint(point);
-              } else {
-                for (byte each : Character.toString(point).getBytes(UTF_8)) {
-                  escape(each, text);
-                }
-              }
-            });
+        .forEach(point -> {
+          if (point == '\t' || !isControl(point)) {
+            text.appendCodePoint(point);
+          } else {
+            for (byte each : Character.toString(point).getBytes(UTF_8)) {
+              escape(each, text);
+            }
+          }
+        });
     return text.toString();
   }
 

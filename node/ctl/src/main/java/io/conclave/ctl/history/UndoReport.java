@@ -93,9 +93,8 @@ final class UndoReport extends PlanReport {
       listWithReasons(held);
     }
     List<Step> lost =
-        plan.matching(
-            step ->
-                !step.isPending() && step.state != State.CONFLICT && !step.state.protectsClient());
+        plan.matching(step ->
+            !step.isPending() && step.state != State.CONFLICT && !step.state.protectsClient());
     if (!lost.isEmpty()) {
       out.printf("Cannot restore %s:%n", count(lost.size(), "key"));
       listWithReasons(lost);

@@ -107,11 +107,10 @@ public final class UndoRun {
     AtomicBoolean interrupted = new AtomicBoolean();
     Semaphore reported = new Semaphore(0);
     Thread hook =
-        new Thread(
-            () -> {
-              interrupted.set(true);
-              reported.acquireUninterruptibly();
-            });
+        new Thread(() -> {
+          interrupted.set(true);
+          reported.acquireUninterruptibly();
+        });
     Runtime.getRuntime().addShutdownHook(hook);
     try {
       console.out().flush();

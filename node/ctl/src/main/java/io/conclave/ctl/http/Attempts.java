@@ -46,21 +46,20 @@ final class Attempts {
   }
 
   <T> Optional<T> firstIfAny(Failover.Attempt<Endpoint, T, Failure> attempt) throws Failure {
-    return failover.first(
-        endpoint -> {
-          try {
-            return attempt.at(endpoint);
-          } catch (NoResponse why) {
-            try {
-              if (isTimeout(why)) {
-                transport.nextTimeout(); // throws if the total timeout has expired
-              }
-            } catch (Failure expired) {
-              throw new Failure(expired.status(), expired.getMessage() + doubt(why));
-            }
-            throw why;
+    return failover.first(endpoint -> {
+      try {
+        return attempt.at(endpoint);
+      } catch (NoResponse why) {
+        try {
+          if (isTimeout(why)) {
+            transport.nextTimeout(); // throws if the total timeout has expired
           }
-        });
+        } catch (Failure expired) {
+          throw new Failure(expired.status(), expired.getMessage() + doubt(why));
+        }
+        throw why;
+      }
+    });
   }
 
   NoResponse unable(Endpoint endpoint, String response) {

@@ -240,28 +240,27 @@ public final class Cluster {
    */
   public Response send(Request request, boolean repeatable) throws Failure {
     var attempts = new Attempts(transport, endpoints.inOrder(), repeatable);
-    return attempts.first(
-        endpoint -> {
-          Response response = transport.follow(endpoint, request);
-          if (response.headers().containsKey(V2Off.HEADER)) {
-            throw failure(V2_OFF);
-          }
-          if (wantsHttps(response)) {
-            attempts.reason = endpoint + " speaks https: the URL must begin with https://";
-            throw NoResponse.unusable(attempts.reason);
-          }
-          if (response.status() / 100 == 2
-              && !response.headers().containsKey(CLUSTER_ID)
-              && !WITHOUT_CLUSTER_ID.matcher(request.target()).matches()) {
-            throw NoResponse.unusable(endpoint + NO_MEMBER);
-          }
-          if (response.status() >= 500) {
-            attempts.reason = reason(response.body());
-            throw attempts.unable(endpoint, response.status() + ": " + attempts.reason);
-          }
-          endpoints.prefer(endpoint);
-          return response;
-        });
+    return attempts.first(endpoint -> {
+      Response response = transport.follow(endpoint, request);
+      if (response.headers().containsKey(V2Off.HEADER)) {
+        throw failure(V2_OFF);
+      }
+      if (wantsHttps(response)) {
+        attempts.reason = endpoint + " speaks https: the URL must begin with https://";
+        throw NoResponse.unusable(attempts.reason);
+      }
+      if (response.status() / 100 == 2
+          && !response.headers().containsKey(CLUSTER_ID)
+          && !WITHOUT_CLUSTER_ID.matcher(request.target()).matches()) {
+        throw NoResponse.unusable(endpoint + NO_MEMBER);
+      }
+      if (response.status() >= 500) {
+        attempts.reason = reason(response.body());
+        throw attempts.unable(endpoint, response.status() + ": " + attempts.reason);
+      }
+      endpoints.prefer(endpoint);
+      return response;
+    });
   }
 
   /** Returns whether an https port has refused a request without TLS. */
@@ -272,19 +271,18 @@ public final class Cluster {
   /** Returns whether the first endpoint that responds serves only v3; empty if none responds. */
   public Optional<Boolean> lacksV2() throws Failure {
     return new Attempts(transport, endpoints.inOrder(), true)
-        .firstIfAny(
-            endpoint -> {
-              Response response = transport.follow(endpoint, Request.get("/v2/machines"));
-              if (wantsHttps(response) || response.status() >= 500) {
-                throw NoResponse.unusable(endpoint + " answered " + response.status());
-              }
-              endpoints.prefer(endpoint);
-              // etcd 3 does not mark its 404, and a proxy may hide single paths.
-              return response.headers().containsKey(V2Off.HEADER)
-                  || response.status() == 404
-                      && transport.follow(endpoint, Request.get("/v2/keys/")).status() == 404
-                      && reportsV3();
-            });
+        .firstIfAny(endpoint -> {
+          Response response = transport.follow(endpoint, Request.get("/v2/machines"));
+          if (wantsHttps(response) || response.status() >= 500) {
+            throw NoResponse.unusable(endpoint + " answered " + response.status());
+          }
+          endpoints.prefer(endpoint);
+          // etcd 3 does not mark its 404, and a proxy may hide single paths.
+          return response.headers().containsKey(V2Off.HEADER)
+              || response.status() == 404
+                  && transport.follow(endpoint, Request.get("/v2/keys/")).status() == 404
+                  && reportsV3();
+        });
   }
 
   /** Returns whether the server reports a version that has the v3 API. */
@@ -365,21 +363,19 @@ public final class Cluster {
       Request request, Duration headerTimeout, Duration readTimeout, boolean continued)
       throws Failure {
     var attempts = new Attempts(transport, endpoints.inOrder(), true);
-    return attempts.first(
-        endpoint -> {
-          Exchange exchange =
-              transport.open(endpoint, request, headerTimeout, readTimeout, continued);
-          if (exchange.header(V2Off.HEADER).isPresent()) {
-            exchange.close();
-            throw failure(V2_OFF);
-          }
-          if (exchange.status() >= 500) {
-            serverError = errorText(exchange);
-            throw attempts.unable(endpoint, "" + exchange.status());
-          }
-          endpoints.prefer(endpoint);
-          return exchange;
-        });
+    return attempts.first(endpoint -> {
+      Exchange exchange = transport.open(endpoint, request, headerTimeout, readTimeout, continued);
+      if (exchange.header(V2Off.HEADER).isPresent()) {
+        exchange.close();
+        throw failure(V2_OFF);
+      }
+      if (exchange.status() >= 500) {
+        serverError = errorText(exchange);
+        throw attempts.unable(endpoint, "" + exchange.status());
+      }
+      endpoints.prefer(endpoint);
+      return exchange;
+    });
   }
 
   private static String errorText(Exchange failed) {

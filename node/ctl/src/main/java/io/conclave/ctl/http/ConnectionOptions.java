@@ -258,10 +258,9 @@ public final class ConnectionOptions {
   /** A script for etcdctl 2 names all its files, so it needs no variable of etcdctl 3. */
   private boolean hasTlsFilesOfV2() {
     return Stream.of(Option.CERT_FILE, Option.KEY_FILE, Option.CA_FILE)
-        .anyMatch(
-            file ->
-                arguments.spellings().contains(file.dashed().substring(2))
-                    || !console.variable(file.v2Variable()).isEmpty());
+        .anyMatch(file ->
+            arguments.spellings().contains(file.dashed().substring(2))
+                || !console.variable(file.v2Variable()).isEmpty());
   }
 
   /** Returns the user that the variables of etcdctl 3 name, if they include the password. */

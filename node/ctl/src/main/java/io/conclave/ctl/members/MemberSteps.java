@@ -146,11 +146,9 @@ final class MemberSteps {
       return repeated.stream()
           .filter(step -> TakenSteps.isUndone(step, current))
           .findFirst()
-          .orElseThrow(
-              () ->
-                  Exit.ERROR.because(
-                      view.endpoint()
-                          + " does not show the last change: run 'conclavectl doctor'"));
+          .orElseThrow(() ->
+              Exit.ERROR.because(
+                  view.endpoint() + " does not show the last change: run 'conclavectl doctor'"));
     }
   }
 

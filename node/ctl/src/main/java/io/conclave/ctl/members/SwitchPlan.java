@@ -101,11 +101,10 @@ final class SwitchPlan {
     long seconds = member.behindSeconds().orElse(0);
     return MemberFault.of(member)
         .map(MemberFault::text)
-        .or(
-            () ->
-                seconds > 0
-                    ? Optional.of("is " + seconds + " s behind, or has just stopped")
-                    : Optional.empty());
+        .or(() ->
+            seconds > 0
+                ? Optional.of("is " + seconds + " s behind, or has just stopped")
+                : Optional.empty());
   }
 
   private static Optional<String> linkObstacle(Entry from, Entry to, View view) {
@@ -113,8 +112,7 @@ final class SwitchPlan {
         .map(one -> one.report().links().get(Long.toHexString(to.id())))
         .filter(link -> link.isInterrupted() || link.quality() != Quality.SOUND)
         .map(link -> link.isInterrupted() ? "interrupted" : link.quality().text().replace('_', ' '))
-        .map(
-            fault ->
-                "the link from %s to %s is faulty (%s)".formatted(from.title(), to.title(), fault));
+        .map(fault ->
+            "the link from %s to %s is faulty (%s)".formatted(from.title(), to.title(), fault));
   }
 }

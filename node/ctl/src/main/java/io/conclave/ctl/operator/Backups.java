@@ -197,10 +197,9 @@ public final class Backups {
   private void forEtcd(String version, String data, String copy) throws Failure {
     Version etcd =
         Version.named(version)
-            .orElseThrow(
-                () ->
-                    Failure.usage(
-                        "--for-etcd takes 2.3, 3 (for 3.0 to 3.5), 3.6 or 3.7, not " + version));
+            .orElseThrow(() ->
+                Failure.usage(
+                    "--for-etcd takes 2.3, 3 (for 3.0 to 3.5), 3.6 or 3.7, not " + version));
     if (copy.isEmpty()) {
       throw Failure.usage("--for-etcd needs --backup-dir, the data directory for that etcd");
     }

@@ -116,12 +116,10 @@ final class Checklist {
       return Stream.empty();
     }
     return reports.stream()
-        .flatMap(
-            one ->
-                one.current(limit).stream()
-                    .mapToObj(
-                        bytes ->
-                            (bytes > 0 ? ByteSize.format(bytes) : "off") + " on " + one.title()));
+        .flatMap(one ->
+            one.current(limit).stream()
+                .mapToObj(
+                    bytes -> (bytes > 0 ? ByteSize.format(bytes) : "off") + " on " + one.title()));
   }
 
   private static boolean fillsDiskFirst(MemberReport member) {

@@ -258,14 +258,13 @@ public final class Compare {
       ofFirst.remove("root");
       ofSecond.remove("root");
     }
-    ofFirst.forEach(
-        (name, account) -> {
-          if (!ofSecond.containsKey(name)) {
-            differ(0, title(kind, name) + onlyIn(true));
-          } else if (account.contradicts(ofSecond.remove(name))) {
-            differ(0, title(kind, name) + "differs in the second cluster");
-          }
-        });
+    ofFirst.forEach((name, account) -> {
+      if (!ofSecond.containsKey(name)) {
+        differ(0, title(kind, name) + onlyIn(true));
+      } else if (account.contradicts(ofSecond.remove(name))) {
+        differ(0, title(kind, name) + "differs in the second cluster");
+      }
+    });
     ofSecond.keySet().forEach(name -> differ(0, title(kind, name) + onlyIn(false)));
   }
 

@@ -163,13 +163,12 @@ final class ComparedCluster implements AutoCloseable {
       return Stream.of(); // It may do everything, whatever a version lists for it.
     }
     return call(AuthService.ROLE_GET, new AuthRoleGetRequest().role(role)).perm().stream()
-        .map(
-            one ->
-                "%d\n%s\n%s"
-                    .formatted(
-                        one.permTypeNumber(),
-                        TerminalText.of(one.key()),
-                        TerminalText.of(one.rangeEnd())));
+        .map(one ->
+            "%d\n%s\n%s"
+                .formatted(
+                    one.permTypeNumber(),
+                    TerminalText.of(one.key()),
+                    TerminalText.of(one.rangeEnd())));
   }
 
   private List<Json> v2Accounts(String what) throws Failure {

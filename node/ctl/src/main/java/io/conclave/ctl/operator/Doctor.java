@@ -95,10 +95,8 @@ public final class Doctor {
     // Members that wait for each other have published nothing yet.
     boolean awaitsOthers =
         Stream.of(Wait.MOVE_LACKS_MAJORITY, Wait.JOIN_LACKS_FOUNDERS)
-            .anyMatch(
-                wait ->
-                    failed.stream()
-                        .anyMatch(endpoint -> endpoint.problem().contains(wait.advice())));
+            .anyMatch(wait ->
+                failed.stream().anyMatch(endpoint -> endpoint.problem().contains(wait.advice())));
     List<Json> listed = awaitsOthers ? List.of() : members(failed);
     List<String> findings = new ArrayList<>();
     List<String> notes = new ArrayList<>();
@@ -116,9 +114,8 @@ public final class Doctor {
       }
       failed.stream()
           .filter(endpoint -> members.stream().noneMatch(endpoint::isReportedFor))
-          .map(
-              endpoint ->
-                  endpoint.finding(endpoint.isAdvertised(listed) ? CHECK_MEMBER : NOT_ADVERTISED))
+          .map(endpoint ->
+              endpoint.finding(endpoint.isAdvertised(listed) ? CHECK_MEMBER : NOT_ADVERTISED))
           .forEach(findings::add);
       diagnosis = diagnosis.with(waitsOfOtherSide(failed, diagnosis), findings);
       findings = diagnosis.findings();
@@ -151,15 +148,13 @@ public final class Doctor {
       console
           .out()
           .println(
-              JsonReport.of(
-                  json -> {
-                    json.writeStringProperty(
-                        "state", verdict.map(Diagnosis::stateName).orElse("unknown"));
-                    json.writeStringProperty(
-                        "headline", verdict.map(Diagnosis::headline).orElse(""));
-                    JsonReport.writeStrings(json, "findings", findings);
-                    JsonReport.writeStrings(json, "notes", notes);
-                  }));
+              JsonReport.of(json -> {
+                json.writeStringProperty(
+                    "state", verdict.map(Diagnosis::stateName).orElse("unknown"));
+                json.writeStringProperty("headline", verdict.map(Diagnosis::headline).orElse(""));
+                JsonReport.writeStrings(json, "findings", findings);
+                JsonReport.writeStrings(json, "notes", notes);
+              }));
       return;
     }
     verdict.ifPresent(diagnosis -> console.out().println(diagnosis.headline()));
@@ -210,9 +205,8 @@ public final class Doctor {
         Response version = cluster.sendTo(url, Request.get("/version"));
         responded.add(host);
         Wait.ofLabel(version.headers().getOrDefault(Wait.HEADER, ""))
-            .ifPresent(
-                wait ->
-                    failed.add(new FailedEndpoint(url, url + " " + wait.advice() + ".", false)));
+            .ifPresent(wait ->
+                failed.add(new FailedEndpoint(url, url + " " + wait.advice() + ".", false)));
         if (!version.headers().containsKey(Wait.HEADER)
             && !version.body().utf8().contains(Diagnosis.AWAITS_PROMOTION)
             && !version.body().utf8().contains("\"etcdserver\"")) {

@@ -102,9 +102,8 @@ final class EtcdBackups {
     Backup backup = Backup.ofMember(member, journal);
     List<EtcdData.Member> members =
         backup.tree().members().stream()
-            .map(
-                known ->
-                    new EtcdData.Member(known.id().value(), known.name(), known.peerUrls(), false))
+            .map(known ->
+                new EtcdData.Member(known.id().value(), known.name(), known.peerUrls(), false))
             .toList();
     boolean ended =
         !runs(member) && EtcdShutdownCheck.findRunningMember(members, url -> true).isEmpty();

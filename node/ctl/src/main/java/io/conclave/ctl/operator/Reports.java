@@ -125,11 +125,10 @@ final class Reports {
     }
     Json body = throughEndpoint(replies, cluster, refusals::add).getFirst().cluster();
     return replies.stream()
-        .map(
-            one ->
-                body.at("self").text().equals(one.id())
-                    ? new Reply(one.id(), one.name(), one.contact(), body)
-                    : one)
+        .map(one ->
+            body.at("self").text().equals(one.id())
+                ? new Reply(one.id(), one.name(), one.contact(), body)
+                : one)
         .toList();
   }
 
@@ -216,13 +215,12 @@ final class Reports {
       }
     }
     List<String> notes = new ArrayList<>();
-    names.forEach(
-        (text, group) ->
-            notes.add(
-                String.join(", ", group)
-                    + (group.size() == 1 ? " follows " : " follow ")
-                    + text
-                    + "."));
+    names.forEach((text, group) ->
+        notes.add(
+            String.join(", ", group)
+                + (group.size() == 1 ? " follows " : " follow ")
+                + text
+                + "."));
     return notes;
   }
 

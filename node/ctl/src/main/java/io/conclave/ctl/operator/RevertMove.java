@@ -26,15 +26,14 @@ public record RevertMove(Arguments arguments, Console console) {
       String report =
           new MoveReversal(DataLayout.of(data, path(Option.WAL_DIR)))
               .run()
-              .map(
-                  kept ->
-                      """
-                      etcd can start on %s again, with the data from before the move. Do the same on all members.
-                      Then restart the clients, because revisions, indexes and Raft's term go back too.
-                      The writes since the move are kept in %s. To give them to etcd instead, run:
-                        conclavectl backup --for-etcd 3 %s --backup-dir NEW
-                      """
-                          .formatted(data, kept.root(), kept.flags()))
+              .map(kept ->
+                  """
+                  etcd can start on %s again, with the data from before the move. Do the same on all members.
+                  Then restart the clients, because revisions, indexes and Raft's term go back too.
+                  The writes since the move are kept in %s. To give them to etcd instead, run:
+                    conclavectl backup --for-etcd 3 %s --backup-dir NEW
+                  """
+                      .formatted(data, kept.root(), kept.flags()))
               .orElse("etcd's files in " + data + " are in their place already.\n");
       console.out().print(report);
     } catch (StartRefused refused) {

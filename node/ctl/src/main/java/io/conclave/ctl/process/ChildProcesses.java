@@ -53,11 +53,10 @@ public final class ChildProcesses {
    * @param afterInterrupt the exit status after Ctrl-C
    */
   public void forwardSignals(int afterInterrupt) {
-    Signals.TERMINATING.forEach(
-        (name, number) -> {
-          int status = name.equals("INT") ? afterInterrupt : Signals.EXIT_STATUS_BASE + number;
-          Signals.on(name, () -> end(name, status));
-        });
+    Signals.TERMINATING.forEach((name, number) -> {
+      int status = name.equals("INT") ? afterInterrupt : Signals.EXIT_STATUS_BASE + number;
+      Signals.on(name, () -> end(name, status));
+    });
   }
 
   /** Starts a child. If the maximum number is running, first waits for the oldest to exit. */

@@ -62,13 +62,12 @@ public final class Completion {
       }
     }
     var cases = new StringBuilder();
-    offers.forEach(
-        (command, words) ->
-            add(
-                cases,
-                command,
-                String.join(" ", words),
-                Command.named(command).map(Completion::argumentKind).orElse("")));
+    offers.forEach((command, words) ->
+        add(
+            cases,
+            command,
+            String.join(" ", words),
+            Command.named(command).map(Completion::argumentKind).orElse("")));
     Command.GLOBAL.forEach(option -> all.add(option.dashed()));
     return """
     _conclavectl() {
@@ -139,13 +138,11 @@ public final class Completion {
     }
     command
         .subcommands()
-        .forEach(
-            (name, one) -> {
-              words.add(
-                  new V3Word(
-                      path, name, firstLine(one.getCommandSpec().usageMessage().description())));
-              addV3Words((path + " " + name).strip(), one.getCommandSpec(), words);
-            });
+        .forEach((name, one) -> {
+          words.add(
+              new V3Word(path, name, firstLine(one.getCommandSpec().usageMessage().description())));
+          addV3Words((path + " " + name).strip(), one.getCommandSpec(), words);
+        });
   }
 
   private static String firstLine(String[] lines) {

@@ -81,11 +81,10 @@ public record TypedTime(Instant first, Instant last) {
         .or(() -> Optional.ofNullable(parts.group("region")))
         .map(ZoneId::of)
         .or(() -> local)
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    "the variable TZ names no known time zone; set it to one such as Europe/Berlin,"
-                        + " or add UTC or an offset such as +01:00 to the time"));
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                "the variable TZ names no known time zone; set it to one such as Europe/Berlin,"
+                    + " or add UTC or an offset such as +01:00 to the time"));
   }
 
   private static TypedTime ofCalendar(Matcher parts, Instant now, ZoneId zone) {

@@ -88,10 +88,9 @@ final class WatchOfBothApis implements KeyEvents, AutoCloseable {
   }
 
   private void fail(Failure failure) throws InterruptedException {
-    results.put(
-        () -> {
-          throw failure;
-        });
+    results.put(() -> {
+      throw failure;
+    });
   }
 
   @Override

@@ -181,13 +181,12 @@ public final class Root implements Program.Online {
 
   private static Optional<ParseResult> parseQuickly(
       List<String> given, List<String> words, Console consoleOrNull) {
-    return QUICK.flatMap(
-        model ->
-            model.parse(
-                new Root(consoleOrNull, words),
-                "conclavectl",
-                given,
-                flag -> consoleOrNull != null && Variables.isSet(flag, consoleOrNull)));
+    return QUICK.flatMap(model ->
+        model.parse(
+            new Root(consoleOrNull, words),
+            "conclavectl",
+            given,
+            flag -> consoleOrNull != null && Variables.isSet(flag, consoleOrNull)));
   }
 
   /** Returns the {@link ModelTable} of the brief commands, which the build stores. */
@@ -286,11 +285,8 @@ public final class Root implements Program.Online {
       all.addAll(given);
       complete =
           parseQuickly(all, words, console)
-              .orElseGet(
-                  () ->
-                      new Root(console, words)
-                          .commandLine(all)
-                          .parseArgs(all.toArray(String[]::new)));
+              .orElseGet(() ->
+                  new Root(console, words).commandLine(all).parseArgs(all.toArray(String[]::new)));
     }
     of(complete).execute(complete);
   }

@@ -42,13 +42,12 @@ final class V3Help {
         one -> rows.addRowValues(one.paramLabel(), String.join(" ", one.description())));
     command
         .subcommands()
-        .forEach(
-            (name, one) -> {
-              String[] about = one.getCommandSpec().usageMessage().description();
-              if (about.length > 0 && !one.getCommandSpec().usageMessage().hidden()) {
-                rows.addRowValues(name, about[0].formatted());
-              }
-            });
+        .forEach((name, one) -> {
+          String[] about = one.getCommandSpec().usageMessage().description();
+          if (about.length > 0 && !one.getCommandSpec().usageMessage().hidden()) {
+            rows.addRowValues(name, about[0].formatted());
+          }
+        });
     section(text, isGroup ? "commands:" : "arguments:", rows);
     if (!ofOperators.isEmpty()) {
       TextTable own = table();

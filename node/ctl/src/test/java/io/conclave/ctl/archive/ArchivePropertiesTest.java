@@ -238,12 +238,11 @@ final class ArchivePropertiesTest {
     Map<Bytes, Bytes> values = new HashMap<>();
     space
         .storedNodes()
-        .forEachRemaining(
-            node -> {
-              if (node.kind() == StoredNode.Kind.FILE) {
-                values.put(node.name(), node.file().value());
-              }
-            });
+        .forEachRemaining(node -> {
+          if (node.kind() == StoredNode.Kind.FILE) {
+            values.put(node.name(), node.file().value());
+          }
+        });
     return values;
   }
 

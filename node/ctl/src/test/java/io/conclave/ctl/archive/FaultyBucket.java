@@ -50,9 +50,8 @@ final class FaultyBucket {
       public void list(String prefix, Consumer<Item> visitor) {
         objects.entrySet().stream()
             .filter(object -> object.getKey().startsWith(prefix))
-            .map(
-                object ->
-                    new Item(object.getKey(), object.getValue().content.length(), Instant.EPOCH))
+            .map(object ->
+                new Item(object.getKey(), object.getValue().content.length(), Instant.EPOCH))
             .toList()
             .forEach(visitor);
       }

@@ -120,11 +120,10 @@ final class MemberStepsTest {
   @Test
   void noStepIsTakenWithoutALeader() throws Failure {
     member.become("follower", "1");
-    converge(
-        view -> {
-          member.become("leader", "1");
-          return view.hasLeader() ? List.of() : List.of(REMOVE);
-        });
+    converge(view -> {
+      member.become("leader", "1");
+      return view.hasLeader() ? List.of() : List.of(REMOVE);
+    });
     assertEquals(List.of(), member.calls());
   }
 

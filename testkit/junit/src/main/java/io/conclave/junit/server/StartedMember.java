@@ -168,9 +168,8 @@ final class StartedMember implements Server {
       long deadline = gateways.deadlineNanos();
       List<CompletionStage<MemberReply<Outcome>>> replies =
           commands.subList(from, Math.min(from + BATCH_MAX, commands.size())).stream()
-              .map(
-                  command ->
-                      gateways.member().propose(CommandCodec.encode(asRoot(command)), deadline))
+              .map(command ->
+                  gateways.member().propose(CommandCodec.encode(asRoot(command)), deadline))
               .toList();
       for (CompletionStage<MemberReply<Outcome>> reply : replies) {
         if (result(reply).filter(outcome -> !(outcome instanceof Outcome.Forbidden)).isEmpty()) {

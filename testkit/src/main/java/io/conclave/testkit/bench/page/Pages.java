@@ -89,13 +89,12 @@ public record Pages(Path root) {
         .ifPresent(table -> figures.add(ClientFaultFigures.inReadme(table)));
     FaultHeadline fault = FaultHeadline.IN_README;
     Headline.find(tables, FaultHeadline.SECTION, fault.failedCalls())
-        .ifPresent(
-            found ->
-                figures.add(
-                    cells(
-                        "Failed calls of about 1,200 by clients that each know one of 3 members: "
-                            + fault.label(),
-                        found)));
+        .ifPresent(found ->
+            figures.add(
+                cells(
+                    "Failed calls of about 1,200 by clients that each know one of 3 members: "
+                        + fault.label(),
+                    found)));
     write(CHART, Chart.svg(bars));
     replace(README, "headlines", Table.markdown(figures, column -> column == 0));
   }

@@ -26,10 +26,9 @@ public record Table(Origin origin, String text, List<Comparison> rows) {
         rows.isEmpty() ? text : "",
         rows.stream()
             .filter(row -> !FOR_TUNERS.matcher(row.figure()).find())
-            .map(
-                row ->
-                    new Comparison(
-                        row.figure(), row.rate(), row.conclave(), List.of(), row.etcd(), List.of()))
+            .map(row ->
+                new Comparison(
+                    row.figure(), row.rate(), row.conclave(), List.of(), row.etcd(), List.of()))
             .toList());
   }
 

@@ -174,9 +174,8 @@ public final class Copier implements Closeable {
     }
     List<FileName> wanted =
         local.stream()
-            .flatMap(
-                files ->
-                    Stream.concat(files.all(FileName.Kind.DB).stream(), files.segments().stream()))
+            .flatMap(files ->
+                Stream.concat(files.all(FileName.Kind.DB).stream(), files.segments().stream()))
             .filter(name -> expired.stream().noneMatch(cut -> cut.deletes(name)))
             .toList();
     do {
@@ -258,9 +257,8 @@ public final class Copier implements Closeable {
     }
     List<FileName> segments =
         wanted.stream()
-            .filter(
-                name ->
-                    name.timeline().equals(held.id) && name.kind().isSegment() && !held.has(name))
+            .filter(name ->
+                name.timeline().equals(held.id) && name.kind().isSegment() && !held.has(name))
             .toList();
     uploads.sendChanges(segments, target);
     long reach = held.reach(held.bases.last().revision());

@@ -95,10 +95,9 @@ final class Uploads {
   /** Returns those of the bases and segments that a target lacks. */
   static List<FileName> lacking(List<FileName> wanted, Inventory held) {
     return wanted.stream()
-        .filter(
-            name ->
-                !held.has(name)
-                    || (name.kind() == FileName.Kind.DB && !held.has(name.as(FileName.Kind.INFO))))
+        .filter(name ->
+            !held.has(name)
+                || (name.kind() == FileName.Kind.DB && !held.has(name.as(FileName.Kind.INFO))))
         .toList();
   }
 

@@ -135,13 +135,12 @@ public final class Continuity {
     if (keys.isEmpty()) {
       timeline
           .baseAt(last)
-          .forEach(
-              (revision, record, isDelete) -> {
-                keys.putLast(record.key(), isDelete ? Optional.empty() : Optional.of(record));
-                if (keys.size() > KEYS_COMPARED) {
-                  keys.pollFirstEntry();
-                }
-              });
+          .forEach((revision, record, isDelete) -> {
+            keys.putLast(record.key(), isDelete ? Optional.empty() : Optional.of(record));
+            if (keys.size() > KEYS_COMPARED) {
+              keys.pollFirstEntry();
+            }
+          });
     }
     return keys;
   }

@@ -74,15 +74,12 @@ final class PreviousStates {
     Base base = timeline.bases().getLast();
     var query = new Query(base.revision() + 1, Long.MAX_VALUE, wanted::contains, true, true);
     if (writer.readUncommitted(query, collector) && timeline.read(query, collector)) {
-      base.forEach(
-          (revision, record, isDelete) -> {
-            if (wanted.contains(record.key())) {
-              remember(
-                  new Change()
-                      .key(record.key())
-                      .kv(isDelete ? Optional.empty() : Optional.of(record)));
-            }
-          });
+      base.forEach((revision, record, isDelete) -> {
+        if (wanted.contains(record.key())) {
+          remember(
+              new Change().key(record.key()).kv(isDelete ? Optional.empty() : Optional.of(record)));
+        }
+      });
     }
   }
 

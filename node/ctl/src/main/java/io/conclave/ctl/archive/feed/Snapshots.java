@@ -117,12 +117,11 @@ final class Snapshots implements AutoCloseable {
     } else if (retry.isDue() && isDue(client, origin)) {
       Client own = client.withTls(client.settings().tls());
       var result =
-          new FutureTask<>(
-              () -> {
-                try (own) {
-                  return take(own, Source.probe(own));
-                }
-              });
+          new FutureTask<>(() -> {
+            try (own) {
+              return take(own, Source.probe(own));
+            }
+          });
       download = new Download(Thread.ofPlatform().daemon().name("snapshot").start(result), result);
     }
   }

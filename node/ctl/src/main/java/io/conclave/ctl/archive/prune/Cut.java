@@ -53,9 +53,8 @@ public record Cut(Holdings timeline, Optional<FileName> kept) {
 
   String describe() {
     return kept.map(base -> "the files before " + base.text())
-        .orElseGet(
-            () ->
-                "all of timeline %s, which ends with revision %d at %s"
-                    .formatted(timeline.id, timeline.end().last(), timeline.end().time()));
+        .orElseGet(() ->
+            "all of timeline %s, which ends with revision %d at %s"
+                .formatted(timeline.id, timeline.end().last(), timeline.end().time()));
   }
 }

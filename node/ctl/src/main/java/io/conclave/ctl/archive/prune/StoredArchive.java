@@ -57,10 +57,9 @@ public final class StoredArchive {
         item -> {
           add(item.name());
           FileName.parse(item.name())
-              .ifPresent(
-                  name ->
-                      inventory.checkSize(
-                          name, item.storedBytes(), originalBytes.applyAsLong(item.name())));
+              .ifPresent(name ->
+                  inventory.checkSize(
+                      name, item.storedBytes(), originalBytes.applyAsLong(item.name())));
         });
   }
 

@@ -23,13 +23,11 @@ public record Listing(ArchiveFiles source, TimelineId timeline, List<FileName> n
     source.list().stream()
         .flatMap(entry -> FileName.parse(entry).stream())
         .sorted(FileName.ORDER)
-        .forEachOrdered(
-            name ->
-                timelines
-                    .computeIfAbsent(
-                        name.timeline(), id -> new Listing(source, id, new ArrayList<>()))
-                    .names
-                    .add(name));
+        .forEachOrdered(name ->
+            timelines
+                .computeIfAbsent(name.timeline(), id -> new Listing(source, id, new ArrayList<>()))
+                .names
+                .add(name));
     return List.copyOf(timelines.values());
   }
 

@@ -108,9 +108,8 @@ public final class TimeLookup {
     places.add(bisect((segment, last) -> segment.newestTime()));
     places.add(bisect((segment, last) -> segment.completeUntil()));
     places.add(
-        bisect(
-            (segment, last) ->
-                first(timeline, backward(start, last)).map(Change::time).orElse(0L)));
+        bisect((segment, last) ->
+            first(timeline, backward(start, last)).map(Change::time).orElse(0L)));
     for (long place : places) {
       readAround(place);
     }

@@ -62,9 +62,8 @@ final class Encryptor {
           usable = certificate.getEncryptionKeys(certificate.getLastModificationDate());
         }
         var keys = usable.stream().map(key -> key.getPGPPublicKey()).toList();
-        keys.forEach(
-            key ->
-                fingerprints.add(HexFormat.of().withUpperCase().formatHex(key.getFingerprint())));
+        keys.forEach(key ->
+            fingerprints.add(HexFormat.of().withUpperCase().formatHex(key.getFingerprint())));
         Instant ofLastKey =
             keys.stream().map(Encryptor::expiry).max(Instant::compareTo).orElse(Instant.MAX);
         Instant ofPrimaryKey = expiry(certificate.getPrimaryKey().getPGPPublicKey());

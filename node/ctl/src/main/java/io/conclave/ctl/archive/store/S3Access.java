@@ -135,12 +135,11 @@ final class S3Access {
         .region(Region.of(region))
         .defaultsMode(DefaultsMode.STANDARD)
         .httpClient(new S3Transport(variables, tls, S3Transport.PATIENCE))
-        .overrideConfiguration(
-            client ->
-                client
-                    .defaultProfileFile(profiles.get())
-                    .defaultProfileName(profile)
-                    .retryStrategy(retries -> retries.maxAttempts(ATTEMPTS)));
+        .overrideConfiguration(client ->
+            client
+                .defaultProfileFile(profiles.get())
+                .defaultProfileName(profile)
+                .retryStrategy(retries -> retries.maxAttempts(ATTEMPTS)));
   }
 
   private static SSLSocketFactory trust(String bundle) throws IOException {

@@ -220,10 +220,9 @@ final class S3Store extends StreamingStore {
       return client.deleteObjects(request).errors().stream()
           .filter(error -> !"NoSuchKey".equals(error.code()))
           .findFirst()
-          .map(
-              error ->
-                  "cannot delete s3://%s/%s: %s (%s)"
-                      .formatted(bucket, error.key(), error.message(), error.code()));
+          .map(error ->
+              "cannot delete s3://%s/%s: %s (%s)"
+                  .formatted(bucket, error.key(), error.message(), error.code()));
     } catch (S3Exception failure) {
       if (!isRefusal(failure)) {
         throw failure;

@@ -144,10 +144,9 @@ final class S3Transport implements SdkHttpClient {
       var observed = HttpExecuteRequest.builder().request(head);
       request
           .contentStreamProvider()
-          .ifPresent(
-              body ->
-                  observed.contentStreamProvider(
-                      () -> new ObservedStream(body.newStream(), this::extend)));
+          .ifPresent(body ->
+              observed.contentStreamProvider(
+                  () -> new ObservedStream(body.newStream(), this::extend)));
       try {
         return UrlConnectionHttpClient.create(uri -> connection)
             .prepareRequest(observed.build())

@@ -101,13 +101,12 @@ final class S3Upload extends OutputStream {
       return;
     }
     sendPart();
-    client.completeMultipartUpload(
-        complete ->
-            complete
-                .bucket(bucket)
-                .key(key)
-                .uploadId(uploadId)
-                .multipartUpload(upload -> upload.parts(parts)));
+    client.completeMultipartUpload(complete ->
+        complete
+            .bucket(bucket)
+            .key(key)
+            .uploadId(uploadId)
+            .multipartUpload(upload -> upload.parts(parts)));
     uploadId = null;
   }
 

@@ -25,18 +25,17 @@ public final class GoQuoting {
     var text = new StringBuilder("\"");
     Words.of(bytes)
         .codePoints()
-        .forEach(
-            point -> {
-              if (ESCAPED.indexOf(point) >= 0) {
-                text.append('\\').append(LETTERS.charAt(ESCAPED.indexOf(point)));
-              } else if (Words.isEscape(point) || point < ' ' || point == 0x7f) {
-                text.append("\\x%02x".formatted(point & 0xff));
-              } else if (isPrintable(point)) {
-                text.appendCodePoint(point);
-              } else {
-                text.append((point > 0xffff ? "\\U%08x" : "\\u%04x").formatted(point));
-              }
-            });
+        .forEach(point -> {
+          if (ESCAPED.indexOf(point) >= 0) {
+            text.append('\\').append(LETTERS.charAt(ESCAPED.indexOf(point)));
+          } else if (Words.isEscape(point) || point < ' ' || point == 0x7f) {
+            text.append("\\x%02x".formatted(point & 0xff));
+          } else if (isPrintable(point)) {
+            text.appendCodePoint(point);
+          } else {
+            text.append((point > 0xffff ? "\\U%08x" : "\\u%04x").formatted(point));
+          }
+        });
     return text.append('"').toString();
   }
 

@@ -67,13 +67,12 @@ public final class EndpointGroup {
     /** Returns a JSON array that has each response in the field {@code name}. */
     static <R extends Message> String json(List<Result<R>> responses, String name) {
       return responses.stream()
-          .map(
-              result ->
-                  "{\"Endpoint\":%s,\"%s\":%s}"
-                      .formatted(
-                          GoJson.string(result.endpoint()),
-                          name,
-                          GoJson.of(result.response().orElseThrow())))
+          .map(result ->
+              "{\"Endpoint\":%s,\"%s\":%s}"
+                  .formatted(
+                      GoJson.string(result.endpoint()),
+                      name,
+                      GoJson.of(result.response().orElseThrow())))
           .collect(Collectors.joining(",", "[", "]"));
     }
   }
@@ -261,18 +260,15 @@ public final class EndpointGroup {
     @Override
     public void run() throws Failure {
       List<Result<HashKVResponse>> results =
-          callAll(
-              endpoint ->
-                  endpoint.call(
-                      MaintenanceService.HASH_KV, new HashKVRequest().revision(revision)));
+          callAll(endpoint ->
+              endpoint.call(MaintenanceService.HASH_KV, new HashKVRequest().revision(revision)));
       List<Result<HashKVResponse>> responses = responses(results, "hash");
       Table table = new Table("endpoint", "hash", "hash revision");
-      responses.forEach(
-          one ->
-              table.add(
-                  one.endpoint(),
-                  one.response().orElseThrow().hash(),
-                  one.response().orElseThrow().hashRevision()));
+      responses.forEach(one ->
+          table.add(
+              one.endpoint(),
+              one.response().orElseThrow().hash(),
+              one.response().orElseThrow().hashRevision()));
       Printer printer = printer();
       printReport(
           console().isEtcd37() ? table : table.without("hash revision"),

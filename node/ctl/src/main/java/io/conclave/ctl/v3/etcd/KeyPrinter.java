@@ -56,11 +56,10 @@ record KeyPrinter(Printer printer, boolean valuesOnly) {
       case TxnResponse txn -> {
         printer.line(txn.succeeded() ? "SUCCESS" : "FAILURE");
         results(txn)
-            .forEach(
-                result -> {
-                  printer.line("");
-                  simple(result);
-                });
+            .forEach(result -> {
+              printer.line("");
+              simple(result);
+            });
       }
       case WatchResponse watch -> {
         for (Event event : watch.events()) {

@@ -171,12 +171,11 @@ public final class SnapshotRestore extends AdminCommand {
     List<ClusterMember> members = new ArrayList<>();
     initial
         .members()
-        .forEach(
-            (member, urls) -> {
-              List<String> texts = urls.stream().map(MemberUrl::toString).toList();
-              members.add(
-                  new ClusterMember(MemberIds.ofFounder(texts, token), member, texts, List.of()));
-            });
+        .forEach((member, urls) -> {
+          List<String> texts = urls.stream().map(MemberUrl::toString).toList();
+          members.add(
+              new ClusterMember(MemberIds.ofFounder(texts, token), member, texts, List.of()));
+        });
     return members;
   }
 

@@ -173,23 +173,20 @@ public final class WatchCommand extends V3Command {
   private Failure interact(Client client) {
     Thread.ofPlatform()
         .daemon()
-        .start(
-            () -> {
-              try {
-                while (!end.isDone()) {
-                  onLine(
-                      client,
-                      console()
-                          .nextLine()
-                          .orElseThrow(
-                              () ->
-                                  Exit.INVALID_INPUT.because(
-                                      "Error reading watch request line: EOF")));
-                }
-              } catch (Failure failure) {
-                end.complete(failure);
-              }
-            });
+        .start(() -> {
+          try {
+            while (!end.isDone()) {
+              onLine(
+                  client,
+                  console()
+                      .nextLine()
+                      .orElseThrow(() ->
+                          Exit.INVALID_INPUT.because("Error reading watch request line: EOF")));
+            }
+          } catch (Failure failure) {
+            end.complete(failure);
+          }
+        });
     try {
       return end.get();
     } catch (InterruptedException | ExecutionException interrupted) {
@@ -237,19 +234,18 @@ public final class WatchCommand extends V3Command {
     Thread thread =
         Thread.ofPlatform()
             .daemon()
-            .unstarted(
-                () -> {
-                  try (watch) {
-                    while (print(watch.next(), command)) {
-                      confirmed.complete(null);
-                    }
-                  } catch (Failure failure) {
-                    end.complete(failure);
-                  } finally {
-                    watches.remove(Thread.currentThread());
-                    confirmed.complete(null);
-                  }
-                });
+            .unstarted(() -> {
+              try (watch) {
+                while (print(watch.next(), command)) {
+                  confirmed.complete(null);
+                }
+              } catch (Failure failure) {
+                end.complete(failure);
+              } finally {
+                watches.remove(Thread.currentThread());
+                confirmed.complete(null);
+              }
+            });
     watches.put(thread, watch);
     thread.start();
     confirmed.join();

@@ -94,11 +94,8 @@ record ArchiveReport(
             + verifications
                 .failed()
                 .map(failed -> "failed at " + Moment.format(failed.time(), zone))
-                .or(
-                    () ->
-                        verifications
-                            .passed()
-                            .map(time -> "passed at " + Moment.format(time, zone)))
+                .or(() ->
+                    verifications.passed().map(time -> "passed at " + Moment.format(time, zone)))
                 .orElse(
                     recordsVerifications
                         ? "none recorded yet"

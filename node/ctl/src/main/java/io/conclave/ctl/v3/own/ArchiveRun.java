@@ -122,10 +122,9 @@ final class ArchiveRun extends AdminCommand {
       try {
         Optional<CopyThread> copy =
             Optional.ofNullable(target)
-                .map(
-                    to ->
-                        new Copier.Settings(
-                            to, kept, givenCopyKeep, stores::recipients, () -> stores.open(to)))
+                .map(to ->
+                    new Copier.Settings(
+                        to, kept, givenCopyKeep, stores::recipients, () -> stores.open(to)))
                 .map(settings -> new CopyThread(directory, settings, log));
         runUntilSignal(
             new Archiver(
@@ -202,10 +201,9 @@ final class ArchiveRun extends AdminCommand {
 
   static Duration period(String flag, String text) throws Failure {
     return Pruner.period(text)
-        .orElseThrow(
-            () ->
-                Exit.BAD_ARGUMENTS.invalid(
-                    flag + " must be a time from 1s to 36500d, such as 12h or 7d"));
+        .orElseThrow(() ->
+            Exit.BAD_ARGUMENTS.invalid(
+                flag + " must be a time from 1s to 36500d, such as 12h or 7d"));
   }
 
   private Optional<ArchiveMetrics> metrics(
@@ -232,15 +230,14 @@ final class ArchiveRun extends AdminCommand {
       throws Failure, IOException {
     Thread main = Thread.currentThread();
     var hook =
-        new Thread(
-            () -> {
-              archiver.stop();
-              try {
-                main.join(STOP_TIMEOUT); // The main thread ends the process after its last commit.
-              } catch (InterruptedException interrupted) {
-                Thread.currentThread().interrupt();
-              }
-            });
+        new Thread(() -> {
+          archiver.stop();
+          try {
+            main.join(STOP_TIMEOUT); // The main thread ends the process after its last commit.
+          } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+          }
+        });
     Runtime.getRuntime().addShutdownHook(hook);
     try (copy) {
       archiver.run();

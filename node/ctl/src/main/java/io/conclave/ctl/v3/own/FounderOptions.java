@@ -42,11 +42,10 @@ final class FounderOptions {
     return dataDirectory
         .filter(directory -> DataLayout.of(directory, Optional.empty()).hasMember())
         .map(directory -> directory + " has a member")
-        .or(
-            () ->
-                probes.stream()
-                    .filter(ReadinessProbe::passes)
-                    .findFirst()
-                    .map(url -> url + " is ready"));
+        .or(() ->
+            probes.stream()
+                .filter(ReadinessProbe::passes)
+                .findFirst()
+                .map(url -> url + " is ready"));
   }
 }

@@ -57,9 +57,8 @@ abstract class StoreCommand extends V3Command {
   static Optional<Moment> moment(String flag, @Nullable String text) throws Failure {
     try {
       return Optional.ofNullable(text)
-          .map(
-              typed ->
-                  Moment.parse(typed, Instant.now(), LocalZone.forInput(), flag.equals("--until")));
+          .map(typed ->
+              Moment.parse(typed, Instant.now(), LocalZone.forInput(), flag.equals("--until")));
     } catch (IllegalArgumentException invalid) {
       throw Exit.BAD_ARGUMENTS.because(flag + ": " + invalid.getMessage());
     }

@@ -77,15 +77,11 @@ record SuggestedCommand(GlobalFlags flags, Console console) {
   private static String words(Map<String, String> connection, Map<String, String> user) {
     var line = new StringBuilder("conclavectl");
     connection.putAll(user);
-    connection.forEach(
-        (flag, value) -> {
-          if (!value.isEmpty()) {
-            line.append(' ')
-                .append(flag)
-                .append('=')
-                .append(TerminalText.shellWord(Bytes.utf8(value)));
-          }
-        });
+    connection.forEach((flag, value) -> {
+      if (!value.isEmpty()) {
+        line.append(' ').append(flag).append('=').append(TerminalText.shellWord(Bytes.utf8(value)));
+      }
+    });
     return line.toString();
   }
 }

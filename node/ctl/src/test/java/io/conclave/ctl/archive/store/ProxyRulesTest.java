@@ -17,15 +17,14 @@ final class ProxyRulesTest {
   private String route(String url, Map<String, String> variables) throws IOException {
     return new ProxyRules(variables, properties)
         .route(URI.create(url))
-        .map(
-            route ->
-                "%s:%s %s %s"
-                    .formatted(
-                        route.address().getHostString(),
-                        route.address().getPort(),
-                        route.user(),
-                        route.password())
-                    .strip())
+        .map(route ->
+            "%s:%s %s %s"
+                .formatted(
+                    route.address().getHostString(),
+                    route.address().getPort(),
+                    route.user(),
+                    route.password())
+                .strip())
         .orElse("direct");
   }
 

@@ -138,18 +138,16 @@ final class S3StoreTest {
 
   @Test
   void aBrokenDownloadIsResumed() throws Exception {
-    responses.add(
-        exchange -> {
-          exchange.sendResponseHeaders(200, 7);
-          exchange.getResponseBody().write("pay".getBytes(UTF_8));
-          exchange.getResponseBody().flush();
-          throw new IOException("The server closes the connection.");
-        });
-    responses.add(
-        exchange -> {
-          exchange.getResponseHeaders().set("Content-Range", "bytes 3-6/7");
-          response(206, "load").handle(exchange);
-        });
+    responses.add(exchange -> {
+      exchange.sendResponseHeaders(200, 7);
+      exchange.getResponseBody().write("pay".getBytes(UTF_8));
+      exchange.getResponseBody().flush();
+      throw new IOException("The server closes the connection.");
+    });
+    responses.add(exchange -> {
+      exchange.getResponseHeaders().set("Content-Range", "bytes 3-6/7");
+      response(206, "load").handle(exchange);
+    });
     try (ObjectStore store = open()) {
       Stores.assertHolds(store, "a", Files.writeString(home.resolve("a"), "payload"));
     }
