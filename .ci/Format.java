@@ -46,7 +46,10 @@ final class Format {
     } else {
       options.addAll(List.of("--dry-run", "--set-exit-if-changed"));
     }
-    Path allRight = root.resolve("target/formatted");
+    var formatter = ToolProvider.findFirst("google-java-format").orElseThrow();
+    // Another version of the formatter has to look at all files again.
+    String version = formatter.getClass().getPackage().getImplementationVersion();
+    Path allRight = root.resolve("target/formatted-" + version);
     FileTime since = FileTime.fromMillis(0);
     if (Files.exists(allRight)) {
       since = Files.getLastModifiedTime(allRight);
@@ -57,7 +60,6 @@ final class Format {
       return;
     }
     options.addAll(sources);
-    var formatter = ToolProvider.findFirst("google-java-format").orElseThrow();
     int status = formatter.run(System.out, System.err, options.toArray(String[]::new));
     if (status == 0) {
       Files.writeString(allRight, "");
