@@ -27,7 +27,8 @@
     <dependency>
       <groupId>io.etcd</groupId>
       <artifactId>jetcd-core</artifactId>
-      <version>0.8.7</version>
+      <!-- Later versions need Netty 4.2, and Spring Boot 3 selects 4.1. -->
+      <version>0.8.5</version>
     </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>
