@@ -57,6 +57,9 @@ final class DemoTest {
   /** The ports that deploy/members.sh uses for six members, which are 100 apart. */
   private static final int PORTS = 502;
 
+  /** The highest {@code --port} that conclave-cluster accepts. */
+  private static final int FIRST_PORT_MAX = 64_000;
+
   @TempDir private Path home;
 
   /** Without the packaged jars, the launcher would start a build within this build. */
@@ -165,7 +168,7 @@ final class DemoTest {
       for (int i = 1; i < PORTS; i++) {
         last = FreePort.take();
       }
-      if (last == first + PORTS - 1) {
+      if (last == first + PORTS - 1 && first <= FIRST_PORT_MAX) {
         return first;
       }
     }

@@ -82,6 +82,11 @@ final class MemberReportingTest {
         member.requireAlive();
         put(member, "confidential");
       }
+      // A request is logged after its response, so the lines of the last puts may still come.
+      get(member, "/v2/keys/last");
+      Polling.await(
+          () -> "the line of the last request" + member.logTail(),
+          () -> member.log().contains("a request ended method=GET path=/v2/keys/last"));
 
       WireConnection.exchange(
           member.clientUrl(),

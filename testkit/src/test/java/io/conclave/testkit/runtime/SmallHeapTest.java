@@ -59,7 +59,9 @@ class SmallHeapTest {
     List<String> restore = List.of("--restore-from=" + backup(70_000, value));
     String advised = refusal(SMALL, restore);
     serve(advised, restore);
-    Keys.of(member).set("0", "written");
+    // A replaced value may reach a value file that no snapshot needs, and every start deletes
+    // those.
+    Keys.of(member).set("new", "written");
     member.terminate();
     List<String> before = files();
     advised = refusal(SMALL, List.of());
