@@ -58,8 +58,8 @@ import java.util.concurrent.CompletionStage;
 
 /**
  * The service {@code Browse}, which etcd does not have: keys, values, leases, locks and revisions
- * for {@code /ui}. It reads this member's tree, so it works without a quorum, and it omits the keys
- * that the caller may not read.
+ * for {@code /ui} and {@code conclavectl ls}. By default it reads this member's tree, so it works
+ * without a quorum, and it omits the keys that the caller may not read.
  */
 public final class BrowseCalls {
   private static final int LIMIT_DEFAULT = 100;
@@ -94,7 +94,7 @@ public final class BrowseCalls {
   CompletionStage<Reply> handle(Rpc<?, ?> call, Message request, Credentials from) {
     return reads.filtered(
         from,
-        true,
+        !(request instanceof BrowseKeysRequest list && list.linearizable()),
         permission(request),
         (tree, caller, readable) ->
             keys.readOn(
