@@ -1,6 +1,7 @@
 package io.conclave.node.flags;
 
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.Optional;
 
 /** Suggests the intended word for a mistyped one. */
@@ -10,15 +11,17 @@ public final class NearestWord {
   private NearestWord() {}
 
   /**
-   * Returns the first of {@code known} that begins with {@code typed} or differs from it by at most
-   * two letters. Very short words must match more closely.
+   * Returns the nearest of {@code known} that begins with {@code typed} or differs from it by at
+   * most two letters. Very short words must match more closely.
    */
   public static Optional<String> to(String typed, Collection<String> known) {
     return known.stream()
         .filter(candidate ->
             typed.length() > NEAR + 1 && candidate.startsWith(typed)
                 || distance(typed, candidate) <= Math.min(NEAR, typed.length() / 2))
-        .findFirst();
+        .min(
+            Comparator.<String>comparingInt(candidate -> distance(typed, candidate))
+                .thenComparingInt(candidate -> Math.abs(candidate.length() - typed.length())));
   }
 
   /** Returns the Levenshtein distance: how many letters must be added, removed or replaced. */
