@@ -36,14 +36,17 @@ begin_again() {
   serve_default
 }
 
-# With the commands of etcd 2, an empty store stays open until the role guest is removed.
+# With the commands of etcd 2, a store stays open until the role guest is removed. The page asks for this variable.
+export ETCDCTL_API=2
 serve_default
 enable_through_v2
 responds 201 /other -XPUT -d value=1
 enter users/with-the-commands-of-etcd-2-8
 expect_closed_store
 
-# The same commands close a store that only v3 has written. Scripts for etcd 2 grant to guest without adding it.
+unset ETCDCTL_API
+
+# Without the variable, the same commands close the store. Scripts for etcd 2 grant to guest without adding it.
 begin_again
 conclavectl put /public/a 1
 enable_through_v2
@@ -77,15 +80,12 @@ enter_as_root users/anonymous-clients-1
 admit_readers
 enter troubleshooting/clients-are-refused-2 /app/ 's/NAME/app --user root:R00t/'
 
-# The input is the value if the variable has root's password, and otherwise begins with that password.
-set_as_root() {
-  ETCDCTL_USER=app ETCDCTL_PASSWORD=$1 conclavectl -u root set /piped
-}
-printf 'one\ntwo' | set_as_root R00t
+# The variable has the password of the user that the flag names. A script for etcd 2 pipes it instead.
+printf 'one\ntwo' | ETCDCTL_USER=app ETCDCTL_PASSWORD=R00t conclavectl -u root set /piped
 holds /piped 'one\\ntwo' -u root:R00t
-printf 'R00t\nthree' | set_as_root s3same
+printf 'R00t\nthree' | ETCDCTL_API=2 ETCDCTL_USER=app ETCDCTL_PASSWORD=s3same conclavectl -u root set /piped
 holds /piped three -u root:R00t
-echo four | ETCDCTL_API=2 ETCDCTL_USER=app ETCDCTL_PASSWORD=R00t conclavectl -u root lock /lock -- cat | grep -x four
+echo four | ETCDCTL_API='' ETCDCTL_USER=app ETCDCTL_PASSWORD=R00t conclavectl -u root lock /lock -- cat | grep -x four
 
 # replace_password COMMAND PASSWORD
 replace_password() {

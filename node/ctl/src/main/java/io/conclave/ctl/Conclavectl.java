@@ -24,12 +24,10 @@ import io.conclave.ctl.syntax.Command;
 import io.conclave.ctl.syntax.Completion;
 import io.conclave.ctl.syntax.Help;
 import io.conclave.ctl.syntax.Option;
-import io.conclave.ctl.v2.ApiChoice;
 import io.conclave.ctl.v2.AuthCommands;
 import io.conclave.ctl.v2.KeyCommands;
 import io.conclave.ctl.v2.Lock;
 import io.conclave.ctl.v2.MemberCommands;
-import io.conclave.ctl.v2.V3Habits;
 import io.conclave.ctl.v2.WatchCommands;
 import io.conclave.ctl.v3.Etcdutl;
 import io.conclave.ctl.v3.Root;
@@ -55,11 +53,8 @@ import java.util.Optional;
  * 0. The commands of etcdctl 3 are in {@link Root}.
  */
 public final class Conclavectl {
-  /** The system property by which the launcher reports that it was not started as etcdctl. */
-  private static final String OWN_NAME = "conclavectl.own-name";
-
-  /** The system property that the launchers in {@code bin/etcd3} set. */
-  private static final String ETCD_3 = "conclavectl.etcd3";
+  /** The system property in which the launcher passes the {@link Console.Name}. */
+  private static final String NAME = "conclavectl.name";
 
   private static final List<String> VERSION = List.of("--version", "-version", "-v", "version");
 
@@ -90,8 +85,8 @@ public final class Conclavectl {
     var err = new PrintStream(new FileOutputStream(FileDescriptor.err), true, UTF_8);
     WorkerFailures.endProcess(err);
     HeapGrowth.watch();
-    var console = new Console(System.in, out, err, System.getenv());
-    return Boolean.getBoolean(ETCD_3) ? console.asEtcd37() : console;
+    return new Console(System.in, out, err, System.getenv())
+        .named(Console.Name.valueOf(System.getProperty(NAME, "CONCLAVECTL")));
   }
 
   /**
@@ -131,20 +126,17 @@ public final class Conclavectl {
   public static int run(List<String> words, Console console) {
     try {
       boolean showsOwnVersion =
-          Boolean.getBoolean(OWN_NAME) && words.size() == 1 && VERSION.contains(words.getFirst());
+          console.isOwnName() && words.size() == 1 && VERSION.contains(words.getFirst());
       if (showsOwnVersion && words.getFirst().startsWith("-")) {
         run(Arguments.parse(words), console); // etcdctl 3 has no such flag
       } else if (!words.isEmpty() && words.getFirst().equals(Etcdutl.NAME)) {
         Etcdutl.run(words.subList(1, words.size()), console);
-      } else if (ApiChoice.isV3(words, console)) {
-        Root.run(words, console, Command::ofOperators);
       } else {
-        Arguments arguments = Arguments.parse(words);
-        Optional<List<String>> inV3 = ApiChoice.insteadOfV2(words, arguments, console);
+        Optional<List<String>> inV3 = ApiChoice.lineOfV3(words, console);
         if (inV3.isPresent()) {
-          Root.run(inV3.get(), console, Command::ofOperators);
+          Root.run(inV3.get(), console, Command::purposes);
         } else {
-          runInV2(words, arguments, console);
+          run(Arguments.parse(words), console);
         }
       }
       if (showsOwnVersion) {
@@ -161,23 +153,6 @@ public final class Conclavectl {
     } finally {
       console.out().flush();
     }
-  }
-
-  private static void runInV2(List<String> words, Arguments arguments, Console console)
-      throws Failure {
-    var habits = new V3Habits(words, arguments, console);
-    habits.beforeV2();
-    try {
-      run(arguments, console);
-    } catch (Failure failure) {
-      habits.requireFilledRange(failure);
-      Root.run(words, console, Command::ofOperators);
-      return;
-    }
-    if (arguments.command().isEmpty() || arguments.is(Option.HELP)) {
-      habits.addHelp();
-    }
-    habits.afterV2();
   }
 
   private static void run(Arguments arguments, Console console) throws Failure {

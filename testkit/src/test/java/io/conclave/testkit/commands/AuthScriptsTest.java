@@ -12,7 +12,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Scripts set up the role guest in a store whose keys only v3 has written. */
+/** Scripts set up the role guest before and after authentication is enabled. */
 @Tag("slow")
 final class AuthScriptsTest {
   private static final String GRANT = "role grant guest --path /public/* --read";
@@ -23,9 +23,10 @@ final class AuthScriptsTest {
 
   @BeforeEach
   void fillStore() throws Exception {
-    for (String step : List.of("put /public/a v", "put /secret s", "user add root:pw")) {
+    for (String step : List.of("put /public/a v", "put /secret s")) {
       assertEquals(0, run("", step).status(), step);
     }
+    succeed("2", "user add root:pw");
   }
 
   @AfterEach
@@ -37,7 +38,6 @@ final class AuthScriptsTest {
   @Tag("gate")
   void onlyAGrantOfV2OpensKeysAfterAuthEnable() throws Exception {
     succeed("", "auth enable");
-    // With ETCDCTL_API=2 the member decides, as it does for any HTTP client.
     for (String api : List.of("", "2")) {
       Outcome revoked = run(api, "-u root:pw role revoke guest --path /* --write");
       assertEquals(0, revoked.status(), revoked::err);
@@ -58,13 +58,13 @@ final class AuthScriptsTest {
   }
 
   @Test
-  void aGuestThatWasRestrictedBeforeAuthEnableStaysPublic() throws Exception {
-    succeed("", "role add guest", GRANT, "auth enable");
+  void aGuestThatWasRestrictedBeforeAuthEnableOfV2StaysPublic() throws Exception {
+    succeed("2", "role add guest", GRANT, "auth enable");
     assertAnonymousAccess(true);
   }
 
   @Test
-  void aGuestThatMayWriteDoesNotKeepTheStoreOpen() throws Exception {
+  void aGuestDoesNotKeepTheStoreOpenAfterThePlainAuthEnable() throws Exception {
     succeed("", "role add guest", "role grant guest --path /s* --readwrite", "auth enable");
     assertAnonymousAccess(false);
   }

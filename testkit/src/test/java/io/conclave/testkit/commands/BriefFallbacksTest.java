@@ -18,13 +18,12 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Runs the fallbacks of the brief commands through the launcher, whose short class path lacks most
+ * Runs the brief commands and their errors through the launcher, whose short class path lacks most
  * libraries. A command that runs in the JVM of a test has them all.
  */
 @Tag("campaign")
@@ -53,10 +52,9 @@ final class BriefFallbacksTest {
     MEMBERS.get(2).awaitReady();
     for (String url : List.of(grpcOnly, url(1), url(2))) {
       var variables = Map.of("ETCDCTL_ENDPOINTS", url, "ETCDCTL_COMMAND_TIMEOUT", "120s");
-      for (String key : List.of("/greeting", "/app/db", "/twin", "twin", "plain")) {
+      for (String key : List.of("/greeting", "/app/db", "plain")) {
         assertEquals(0, Etcdctl.ours(variables, "of " + key, List.of("put", key)).status());
       }
-      assertEquals(0, Etcdctl.ours(variables, "\u00ff", List.of("put", "/0bytes")).status());
     }
   }
 
@@ -75,22 +73,20 @@ final class BriefFallbacksTest {
       textBlock =
           """
           no gRPC    | --no-sync get greeting         | 0 | of /greeting
-          no gRPC    | --no-sync get /app/db/         | 0 | of /app/db
-          no gRPC    | --no-sync get twin             | 0 | another one has the name
-          no gRPC    | --no-sync get plain            | 0 | of plain
-          no gRPC    | --no-sync get /plain           | 4 | This key exists in the v3 API
           no gRPC    | --no-sync get /missing         | 4 | Key not found
-          no gRPC    | --no-sync get /a /b            | 4 | Key not found
           no gRPC    | --no-sync get /app             | 1 | is a directory
           no gRPC    | --no-sync ls /app              | 0 | /app/db
           no gRPC    | --no-sync set /new value       | 0 | value
           no gRPC    | --no-sync rm /missing          | 4 | Key not found
+          no gRPC    | get /greeting                  | 1 | ETCDCTL_API=2
           no v2      | get /greeting                  | 0 | of /greeting
           no v2      | member list                    | 0 | m1
-          no v2      | ls /                           | 4 | v2
+          no v2      | ls /                           | 0 | /greeting
+          no v2      | ls /missing                    | 4 | Key not found
+          no v2      | get --quorum /greeting         | 4 | ETCDCTL_API=3
           both       | get plain                      | 0 | of plain
           both       | get /a /b                      | 0 | of /app/db
-          both       | get /app/my key                | 4 | Key not found
+          both       | get --prefx /a                 | 1 | mean --prefix?
           both       | get --help                     | 0 | --prefix
           first down | get plain                      | 0 | of plain
           first down | put /new value                 | 0 | OK
@@ -109,12 +105,6 @@ final class BriefFallbacksTest {
     ShellScript.Outcome outcome = run(endpoints, line);
     assertEquals(status, outcome.exitCode(), outcome::output);
     assertTrue(outcome.output().contains(printed), outcome::output);
-  }
-
-  @Test
-  void bytesThatAreNoTextArriveThroughTheGateway() throws Exception {
-    assertEquals(new ShellScript.Outcome(0, ""), run(url(0), "--no-sync get /0bytes >value"));
-    assertEquals((byte) 0xff, Files.readAllBytes(home.resolve("value"))[0]);
   }
 
   private static ShellScript.Outcome run(String endpoints, String line) throws Exception {

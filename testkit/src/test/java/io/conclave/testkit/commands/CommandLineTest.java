@@ -281,17 +281,6 @@ final class CommandLineTest {
   }
 
   @Test
-  void bashCompletesCommandsAndOptions() throws Exception {
-    Path script =
-        Files.writeString(home.resolve("completion"), ask("", "completion", "bash").output());
-    assertEquals("list", complete(script, "conclavectl member l"));
-    assertEquals("--ttl", complete(script, "conclavectl --endpoints http://a:1 set --tt"));
-    assertEquals("user", complete(script, "conclavectl us"));
-    // There is such a directory on this machine, and no such key.
-    assertEquals("", complete(script, "conclavectl get /tm"));
-  }
-
-  @Test
   void aBackupReplacesOnlyABackup() throws Exception {
     String member = cluster.member(1).clientUrl().toString();
     Path file = home.resolve("keys.backup");
@@ -319,21 +308,7 @@ final class CommandLineTest {
     Process process = builder.redirectOutput(output.toFile()).start();
     started.add(process);
     assertEquals(0, end(process));
-    assertEquals("xx 141\n", read(output));
-  }
-
-  private static String complete(Path script, String typed) throws Exception {
-    String command =
-        ". "
-            + script
-            + "; COMP_WORDS=("
-            + typed
-            + "); COMP_CWORD=$((${#COMP_WORDS[@]} - 1));"
-            + " _conclavectl; echo ${COMPREPLY[@]}";
-    Process bash = TestProcess.builder("bash", "-c", command).redirectErrorStream(true).start();
-    String output = new String(bash.getInputStream().readAllBytes(), UTF_8);
-    bash.waitFor();
-    return output.strip();
+    assertEquals("x/ 141\n", read(output));
   }
 
   private static void set(MemberProcess member, int from, int to) {
@@ -344,7 +319,7 @@ final class CommandLineTest {
   }
 
   private static Printed ask(String endpoints, String... words) {
-    Map<String, String> variables = Map.of("ETCDCTL_ENDPOINTS", endpoints);
+    Map<String, String> variables = Map.of("ETCDCTL_API", "2", "ETCDCTL_ENDPOINTS", endpoints);
     List<String> all = new ArrayList<>(PATIENT);
     all.addAll(List.of("--total-timeout", "120s"));
     all.addAll(List.of(words));
@@ -359,6 +334,7 @@ final class CommandLineTest {
     var builder = TestProcess.builder(command).redirectErrorStream(true);
     builder.redirectOutput(output.toFile());
     builder.environment().put("ETCDCTL_ENDPOINTS", member.clientUrl().toString());
+    builder.environment().put("ETCDCTL_API", "2");
     builder.environment().put("ROOT", "/own"); // the launcher might have such a name, too
     Process process = builder.start();
     started.add(process);

@@ -232,7 +232,11 @@ final class CommandReplay implements AutoCloseable {
     words.addAll(arguments);
     var console =
         new Console(
-            in, new PrintStream(out, false, UTF_8), new PrintStream(err, true, UTF_8), variables);
+                in,
+                new PrintStream(out, false, UTF_8),
+                new PrintStream(err, true, UTF_8),
+                variables)
+            .named(Console.Name.ETCDCTL);
     var status = new CompletableFuture<Integer>();
     Thread thread =
         Thread.ofPlatform().daemon().start(() -> status.complete(Conclavectl.run(words, console)));

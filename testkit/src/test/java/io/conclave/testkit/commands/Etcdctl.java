@@ -41,10 +41,15 @@ public final class Etcdctl {
     private final Thread thread;
 
     public Running(Map<String, String> variables, InputStream in, List<String> words) {
+      this(Console.Name.CONCLAVECTL, variables, in, words);
+    }
+
+    public Running(
+        Console.Name name, Map<String, String> variables, InputStream in, List<String> words) {
       var console =
           new Console(
               in, new PrintStream(out, false, UTF_8), new PrintStream(err, true, UTF_8), variables);
-      status = new FutureTask<>(() -> Conclavectl.run(words, console));
+      status = new FutureTask<>(() -> Conclavectl.run(words, console.named(name)));
       thread = Thread.ofPlatform().daemon().start(status);
     }
 
@@ -112,8 +117,15 @@ public final class Etcdctl {
   /** Runs conclavectl. Input and output have one character per byte. */
   public static Outcome ours(Map<String, String> variables, String input, List<String> words)
       throws Exception {
+    return ours(Console.Name.CONCLAVECTL, variables, input, words);
+  }
+
+  /** Runs our program under one of its names. */
+  public static Outcome ours(
+      Console.Name name, Map<String, String> variables, String input, List<String> words)
+      throws Exception {
     try (var running =
-        new Running(variables, new ByteArrayInputStream(input.getBytes(ISO_8859_1)), words)) {
+        new Running(name, variables, new ByteArrayInputStream(input.getBytes(ISO_8859_1)), words)) {
       return running.awaitEnd();
     }
   }

@@ -2,6 +2,7 @@ package io.conclave.testkit.commands;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.conclave.ctl.process.Console;
 import io.conclave.junit.ConclaveExtension;
 import io.conclave.programs.Needs;
 import io.conclave.programs.Program;
@@ -115,12 +116,12 @@ class EtcdctlBesideOursTest {
     return process(Program.ETCDCTL.command(), words);
   }
 
-  private static Outcome ours(List<String> words) throws IOException, InterruptedException {
+  private static Outcome ours(List<String> words) throws Exception {
     if (words.contains("watch") || words.contains("exec-watch")) {
-      return process(Path.of("../deploy/bin/conclavectl").toRealPath().toString(), words);
+      return process(Path.of("../deploy/bin/etcdctl").toRealPath().toString(), words);
     }
     var variables = Map.of("ETCDCTL_ENDPOINTS", CLUSTER.member(0).clientEndpoint().toString());
-    Etcdctl.Outcome ended = Etcdctl.withText(variables, "", words);
+    Etcdctl.Outcome ended = Etcdctl.ours(Console.Name.ETCDCTL, variables, "", words);
     return outcome(ended.status(), ended.out(), ended.err());
   }
 

@@ -29,7 +29,7 @@ class Http1ProxyTest {
   private final CountDownLatch watched = new CountDownLatch(1);
 
   @Test
-  void authEnableCompareUndoAndLockUseTheJsonGateway() throws Exception {
+  void compareUndoAndLockUseTheJsonGateway() throws Exception {
     var proxy = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     try (var cluster = ConclaveCluster.start(1)) {
       URI member = cluster.member(0).clientEndpoint();
@@ -41,7 +41,7 @@ class Http1ProxyTest {
       String proxied = "--total-timeout 60s --timeout 60s --no-sync -u root:pw -C " + url + " ";
       succeeds(start("3", direct + "put key value"));
       succeeds(start("2", proxied + "user add root:pw"));
-      succeeds(start("", proxied + "auth enable"));
+      succeeds(start("3", direct + "auth enable"));
       Outcome anonymous = start("3", direct.replace("--user root:pw ", "") + "get key").awaitEnd();
       assertTrue(anonymous.err().contains("user name is empty"), anonymous::toString);
       succeeds(start("2", proxied + "compare " + url + " " + member));

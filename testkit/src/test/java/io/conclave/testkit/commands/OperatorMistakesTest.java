@@ -27,6 +27,7 @@ class OperatorMistakesTest {
   }
 
   private Outcome run(String command) throws Exception {
-    return Etcdctl.ours(Map.of("ETCDCTL_ENDPOINTS", unused), "", SideBySide.words(command));
+    return Etcdctl.ours(
+        Map.of("ETCDCTL_API", "3", "ETCDCTL_ENDPOINTS", unused), "", SideBySide.words(command));
   }
 }

@@ -2,6 +2,7 @@ package io.conclave.testkit.commands;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.conclave.ctl.process.Console;
 import io.conclave.junit.ConclaveCluster;
 import io.conclave.testkit.commands.Etcdctl.Outcome;
 import java.util.ArrayList;
@@ -13,7 +14,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Runs the same v3 commands with etcdctl and with conclavectl, and compares their output and exit
+ * Runs the same v3 commands with etcd's etcdctl and with ours, and compares their output and exit
  * status. Each has a member of its own, so that keys, users and revisions are equal.
  *
  * <p>A script has one command a line. Words may be in single quotes, and leading {@code NAME=value}
@@ -98,7 +99,9 @@ public final class SideBySide implements AutoCloseable {
         variables.put(variable[0], variable[1]);
       }
       Outcome outcome =
-          isReal ? Etcdctl.real(variables, input, words) : Etcdctl.ours(variables, input, words);
+          isReal
+              ? Etcdctl.real(variables, input, words)
+              : Etcdctl.ours(Console.Name.ETCDCTL, variables, input, words);
       Matcher granted = GRANTED.matcher(outcome.out());
       lease = granted.find() ? granted.group(1) : lease;
       return new Outcome(

@@ -2,13 +2,13 @@ package io.conclave.testkit.commands;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.client.ClusterClient.Credentials;
 import io.conclave.ctl.connection.CallOptions;
 import io.conclave.ctl.connection.ConnectionSettings;
 import io.conclave.ctl.grpc.Client;
+import io.conclave.ctl.process.Console;
 import io.conclave.json.JsonMappers;
 import io.conclave.junit.ConclaveCluster;
 import io.conclave.net.grpc.AuthService;
@@ -25,6 +25,7 @@ import io.conclave.testkit.process.FreePorts;
 import io.conclave.testkit.process.LaunchCommand;
 import io.conclave.testkit.process.MemberProcess;
 import io.conclave.testkit.process.ProcessCluster;
+import io.conclave.testkit.process.ShellScript;
 import io.conclave.waiting.Deadline;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -41,6 +42,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Order;
@@ -48,8 +51,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /** The choice between v2 and v3, connections, and the v3 commands that keep running. */
 @Tag("campaign")
@@ -80,84 +81,84 @@ class V3CommandLineTest {
   }
 
   @Test
-  void theVariableOrElseTheWordsChooseTheApi() throws Exception {
+  void theVariableOrElseTheWordsOrElseTheNameChooseTheApi() throws Exception {
     run("put /both v");
-    assertEquals(printed("v\n"), run("get /both"));
-    assertEquals(printed("/both\nv\n"), run("get /both", "ETCDCTL_API=3"));
-    assertEquals(printed("/both\nv\n"), run("get /both --prefix"));
+    assertEquals(printed("/both\nv\n"), run("get /both"));
+    assertEquals(printed("v\n"), run("get /both", "ETCDCTL_API=2"));
+    assertEquals(printed("v\n"), run("get /both --quorum"));
+    assertEquals(printed("v\n"), asEtcdctl("get /both"));
+    assertEquals(printed("/both\nv\n"), asEtcdctl("get /both --prefix"));
     assertEquals(1, run("get /both --prefix", "ETCDCTL_API=2").status());
     assertEquals(1, run("put /both w", "ETCDCTL_API=2").status());
     assertEquals(1, run("get /both", "ETCDCTL_API=4").status());
-    assertTrue(run("get /both --recursiv").err().startsWith("there is no option --recursiv"));
+    assertTrue(asEtcdctl("get /both --recursiv").err().startsWith("there is no option --recursiv"));
     assertEquals(printed("/both\n"), run("ls /both --command-timeout 60s", "ETCDCTL_API=3"));
   }
 
   @Test
-  void aLineThatMeansMoreInV3SaysSoOnStderr() throws Exception {
-    run("put /habit/1 one");
-    run("put /habit/2 two");
-    assertNoted("one\n", run("get /habit/1 /habit/3"));
-    assertEquals(printed("one\n"), run("get /habit/1 /habit/3", "ETCDCTL_API=2"));
-    assertNoted("one\n", run("get /habit/1", "ETCDCTL_WRITE_OUT=json"));
-    assertEquals(printed("one\n"), run("get habit/1"));
-    run("put habit/1 other");
-    assertNoted("one\n", run("get habit/1"));
+  void aLinkHasTheApiOfItsProgramUnlessItIsNamedEtcdctl() throws Exception {
+    run("put /linked v");
+    String script =
+        """
+        cd "$(mktemp -d -p "$0")" && ln -s "$1/conclavectl" ctl && ln -s "$1/conclavectl" etcdctl &&
+          ln -s "$1/etcdctl" old && for name in ctl etcdctl old; do ./$name $2 get /linked; done
+        """;
+    String bin = LaunchCommand.conclavectl().resolveSibling(".").toString();
+    List<String> words = List.of("-c", script, home.toString(), bin, PATIENT);
+    assertEquals("/linked\nv\nv\nv\n", ShellScript.run(words, home, variables()).output());
+  }
 
-    for (String line : List.of("watch /habit/1", "watch /habit/1 -- true")) {
-      try (var watch =
-          new Etcdctl.Running(variables(), InputStream.nullInputStream(), SideBySide.words(line))) {
-        var deadline = Deadline.after(ProcessCluster.PATIENCE);
-        while (watch.out().isEmpty()) {
-          deadline.check(() -> "the watch prints nothing");
-          Etcdctl.ours(variables(), "\u00ff", words("put /habit/1"));
-        }
-        assertNoted("\u00ff\n", watch.awaitEnd());
+  private static Outcome asEtcdctl(String command) throws Exception {
+    return Etcdctl.ours(Console.Name.ETCDCTL, variables(), "", words(command));
+  }
+
+  @Test
+  void lsPrintsThroughV3WhatItPrintsThroughV2() throws Exception {
+    for (String step :
+        List.of("put /ls/a 1", "set /ls/b/c/d 2", "mkdir /ls/empty", "put /ls/z 3")) {
+      assertEquals(0, run(step).status(), step);
+    }
+    for (String line :
+        List.of("/ls", "/ls/", "-p /ls", "--recursive -p /ls", "/ls/a", "/ls/empty")) {
+      assertEquals(run("ls --sort " + line, "ETCDCTL_API=2"), run("ls " + line), line);
+    }
+    assertEquals(4, run("ls /ls/em").status());
+    assertEquals(4, run("ls /ls -w json").status());
+  }
+
+  @Test
+  void lsListsEveryKeyThatTheUserMayReadInSeveralPages() throws Exception {
+    try (var store =
+        ConclaveCluster.builder()
+            .withAdditionalArgs("--enable-v2=false", "--bcrypt-cost=4")
+            .start()) {
+      String at = "ETCDCTL_ENDPOINTS=" + store.member(0).clientEndpoint();
+      String many =
+          IntStream.range(1000, 3500)
+              .mapToObj(i -> "/many/" + i + "\n")
+              .collect(Collectors.joining());
+      assertEquals(
+          0,
+          Etcdctl.ours(variables(at), many.replace("\n", ": v\n"), words("load - --yes")).status());
+      for (String step :
+          List.of(
+              "put plain v",
+              "put /many v",
+              "put /app/_own v",
+              "user add root:r",
+              "user add a:a",
+              "role add app",
+              "role grant-permission app read /app/ --prefix",
+              "user grant-role a app",
+              "auth enable")) {
+        assertEquals(0, run(step, at).status(), step);
       }
+      assertEquals(printed(many), run("ls /many/ -u root:r", at));
+      assertEquals(printed("/app/\n/many\n/many/\nplain\n"), run("ls -p -u root:r", at));
+      assertEquals(printed("/app\n/app/_own\n"), run("ls --recursive -u a:a", at));
+      assertEquals(4, run("ls /many -u a:a", at).status());
+      assertEquals(1, run("ls", at).status());
     }
-  }
-
-  private static void assertNoted(String out, Outcome outcome) {
-    assertEquals(new Outcome(0, out, outcome.err()), outcome);
-    assertTrue(outcome.err().matches("Note: .*, set ETCDCTL_API=3\\.\n"), outcome::err);
-  }
-
-  @Test
-  void v3RunsWhereV2WouldFailOrReplaceBytes() throws Exception {
-    Etcdctl.ours(variables(), "k8s\0\u00ff\u00fe", words("put /exact/bytes"));
-    assertEquals(printed("k8s\0\u00ff\u00fe\n"), run("get /exact/bytes"));
-    assertTrue(run("get /exact/a /exact/c").out().startsWith("/exact/bytes\nk8s"));
-    assertEquals(4, run("get /exact/x /exact/y").status());
-    try (var lock =
-        new Etcdctl.Running(variables(), InputStream.nullInputStream(), words("lock held"))) {
-      lock.awaitOutput("held/");
-      assertEquals(0, lock.signal().status());
-    }
-  }
-
-  @Test
-  void aStrayWordDoesNotMakeAFailedGetARange() throws Exception {
-    for (String key : List.of("/stray/secret", "stray/secret")) {
-      run("put " + key + " hidden");
-    }
-    for (String words :
-        List.of(
-            "/stray/my key", "/stray/my 2", "rare word", "/stray recursive", "/rare /tmp/out")) {
-      Outcome inV2 = run("get " + words, "ETCDCTL_API=2");
-      Outcome outcome = run("get " + words);
-      assertEquals(new Outcome(inV2.status(), "", outcome.err()), outcome);
-      assertTrue(outcome.status() != 0 && outcome.err().endsWith("set ETCDCTL_API=3.\n"), words);
-    }
-    for (String range : List.of("/stray/ /stray0", "/s /t", "stray/a stray/z", "s t")) {
-      assertTrue(run("get " + range).out().contains("stray/secret\nhidden\n"), range);
-    }
-  }
-
-  @Test
-  void theHelpOfASharedCommandShowsBothForms() throws Exception {
-    String help = run("get --help").out();
-    assertTrue(help.contains("--quorum") && help.contains("--prefix"), help);
-    assertFalse(run("get --help", "ETCDCTL_API=2").out().contains("--prefix"));
-    assertTrue(run("--help").out().lines().limit(10).anyMatch(line -> line.contains("put KEY")));
   }
 
   @Test
@@ -197,51 +198,17 @@ class V3CommandLineTest {
   }
 
   @Test
-  void aV2GetSaysThatV3HasTheKey() throws Exception {
-    run("put plain v");
-    for (String key : List.of("plain", "/plain")) {
-      Outcome missed = run("get " + key, "ETCDCTL_API=2");
-      assertEquals(new Outcome(4, "", missed.err()), missed);
-      assertTrue(missed.err().endsWith("ETCDCTL_API=3 conclavectl get plain\n"), missed::err);
-    }
-    assertEquals(1, run("get nowhere").err().lines().count());
-  }
-
-  @Test
   void getReadsEveryKeyThatPutWrote() throws Exception {
     run("put /parent/child v");
     for (String key : List.of("greeting", "/slash/", "/two//slashes", "/parent")) {
       Etcdctl.ours(variables(), "hello\u00ff", words("put " + key));
-      assertEquals(printed("hello\u00ff\n"), run("get " + key));
+      assertEquals(printed(key + "\nhello\u00ff\n"), run("get " + key));
     }
-    assertEquals(4, run("get /greeting").status());
-    run("set greeting v2");
-    String note =
-        "Note: this is the key /greeting, and another one has the name that you typed. To read that"
-            + " one, set ETCDCTL_API=3.\n";
-    assertEquals(new Outcome(0, "v2\n", note), run("get greeting"));
-    run("put leased v --lease " + run("lease grant 900").out().split(" ")[1]);
-    assertTrue(run("get leased -o extended").out().matches("(?s).*TTL: \\d{3}\n.*"));
+    assertEquals(printed(""), run("get /greeting"));
   }
 
   @Test
-  void watchSeesBothPutAndSet() throws Exception {
-    try (var watch =
-        new Running(variables(), InputStream.nullInputStream(), words("watch news --forever"))) {
-      for (String write : List.of("put", "set")) {
-        var deadline = Deadline.after(ProcessCluster.PATIENCE);
-        while (!watch.out().contains(write)) { // a watch prints nothing when it begins
-          deadline.check(watch::out);
-          run(write + " news " + write);
-        }
-      }
-      run("del news");
-      watch.awaitOutput("PrevNode.Value: put\n");
-    }
-  }
-
-  @Test
-  void sharedCommandsUseV3IfTheServerHasV2Off() throws Exception {
+  void sharedCommandsWorkIfTheServerHasV2Off() throws Exception {
     try (var modern =
         ConclaveCluster.builder()
             .withAdditionalArgs(
@@ -304,37 +271,6 @@ class V3CommandLineTest {
   }
 
   @Test
-  void sharedCommandsKnowThePermissionForARange() throws Exception {
-    try (var closed = ConclaveCluster.builder().withAdditionalArgs("--bcrypt-cost=4").start()) {
-      String at = "ETCDCTL_ENDPOINTS=" + closed.member(0).clientEndpoint();
-      for (String step :
-          List.of(
-              "user add root:r",
-              "user add a:a",
-              "role add app",
-              "role grant-permission app readwrite key1 key5",
-              "role grant-permission app read /a/ --prefix",
-              "role grant-permission app write x --from-key",
-              "user grant-role a app",
-              "auth enable")) {
-        assertEquals(0, run(step, at).status(), step);
-      }
-      assertEquals(
-          printed(
-              "Role: app\nKV Read:\n\t/a/*\n\t[key1, key5)\n"
-                  + "KV Write:\n\t[key1, key5)\n\t[x, <open ended>\n"),
-          run("-u root:r role get app", at));
-      assertEquals(
-          printed("Role: app\nKV Read:\n\t/a/*\nKV Write:\n"),
-          run("-u root:r role get app", at, "ETCDCTL_API=2"));
-      assertTrue(run("-u a:a get key1", at).err().contains("100: Key not found (key1)"));
-      assertTrue(run("-u a:a get key5", at).err().contains("110:"));
-      assertTrue(run("-u a:a get key1", at, "ETCDCTL_API=2").err().contains("110:"));
-      assertEquals(printed(""), run("--user a:a get key1", at));
-    }
-  }
-
-  @Test
   void aPipedValueKeepsItsFirstLineWhileAuthenticationIsOff() throws Exception {
     var variables = variables("ETCDCTL_USER=app", "ETCDCTL_PASSWORD=pw");
     Outcome set = Etcdctl.ours(variables, "one\ntwo", words(PATIENT + "-u root set /piped"));
@@ -342,12 +278,13 @@ class V3CommandLineTest {
   }
 
   @Test
-  void twoCommandsCloseAStoreThatOnlyV3HasWritten() throws Exception {
+  void twoCommandsCloseAStore() throws Exception {
     try (var store = ConclaveCluster.builder().withAdditionalArgs("--bcrypt-cost=4").start()) {
       String at = "ETCDCTL_ENDPOINTS=" + store.member(0).clientEndpoint();
-      run("put /secret s", at);
+      run("set /secret s", at);
       run("user add root:pw", at);
       assertEquals(printed("Authentication Enabled\n"), run("auth enable", at));
+      assertEquals(4, run("get --quorum /secret", at).status());
       assertEquals(1, run("put /secret anonymous", at).status());
       assertEquals(printed("root\n"), run("user list", at, "ETCDCTL_USER=root:pw"));
       assertEquals(printed("/secret\n"), run("ls", at, "ETCDCTL_USER=root", "ETCDCTL_PASSWORD=pw"));
@@ -452,7 +389,7 @@ class V3CommandLineTest {
         prune.awaitOutput("revoked 1 lease\nskipped 1 ");
       }
       assertEquals(printed("found 0 leases without keys\n"), run("lease prune", at));
-      assertEquals(printed("v\n"), run("get late", at));
+      assertEquals(printed("late\nv\n"), run("get late", at));
 
       String renewed = run("lease grant 900", at).out().split(" ")[1];
       run("lease keep-alive --once " + renewed, at);
@@ -471,7 +408,7 @@ class V3CommandLineTest {
   void checkPerfRefusesAnUnknownLoadAndAPrefixInUse() throws Exception {
     assertEquals(4, run("check perf --load xs").status());
     assertEquals(3, run("check perf --prefix read").status());
-    assertEquals(printed("yes\n"), run("get ready"));
+    assertEquals(printed("ready\nyes\n"), run("get ready"));
   }
 
   @Test
@@ -510,8 +447,8 @@ class V3CommandLineTest {
       String at = "ETCDCTL_ENDPOINTS=" + open.member(0).clientEndpoint();
       run("set /old v", at);
       run("put /new v", at);
-      run("user add root:pw", at);
-      Outcome enabled = run("auth enable", at);
+      run("user add root:pw", at, "ETCDCTL_API=2");
+      Outcome enabled = run("auth enable", at, "ETCDCTL_API=2");
       assertEquals(new Outcome(0, "Authentication Enabled\n", enabled.err()), enabled);
       assertTrue(enabled.err().matches("Warning: .*guest.*\n"), enabled::err);
       String diagnosis = awaitVerdict("Open to anonymous clients: ", at);
@@ -525,14 +462,15 @@ class V3CommandLineTest {
       assertEquals(printed("Authentication Enabled\n"), run("auth enable", at));
       awaitVerdict("Healthy: ", at);
       run("put plain v -u root:pw", at);
-      assertEquals(4, run("get plain", at).status());
-      assertEquals(4, run("watch plain", at).status());
+      assertEquals(1, run("get plain", at).status());
+      assertEquals(4, run("get plain", at, "ETCDCTL_API=2").status());
     }
   }
 
   @Test
   void variablesConflictWithFlagsAndUnknownOnesAreNamedWithoutTheirValues() throws Exception {
-    Outcome conflict = run("put a b -w json", "ETCDCTL_WRITE_OUT=fields");
+    Outcome conflict = run("put a b -w json", "ETCDCTL_WRITE_OUT=fields", "ETCDCTL_API=3");
+    assertEquals(printed("OK\n"), run("put a b -w simple", "ETCDCTL_WRITE_OUT=fields"));
     assertEquals(1, conflict.status());
     assertTrue(conflict.err().contains("conflicting environment variable"), conflict::err);
     assertEquals(
@@ -644,7 +582,7 @@ class V3CommandLineTest {
           printed("Password: \nOK\n"),
           Etcdctl.ours(variables(at), "pw\n", words(tls + "put a b --user root")));
       assertEquals(
-          printed("b\n"),
+          printed("a\nb\n"),
           run(
               tls.replace("--cacert", "--ca-file").replaceAll("--(cert|key) ", "--$1-file ")
                   + "get a",
@@ -709,26 +647,5 @@ class V3CommandLineTest {
       variables.put(variable.split("=", 2)[0], variable.split("=", 2)[1]);
     }
     return variables;
-  }
-
-  @ParameterizedTest
-  @CsvSource({
-    "put old v, 1, no role guest was created",
-    "put /app/old v, 1, no role guest was created",
-    "set /app/deep/old v, 0, anonymous"
-  })
-  void authEnableExplainsItsChoiceAfterACompaction(
-      String write, int anonymousStatus, String warning) throws Exception {
-    try (var store = ConclaveCluster.builder().withAdditionalArgs("--bcrypt-cost=4").start()) {
-      String at = "ETCDCTL_ENDPOINTS=" + store.member(0).clientEndpoint();
-      run(write, at);
-      String revision =
-          run("put new v -w json", at).out().replaceAll("(?s).*\"revision\":(\\d+).*", "$1");
-      assertEquals(0, run("compaction " + revision, at).status());
-      run("user add root:pw", at);
-      Outcome enabled = run("auth enable", at);
-      assertTrue(enabled.err().contains(warning), enabled::err);
-      assertEquals(anonymousStatus, run("put /old anonymous", at).status());
-    }
   }
 }

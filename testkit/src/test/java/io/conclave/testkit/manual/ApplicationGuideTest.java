@@ -82,8 +82,6 @@ final class ApplicationGuideTest {
         Map.of(
             "PATH",
             ShellScript.root().resolve("deploy/bin") + ":" + System.getenv("PATH"),
-            "ETCDCTL_API",
-            "3",
             "ETCDCTL_COMMAND_TIMEOUT",
             "60s",
             "ETCDCTL_ENDPOINTS",

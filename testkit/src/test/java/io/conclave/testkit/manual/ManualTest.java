@@ -147,7 +147,6 @@ final class ManualTest {
       member.awaitReady();
       String script =
           """
-          export ETCDCTL_API=3
           conclavectl() { command conclavectl --command-timeout 60s "$@"; }
           conclavectl user add root:R00t
           conclavectl auth enable

@@ -159,8 +159,9 @@ final class ReleasedComparisonTest {
           MemberVariables.accepted(ReleasedBuild.launcher(), settings, true, home).stream()
               .map(setting -> "'" + setting + "'")
               .collect(Collectors.joining(" "));
-      uses.add(new Use(Use.exporting(variables) + "serves conclave", true));
-      uses.add(new Use(Use.exporting(variables) + "serves \"$BIN/etcd3/etcd\"", true));
+      uses.add(new Use(Use.exporting(variables) + "serves conclave", Use.Expected.SUCCESS));
+      uses.add(
+          new Use(Use.exporting(variables) + "serves \"$BIN/etcd3/etcd\"", Use.Expected.SUCCESS));
     }
     assertUnbroken(uses);
   }
@@ -175,14 +176,10 @@ final class ReleasedComparisonTest {
             ReleasedBuild.launcherOf(ReleasedBuild.COMMIT_1_4_0),
             addresses,
             home);
-    List<String> breaks = new ArrayList<>(builds.breaks(Use.read("launchers.txt")));
-    breaks.addAll(builds.breaks(Use.read("variables.txt")));
+    List<String> breaks = builds.breaks(Use.read("launchers.txt"));
     breaks.forEach(System.out::println);
     for (String known :
         List.of(
-            "ETCDCTL_DIAL_TIMEOUT=5; ETCDCTL_API=2 conclavectl get",
-            "ETCDCTL_AUTH_JWT_TOKEN=stale; ETCDCTL_API=2 conclavectl get",
-            "ETCDCTL_INSECURE_SKIP_TLS_VERIFY=true; ETCDCTL_API=3 conclavectl ls",
             "JAVA_OPTS=-Xmx12m; conclavectl get",
             "JAVA_TOOL_OPTIONS=-XX:MinHeapFreeRatio=50; conclavectl get",
             "serves $PROCESS_1 conclave <&-",

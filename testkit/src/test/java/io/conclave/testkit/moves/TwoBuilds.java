@@ -34,7 +34,7 @@ record TwoBuilds(Path older, Path newer, Map<String, String> variables, Path hom
   private static final String TIMEOUT_OF_NEWER = "40s";
 
   private record Outcome(int exitCode, String out, String err) {
-    /** A command may newly say on stderr how to get the result of etcdctl 3. */
+    /** Release 1.7.0 says on stderr how to get the result of etcdctl 3. */
     Outcome withoutNotes() {
       return new Outcome(
           exitCode, out, err.replaceAll("(?m)^Note: .*, set ETCDCTL_API=3\\.\n", ""));
@@ -66,7 +66,12 @@ record TwoBuilds(Path older, Path newer, Map<String, String> variables, Path hom
     FreePorts ports = FreePorts.take();
     Outcome before = run(use, older, TIMEOUT_OF_OLDER, ports);
     boolean succeeded = before.exitCode() == 0;
-    if (!succeeded && !use.isRequired()) {
+    if (use.expected() == Use.Expected.REFUSAL) {
+      boolean isRefused = run(use, newer, TIMEOUT_OF_OLDER, ports).exitCode() > 0;
+      return new Compared(
+          succeeded, isRefused ? Optional.empty() : Optional.of("Not refused: " + use.line()));
+    }
+    if (!succeeded && use.expected() == Use.Expected.AS_BEFORE) {
       return new Compared(false, Optional.empty());
     }
     Outcome after = run(use, newer, TIMEOUT_OF_NEWER, ports);

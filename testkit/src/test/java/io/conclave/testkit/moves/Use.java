@@ -13,10 +13,20 @@ import java.util.List;
  * once alone and once with each line of variables. A line that begins with {@code with} has the
  * variables of the whole paragraph.
  *
- * @param isRequired whether the use must succeed even if it fails with the release. That holds for
- *     each command alone, and for the variables in a line that begins with {@code +}
+ * @param expected {@code SUCCESS} for each command alone, and for the variables in a line that
+ *     begins with {@code +}; {@code REFUSAL} for those in a line that begins with {@code !}
  */
-record Use(String line, boolean isRequired) {
+record Use(String line, Expected expected) {
+  /** What the newer build must do. */
+  enum Expected {
+    /** It prints the same as the release, if the use succeeds with the release. */
+    AS_BEFORE,
+    /** It also succeeds if the use fails with the release. */
+    SUCCESS,
+    /** It fails, even if the release has ignored the variables. The changelog has the reason. */
+    REFUSAL
+  }
+
   static final Path DIRECTORY = Path.of("src/test/resources/uses").toAbsolutePath();
 
   static List<Use> read(String file) throws IOException {
@@ -25,11 +35,18 @@ record Use(String line, boolean isRequired) {
       List<String> lines = paragraph.lines().filter(line -> !line.startsWith("#")).toList();
       String common = String.join("", after("with ", lines).stream().map(Use::exporting).toList());
       for (String command : after("$ ", lines)) {
-        uses.add(new Use(common + command, true));
+        uses.add(new Use(common + command, Expected.SUCCESS));
         for (String line : lines) {
           if (!line.startsWith("with ") && !line.startsWith("$ ")) {
-            String variables = exporting(line.replaceFirst("^\\+ ", ""));
-            uses.add(new Use(common + variables + command, line.startsWith("+")));
+            String variables = exporting(line.replaceFirst("^[+!] ", ""));
+            uses.add(
+                new Use(
+                    common + variables + command,
+                    switch (line.charAt(0)) {
+                      case '+' -> Expected.SUCCESS;
+                      case '!' -> Expected.REFUSAL;
+                      default -> Expected.AS_BEFORE;
+                    }));
           }
         }
       }

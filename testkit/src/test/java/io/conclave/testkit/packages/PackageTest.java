@@ -232,7 +232,7 @@ final class PackageTest {
       String endpoint = member.clientUrl().toString();
       run(home, ctl, "--endpoints", endpoint, "--timeout", "60s", "set", "/a", "packed");
       List<String> get = List.of(ctl, "--endpoints", endpoint, "get", "/a");
-      assertEquals("/a\npacked\n", ShellScript.run(get, home, Map.of("ETCDCTL_API", "3")).output());
+      assertEquals("/a\npacked\n", ShellScript.run(get, home, Map.of()).output());
     }
   }
 

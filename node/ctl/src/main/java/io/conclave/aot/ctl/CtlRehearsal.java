@@ -121,8 +121,9 @@ final class CtlRehearsal {
         List<String> line = new ArrayList<>(flags);
         line.addAll(List.of(command.split(" ")));
         if (!BriefCommands.ARE_ALONE || BriefCommands.NAMES.contains(command.split(" ")[0])) {
-          Conclavectl.run(line, new Console(in, nowhere, nowhere, variables));
-          Conclavectl.run(line, new Console(in, nowhere, nowhere, variables).asEtcd37());
+          for (Console.Name name : Console.Name.values()) {
+            Conclavectl.run(line, new Console(in, nowhere, nowhere, variables).named(name));
+          }
         }
       }
     }

@@ -8,13 +8,11 @@ import java.util.Optional;
  * The options of a client that apply to each request.
  *
  * @param token a token that the user already has, or empty
- * @param isTokenOptional whether a request that is refused with the token is repeated without it
  * @param requestBytesMax the size of the largest message to send, or 0 for any size
  * @param responseBytesMax the size of the largest message to receive, or 0 for any size
  */
-public record CallOptions(
-    String token, boolean isTokenOptional, long requestBytesMax, long responseBytesMax) {
-  public static final CallOptions NONE = new CallOptions("", false, 0, 0);
+public record CallOptions(String token, long requestBytesMax, long responseBytesMax) {
+  public static final CallOptions NONE = new CallOptions("", 0, 0);
 
   /**
    * Parses a limit, which is a number as Go reads it, or a size with its unit.

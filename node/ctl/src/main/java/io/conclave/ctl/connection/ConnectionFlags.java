@@ -5,6 +5,7 @@ import static picocli.CommandLine.ScopeType.INHERIT;
 import io.conclave.client.ClusterClient.Credentials;
 import io.conclave.client.ServiceRecords;
 import io.conclave.ctl.process.Console;
+import io.conclave.ctl.process.Failure;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.net.tls.AllowedNames;
 import io.conclave.net.tls.TlsFiles;
@@ -109,9 +110,6 @@ public class ConnectionFlags {
       paramLabel = "TOKEN",
       description = "token to authenticate with; overrides --user")
   public String token = "";
-
-  /** See {@link CallOptions#isTokenOptional}. */
-  public boolean isTokenOptional;
 
   @Option(
       names = "--max-request-bytes",
@@ -227,14 +225,32 @@ public class ConnectionFlags {
       return Optional.of(
           "--max-request-bytes and --max-recv-bytes must not be negative; 0 allows any size");
     }
-    return problemOfToken(token).map(problem -> "--auth-jwt-token " + problem);
-  }
-
-  /** Returns why a token cannot be sent, as a text that follows the name of its flag. */
-  public static Optional<String> problemOfToken(String token) {
     return token.isEmpty() || (token.length() <= TOKEN_LENGTH_MAX && token.matches("[ -~]*"))
         ? Optional.empty()
-        : Optional.of("must be one line of at most " + TOKEN_LENGTH_MAX + " ASCII characters");
+        : Optional.of(
+            "--auth-jwt-token must be one line of at most "
+                + TOKEN_LENGTH_MAX
+                + " ASCII characters");
+  }
+
+  /** Whether {@link #credentials} reads a password from the standard input. */
+  public final boolean promptsForPassword() {
+    return !user.isEmpty() && token.isEmpty() && password.isEmpty() && !user.contains(":");
+  }
+
+  /** Returns the user with its password, unless there is a token. It prompts for a missing one. */
+  public final Optional<Credentials> credentials(Console console) throws Failure {
+    if (user.isEmpty() || !token.isEmpty()) {
+      return Optional.empty();
+    }
+    if (promptsForPassword()) {
+      return Optional.of(new Credentials(user, console.secret("Password: ")));
+    }
+    int colon = user.indexOf(':');
+    return Optional.of(
+        password.isEmpty()
+            ? new Credentials(user.substring(0, colon), user.substring(colon + 1))
+            : new Credentials(user, password));
   }
 
   public final ConnectionSettings settings(
@@ -248,6 +264,6 @@ public class ConnectionFlags {
         keepAliveTime,
         keepAliveTimeout,
         debug ? Optional.of(console.err()) : Optional.empty(),
-        new CallOptions(token, isTokenOptional, requestBytesMax, responseBytesMax));
+        new CallOptions(token, requestBytesMax, responseBytesMax));
   }
 }

@@ -26,6 +26,10 @@ public record ConnectionSettings(
     Duration keepAliveTimeout,
     Optional<PrintStream> debug,
     CallOptions options) {
+  /** Why an endpoint without TLS is not used. */
+  public static final String NO_SECRETS_WITHOUT_TLS =
+      "credentials are not sent without TLS, because another endpoint uses it";
+
   /**
    * The least time for a client's first request. A new JVM spends much of it on loading its own
    * code, above all with a limit on the CPU, so a shorter timeout would fail at a healthy member.
@@ -37,6 +41,11 @@ public record ConnectionSettings(
     return timeout.isPositive() && timeout.compareTo(FIRST_REQUEST_MIN) < 0
         ? FIRST_REQUEST_MIN
         : timeout;
+  }
+
+  /** Returns whether there is a password or a token. */
+  public boolean hasSecret() {
+    return credentials.isPresent() || !options.token().isEmpty();
   }
 
   public ConnectionSettings withOptions(CallOptions other) {

@@ -207,7 +207,7 @@ public final class CallStream<Q extends Message, R extends Message> implements A
     String status = headers.get("grpc-status");
     if (status == null) {
       String http = headers.getOrDefault(":status", "none");
-      String hint = http.equals("404") ? "; it may run with --v3 off" : "";
+      String hint = http.equals("404") ? "; it may run with --v3 off, so set ETCDCTL_API=2" : "";
       throw new CallFailure(
           http.startsWith("5") ? Code.UNAVAILABLE : Code.UNKNOWN,
           endpoint() + " did not respond with gRPC (HTTP status " + http + ")" + hint);

@@ -1,5 +1,7 @@
 package io.conclave.ctl.grpc;
 
+import static io.conclave.ctl.connection.ConnectionSettings.NO_SECRETS_WITHOUT_TLS;
+
 import io.conclave.client.ClusterClient;
 import io.conclave.client.ClusterClient.Credentials;
 import io.conclave.ctl.connection.CallOptions;
@@ -40,9 +42,6 @@ import javax.net.ssl.SSLContext;
 public final class Client implements AutoCloseable {
   /** The timeout of calls that wait for other clients, such as a lock. */
   public static final Duration NO_TIMEOUT = Duration.ofDays(10_000);
-
-  private static final String NO_SECRETS_WITHOUT_TLS =
-      "credentials are not sent without TLS, because another endpoint uses it";
 
   private static final int HTTP_BYTES_MAX = 16 << 20;
   private static final Duration RETRY_PAUSE = Duration.ofMillis(100);
@@ -151,10 +150,7 @@ public final class Client implements AutoCloseable {
     long given = options.responseBytesMax();
     var limited =
         new CallOptions(
-            options.token(),
-            options.isTokenOptional(),
-            options.requestBytesMax(),
-            given > 0 ? Math.min(given, bytes) : bytes);
+            options.token(), options.requestBytesMax(), given > 0 ? Math.min(given, bytes) : bytes);
     var copy = new Client(endpoints(), settings.withOptions(limited));
     copy.current = current;
     copy.tokenOrNull = tokenOrNull;
@@ -183,8 +179,7 @@ public final class Client implements AutoCloseable {
   public Client at(String endpoint) throws Failure {
     var one = new Client(List.of(endpoint), settings);
     one.isForOneMember = true;
-    boolean hasSecret = settings.credentials().isPresent() || !options.token().isEmpty();
-    if (hasSecret && !maySendSecrets(one.addresses.getFirst())) {
+    if (settings.hasSecret() && !maySendSecrets(one.addresses.getFirst())) {
       throw new CallFailure(Code.UNAVAILABLE, NO_SECRETS_WITHOUT_TLS);
     }
     return one;
@@ -205,11 +200,6 @@ public final class Client implements AutoCloseable {
       }
     }
     return false;
-  }
-
-  /** Returns whether an endpoint has turned out to pass on only the JSON gateway. */
-  public boolean usesGateway() {
-    return protocols.containsValue(Protocol.JSON);
   }
 
   /** Returns whether a member responds to gRPC at the first endpoint. */
@@ -364,7 +354,7 @@ public final class Client implements AutoCloseable {
    * @throws CallFailure the given failure, if another attempt would not help
    */
   public void recover(CallFailure failure) throws CallFailure {
-    if (failure.isAboutToken() && canDropToken()) {
+    if (failure.isAboutToken() && settings.credentials().isPresent()) {
       tokenOrNull = null;
     } else if (failure.isTemporary() && !Thread.currentThread().isInterrupted()) {
       current = (current + 1) % addresses.size();
@@ -416,14 +406,14 @@ public final class Client implements AutoCloseable {
       try {
         authenticate(connection, headers);
         sent = true;
-        T result = attempt.on(connection, withToken(connection, headers));
+        T result = attempt.on(connection, withToken(headers));
         if (!call.streams()) {
           keep(connection);
         }
         return result;
       } catch (CallFailure failure) {
         connection.close();
-        if (failure.isAboutToken() && canDropToken() && !renewed) {
+        if (failure.isAboutToken() && settings.credentials().isPresent() && !renewed) {
           tokenOrNull = null;
           renewed = true;
         } else if (failure.isHandedBack()) {
@@ -462,11 +452,6 @@ public final class Client implements AutoCloseable {
    */
   private boolean takesCallBack(Duration left, Duration timeout) {
     return addresses.size() > 1 || (!isForOneMember && left.compareTo(timeout.dividedBy(2)) > 0);
-  }
-
-  /** Returns whether a call may succeed with a new token, or without one. */
-  private boolean canDropToken() {
-    return settings.credentials().isPresent() || (options.isTokenOptional() && tokenOrNull != null);
   }
 
   private CallFailure timedOut(Map<Address, String> problems) {
@@ -510,14 +495,11 @@ public final class Client implements AutoCloseable {
   }
 
   private void authenticate(Channel connection, List<String> headers) throws CallFailure {
-    if (!options.token().isEmpty() && !maySendSecrets(connection.address())) {
+    if (settings.hasSecret() && !maySendSecrets(connection.address())) {
       throw new CallFailure(Code.UNAVAILABLE, NO_SECRETS_WITHOUT_TLS);
     }
     if (tokenOrNull != null || settings.credentials().isEmpty()) {
       return;
-    }
-    if (!maySendSecrets(connection.address())) {
-      throw new CallFailure(Code.UNAVAILABLE, NO_SECRETS_WITHOUT_TLS);
     }
     Credentials user = settings.credentials().get();
     AuthenticateRequest request =
@@ -540,10 +522,10 @@ public final class Client implements AutoCloseable {
     return address.usesTls() || addresses.stream().noneMatch(Address::usesTls);
   }
 
-  private List<String> withToken(Channel connection, List<String> headers) {
+  private List<String> withToken(List<String> headers) {
     String token = tokenOrNull;
     List<String> all = new ArrayList<>(headers);
-    if (token != null && !token.isEmpty() && maySendSecrets(connection.address())) {
+    if (token != null && !token.isEmpty()) {
       all.addAll(List.of("token", token));
     }
     return all;

@@ -191,7 +191,8 @@ final class Connection implements Channel {
             + why
             + "); "
             + hint
-            + ", or be a member that waits, which 'conclavectl doctor' explains",
+            + ", serve only v2 (ETCDCTL_API=2), or be a member that waits, which 'conclavectl"
+            + " doctor' explains",
         failed);
   }
 

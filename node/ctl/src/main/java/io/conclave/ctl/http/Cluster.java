@@ -45,8 +45,12 @@ public final class Cluster {
       Pattern.compile("/version|/v2/stats/store|/admin/overruled|" + Diagnosis.PATH);
 
   private static final String V2_OFF =
-      "this command line needs the v2 API, which is switched off (--enable-v2=false):"
-          + " 'ETCDCTL_API=3 conclavectl help' lists the v3 commands";
+      "this command line uses the v2 API, which the server has closed: set ETCDCTL_API=3, and use"
+          + " the commands that 'conclavectl help' then lists, or start the server with"
+          + " --enable-v2";
+
+  /** Matches the paths that only a server with v2 has. */
+  private static final Pattern OF_V2 = Pattern.compile("/v2/(keys|members|auth)\\b.*");
 
   private static final Pattern VERSION_3 = Pattern.compile("\"etcdserver\":\"3\\.");
   private static final String NO_MEMBER = " is not a member of a cluster";
@@ -57,16 +61,10 @@ public final class Cluster {
   private static final Pattern WANTS_HTTPS = Pattern.compile("speaks HTTPS|to an HTTPS server");
 
   private final boolean given;
-  private final ConnectionOptions options;
+  private final boolean usesDefaults;
   private final EndpointOrder endpoints;
   private final Transport transport;
   private String serverError = "";
-
-  private enum Probe {
-    MEMBER,
-    TLS_FAILED,
-    NO_MEMBER
-  }
 
   /** The format in which failures are reported. */
   public enum ErrorFormat {
@@ -84,69 +82,13 @@ public final class Cluster {
     }
   }
 
-  private Cluster(Arguments arguments, ConnectionOptions options, ErrorFormat errorFormat)
-      throws Failure {
+  private Cluster(Arguments arguments, Console console, ErrorFormat errorFormat) throws Failure {
+    var options = new ConnectionOptions(arguments, console);
     this.given = arguments.is(Option.NO_SYNC);
-    this.options = options;
+    this.usesDefaults = options.usesDefaults();
     this.endpoints = new EndpointOrder(options.endpoints());
     boolean secured = endpoints.inOrder().stream().anyMatch(endpoint -> endpoint.url().isHttps());
-    this.transport = new Transport(options.settings(secured), errorFormat, secured);
-  }
-
-  /**
-   * Creates a client for the given endpoints, and prints nothing. The TLS variables of etcdctl 3
-   * are left out if TLS fails with them, and a member responds without them.
-   */
-  public static Cluster of(Arguments arguments, Console console, ErrorFormat errorFormat)
-      throws Failure {
-    var options = new ConnectionOptions(arguments, console);
-    Optional<ConnectionOptions> fallback = options.withoutDoubtfulTls();
-    if (fallback.isEmpty()) {
-      return new Cluster(arguments, options, errorFormat);
-    }
-    Cluster preferred;
-    try {
-      preferred = new Cluster(arguments, options, errorFormat);
-    } catch (Failure unreadableFile) {
-      return ifReachable(arguments, fallback.get(), errorFormat).orElseThrow(() -> unreadableFile);
-    }
-    return preferred.probe() == Probe.TLS_FAILED
-        ? ifReachable(arguments, fallback.get(), errorFormat).orElse(preferred)
-        : preferred;
-  }
-
-  private static Optional<Cluster> ifReachable(
-      Arguments arguments, ConnectionOptions options, ErrorFormat errorFormat) throws Failure {
-    var cluster = new Cluster(arguments, options, errorFormat);
-    return cluster.probe() == Probe.MEMBER ? Optional.of(cluster) : Optional.empty();
-  }
-
-  /** Asks the endpoints for their version, without credentials and within the total timeout. */
-  private Probe probe() {
-    Transport anonymous = transport.with(transport.settings.forProbe());
-    Probe result = Probe.NO_MEMBER;
-    for (Endpoint endpoint : endpoints.inOrder()) {
-      try {
-        Request request = Request.get(endpoint.path() + "/version");
-        Response version = anonymous.client(endpoint, anonymous.nextTimeout()).send(request);
-        endpoints.prefer(endpoint);
-        return version.status() == 200 ? Probe.MEMBER : Probe.NO_MEMBER;
-      } catch (NoResponse why) {
-        if (!Attempts.isTimeout(why) && !Attempts.isUnreachable(why)) {
-          result = Probe.TLS_FAILED;
-        }
-      } catch (Failure expired) {
-        break;
-      }
-    }
-    return result;
-  }
-
-  private static Cluster reporting(Arguments arguments, Console console, ErrorFormat errorFormat)
-      throws Failure {
-    Cluster cluster = of(arguments, console, errorFormat);
-    cluster.options.reportIgnored();
-    return cluster;
+    this.transport = new Transport(options.settings(), errorFormat, secured);
   }
 
   /**
@@ -155,7 +97,7 @@ public final class Cluster {
    */
   public static Cluster connect(Arguments arguments, Console console, ErrorFormat errorFormat)
       throws Failure {
-    Cluster cluster = reporting(arguments, console, errorFormat);
+    var cluster = new Cluster(arguments, console, errorFormat);
     if (!cluster.given) {
       cluster.sync();
     }
@@ -166,15 +108,14 @@ public final class Cluster {
   /** Creates a client for the given endpoints only. */
   public static Cluster given(Arguments arguments, Console console, ErrorFormat errorFormat)
       throws Failure {
-    Cluster cluster = reporting(arguments, console, errorFormat);
+    var cluster = new Cluster(arguments, console, errorFormat);
     cluster.trace("Cluster-Endpoints: " + cluster.list(", "));
     return cluster;
   }
 
   private Cluster(Cluster other, ConnectionSettings settings) {
-
     this.given = other.given;
-    this.options = other.options;
+    this.usesDefaults = other.usesDefaults;
     this.endpoints = other.endpoints.copy();
     this.transport = other.transport.with(settings);
   }
@@ -242,7 +183,9 @@ public final class Cluster {
     var attempts = new Attempts(transport, endpoints.inOrder(), repeatable);
     return attempts.first(endpoint -> {
       Response response = transport.follow(endpoint, request);
-      if (response.headers().containsKey(V2Off.HEADER)) {
+      if (response.headers().containsKey(V2Off.HEADER)
+          || isClosedByEtcd(
+              request, response.status(), response.headers().containsKey(CLUSTER_ID))) {
         throw failure(V2_OFF);
       }
       if (wantsHttps(response)) {
@@ -261,6 +204,14 @@ public final class Cluster {
       endpoints.prefer(endpoint);
       return response;
     });
+  }
+
+  /** Unlike Conclave, etcd 3 does not mark the 404 for a path of v2 that it does not serve. */
+  private boolean isClosedByEtcd(Request request, int status, boolean hasClusterId) throws Failure {
+    return status == 404
+        && !hasClusterId
+        && OF_V2.matcher(request.target()).matches()
+        && withoutDebug().lacksV2().orElse(false);
   }
 
   /** Returns whether an https port has refused a request without TLS. */
@@ -325,17 +276,12 @@ public final class Cluster {
 
   /** Returns whether the endpoints are the default ones. */
   public boolean usesDefaults() {
-    return list(",").equals(ConnectionOptions.DEFAULT_ENDPOINTS);
+    return usesDefaults;
   }
 
   /** Sends a request to one URL only, and returns the response whatever its status. */
   public Response sendTo(String url, Request request) throws IOException, Failure {
-    return sendTo(Endpoint.parse(url), request, transport.settings.dialTimeout());
-  }
-
-  private Response sendTo(Endpoint endpoint, Request request, Duration timeout)
-      throws IOException, Failure {
-    return transport.send(endpoint, request, transport.client(endpoint, timeout)::send);
+    return transport.send(Endpoint.parse(url), request, transport.settings.dialTimeout());
   }
 
   /**
@@ -346,7 +292,7 @@ public final class Cluster {
     Duration timeout =
         Collections.max(
             List.of(transport.settings.dialTimeout(), transport.settings.commandTimeout()));
-    return sendTo(Endpoint.parse(url), request, timeout);
+    return transport.send(Endpoint.parse(url), request, timeout);
   }
 
   /**
@@ -365,7 +311,8 @@ public final class Cluster {
     var attempts = new Attempts(transport, endpoints.inOrder(), true);
     return attempts.first(endpoint -> {
       Exchange exchange = transport.open(endpoint, request, headerTimeout, readTimeout, continued);
-      if (exchange.header(V2Off.HEADER).isPresent()) {
+      if (exchange.header(V2Off.HEADER).isPresent()
+          || isClosedByEtcd(request, exchange.status(), exchange.header(CLUSTER_ID).isPresent())) {
         exchange.close();
         throw failure(V2_OFF);
       }

@@ -6,7 +6,6 @@ import io.conclave.client.ClusterClient.Request;
 import io.conclave.client.ClusterClient.Response;
 import io.conclave.client.ClusterClient.Settings;
 import io.conclave.client.Exchange;
-import io.conclave.ctl.connection.CallOptions;
 import io.conclave.ctl.connection.ConnectionSettings;
 import io.conclave.ctl.http.Cluster.ErrorFormat;
 import io.conclave.ctl.process.Failure;
@@ -22,12 +21,6 @@ final class Transport {
   private static final String DEADLINE_EXCEEDED = "context deadline exceeded";
   private static final int RESPONSE_BYTES_MAX = 1 << 30;
   private static final int REDIRECTS_MAX = 10;
-  private static final int UNAUTHORIZED = 401;
-
-  @FunctionalInterface
-  interface Sender {
-    Response send(Request request) throws NoResponse, Failure;
-  }
 
   final ConnectionSettings settings;
   final ErrorFormat errorFormat;
@@ -63,46 +56,33 @@ final class Transport {
       Duration readTimeout,
       boolean continued)
       throws NoResponse, Failure {
+    requireSecrets(endpoint);
     Duration left = nextTimeout();
     ClusterClient client =
         client(List.of(endpoint.url()), left, headerTimeout.isZero() ? left : headerTimeout);
-    Request anonymous = at(endpoint, request, !continued);
-    Exchange exchange = client.open(prepared(endpoint, anonymous), readTimeout);
-    if (!repeatsWithoutToken(exchange.status())) {
-      return exchange;
-    }
-    exchange.close();
-    return client.open(anonymous, readTimeout);
+    return client.open(prepared(endpoint, at(endpoint, request, !continued)), readTimeout);
   }
 
-  /**
-   * Sends a request with the user's token. If an optional token is refused, a guest or a client
-   * certificate may still have the permission.
-   */
-  Response send(Endpoint endpoint, Request request, Sender sender) throws NoResponse, Failure {
-    Response response = sender.send(prepared(endpoint, request));
-    if (!repeatsWithoutToken(response.status())) {
-      return response;
-    }
-    Response anonymous = sender.send(request);
-    return anonymous.status() == UNAUTHORIZED ? response : anonymous;
+  /** Sends a request to one URL, whatever its scheme. No secret is sent without TLS. */
+  Response send(Endpoint endpoint, Request request, Duration timeout) throws NoResponse, Failure {
+    return client(endpoint, timeout).send(prepared(endpoint, request));
   }
 
-  private boolean repeatsWithoutToken(int status) {
-    CallOptions options = settings.options();
-    return status == UNAUTHORIZED && options.isTokenOptional() && !options.token().isEmpty();
+  /** Refuses an endpoint that would get the user's request without its password or token. */
+  private void requireSecrets(Endpoint endpoint) throws NoResponse {
+    if (settings.hasSecret() && !maySendSecrets(List.of(endpoint.url()))) {
+      throw NoResponse.unusable(endpoint + ": " + ConnectionSettings.NO_SECRETS_WITHOUT_TLS);
+    }
   }
 
   Response follow(Endpoint endpoint, Request request) throws NoResponse, Failure {
     Endpoint at = endpoint;
     Request asked = at(endpoint, request, true);
     for (int redirects = 0; ; redirects++) {
-      ClusterClient client = client(at, nextTimeout());
+      requireSecrets(at);
       Response response =
-          send(
-              at,
-              asked,
-              one -> client.send(one, Duration.ofNanos(deadlineNanos - System.nanoTime())));
+          client(at, nextTimeout())
+              .send(prepared(at, asked), Duration.ofNanos(deadlineNanos - System.nanoTime()));
       String location = response.headers().getOrDefault("location", "");
       if (response.status() / 100 != 3 || location.isEmpty() || redirects == REDIRECTS_MAX) {
         return response;
@@ -112,6 +92,9 @@ final class Transport {
         path = 0;
       } else {
         at = Endpoint.parse(path < 0 ? location : location.substring(0, path));
+      }
+      if (endpoint.url().isHttps() && !at.url().isHttps()) {
+        throw NoResponse.unusable(endpoint + " redirects to " + at + ", which has no TLS");
       }
       String target = path < 0 ? "/" : location.substring(path);
       asked = new Request(request.method(), target, request.headers(), request.body());

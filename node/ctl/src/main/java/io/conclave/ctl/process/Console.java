@@ -21,44 +21,57 @@ import java.util.stream.Stream;
  *
  * @param out standard output; it is buffered, so a command that prints results over time must flush
  * @param variables the environment variables
- * @param isEtcd37 whether the output is that of etcdctl 3.7, as for the programs in {@code
- *     bin/etcd3}
+ * @param name the name under which the program was started
  */
 public record Console(
-    InputStream in,
-    PrintStream out,
-    PrintStream err,
-    Map<String, String> variables,
-    boolean isEtcd37) {
+    InputStream in, PrintStream out, PrintStream err, Map<String, String> variables, Name name) {
   /** Maximum size of a value read from standard input. No key can hold that much. */
   private static final int INPUT_BYTES_MAX = 64 << 20;
 
   private static final int ANSWER_BYTES_MAX = 100;
-  private static final int PASSWORD_BYTES_MAX = 4096;
+
+  /** The names of the program, which select its defaults. */
+  public enum Name {
+    /** {@code conclavectl}, which uses v3 for a line that both APIs accept. */
+    CONCLAVECTL,
+    /** {@code bin/etcdctl}, which uses v2 for such a line. */
+    ETCDCTL,
+    /** The programs in {@code bin/etcd3}, which have the output of etcdctl 3.7. */
+    ETCD_3
+  }
 
   public Console(InputStream in, PrintStream out, PrintStream err, Map<String, String> variables) {
-    this(in, out, err, variables, false);
+    this(in, out, err, variables, Name.CONCLAVECTL);
   }
 
-  /** Returns this console with etcdctl 3.7's output, and with v3 unless a variable asks for v2. */
-  public Console asEtcd37() {
+  /** Returns this console under another name. {@link Name#ETCD_3} implies {@code ETCDCTL_API=3}. */
+  public Console named(Name other) {
     Map<String, String> all = new HashMap<>(variables);
-    if (variable("ETCDCTL_API").isEmpty()) {
+    if (other == Name.ETCD_3 && variable("ETCDCTL_API").isEmpty()) {
       all.put("ETCDCTL_API", "3");
     }
-    return new Console(in, out, err, all, true);
+    return new Console(in, out, err, all, other);
   }
 
-  /** Returns this console without some of its variables. */
-  public Console without(List<String> names) {
-    Map<String, String> others = new HashMap<>(variables);
-    names.forEach(others::remove);
-    return new Console(in, out, err, others, isEtcd37);
+  /** Returns whether the program was started under its own name, and not under one of etcd's. */
+  public boolean isOwnName() {
+    return name == Name.CONCLAVECTL;
+  }
+
+  /** Returns whether the output is that of etcdctl 3.7. */
+  public boolean isEtcd37() {
+    return name == Name.ETCD_3;
+  }
+
+  /** Returns whether the variable, or else the name, asks for the behaviour of etcdctl 2. */
+  public boolean prefersV2() {
+    String version = variable("ETCDCTL_API");
+    return version.isEmpty() ? name == Name.ETCDCTL : version.equals("2");
   }
 
   /** Returns an environment variable, or an empty string if it is not set. */
-  public String variable(String name) {
-    return variables.getOrDefault(name, "");
+  public String variable(String variable) {
+    return variables.getOrDefault(variable, "");
   }
 
   /** Writes raw bytes and a newline. Values are not always text. */
@@ -107,52 +120,16 @@ public record Console(
     return Optional.of(Words.of(Bytes.adopt(line.toByteArray())));
   }
 
-  /** Returns whether standard input has ended. It waits for a pipe, but consumes nothing. */
-  public boolean lacksInput() {
-    if (!in.markSupported()) {
-      return false;
-    }
-    try {
-      in.mark(1);
-      boolean hasEnded = in.read() < 0;
-      in.reset();
-      return hasEnded;
-    } catch (IOException closed) {
-      return true;
-    }
-  }
-
-  /**
-   * Returns the line that {@link #secret} would read, but consumes nothing.
-   *
-   * @return empty if no input follows that line, or if it is too long for a password
-   */
-  public Optional<String> peekFirstOfSeveralLines() throws Failure {
-    try {
-      in.mark(PASSWORD_BYTES_MAX + 2);
-      var line = new ByteArrayOutputStream();
-      int next = in.read();
-      for (; next >= 0 && next != '\n' && line.size() < PASSWORD_BYTES_MAX; next = in.read()) {
-        line.write(next);
-      }
-      boolean hasMore = next == '\n' && in.read() >= 0;
-      in.reset();
-      return hasMore ? Optional.of(line.toString(UTF_8).strip()) : Optional.empty();
-    } catch (IOException broken) {
-      throw Failure.error(Failure.REFUSED, "cannot read the input: " + broken.getMessage());
-    }
-  }
-
   /**
    * Returns this console for a command whose standard output is a file, which no text may spoil.
    */
   public Console printingToStderr() {
-    return new Console(in, err, err, variables, isEtcd37);
+    return new Console(in, err, err, variables, name);
   }
 
   /** Returns this console with an empty standard input. */
   public Console withoutInput() {
-    return new Console(InputStream.nullInputStream(), out, err, variables, isEtcd37);
+    return new Console(InputStream.nullInputStream(), out, err, variables, name);
   }
 
   /** Asks a question, and returns whether the answer is yes. */

@@ -1,8 +1,9 @@
 package io.conclave.ctl.syntax;
 
-import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.process.Words;
+import io.conclave.ctl.v3.Root;
+import io.conclave.ctl.v3.command.Suggestion;
 import io.conclave.go.GoText;
 import io.conclave.go.TypedDuration;
 import java.time.Duration;
@@ -40,13 +41,15 @@ public record Arguments(
     return new Reader(words).read();
   }
 
-  /**
-   * Returns whether a valid command line has a spelling that etcdctl 3 has, and etcdctl 2 lacks.
-   */
-  public static boolean hasSpellingOfV3(List<String> words) throws Failure {
-    var reader = new Reader(words);
-    reader.read();
-    return reader.hasSpellingOfV3;
+  /** Returns whether an option has a spelling that etcdctl 3 has, and etcdctl 2 lacks. */
+  public boolean hasSpellingOfV3() {
+    return spellings.stream()
+        .anyMatch(name -> options.keySet().stream().noneMatch(option -> option.isNamedInV2(name)));
+  }
+
+  /** Returns whether the line names this command. */
+  public boolean is(Command wanted) {
+    return command.equals(Optional.of(wanted));
   }
 
   /** Returns the format of the output. */
@@ -72,13 +75,6 @@ public record Arguments(
     return new Arguments(topic, command, positional, changed, spellings);
   }
 
-  /** Returns a copy without the option. */
-  public Arguments without(Option option) {
-    Map<Option, List<String>> changed = new EnumMap<>(options);
-    changed.remove(option);
-    return new Arguments(topic, command, positional, changed, spellings);
-  }
-
   /**
    * Fails with the message {@code text} unless there are exactly {@code count} positional
    * arguments.
@@ -97,14 +93,6 @@ public record Arguments(
   /** Returns the last value given for the option. */
   public Optional<String> text(Option option) {
     return Optional.ofNullable(options.get(option)).map(List::getLast);
-  }
-
-  /**
-   * Returns the option's last value. If that is missing or empty, returns the environment variable,
-   * or else an empty string.
-   */
-  public String text(Option option, String variable, Console console) {
-    return text(option).filter(text -> !text.isEmpty()).orElseGet(() -> console.variable(variable));
   }
 
   /** Returns all values given for the option. */
@@ -129,7 +117,6 @@ public record Arguments(
     private String topic = "";
     private Optional<Command> command = Optional.empty();
     private int next;
-    private boolean hasSpellingOfV3;
 
     private Reader(List<String> words) {
       this.words = words;
@@ -182,12 +169,24 @@ public record Arguments(
       String longer = topic.isEmpty() ? word : topic + " " + word;
       command = Command.named(longer);
       if (command.isEmpty() && (!topic.isEmpty() || Command.of(word).isEmpty())) {
-        List<String> known = new ArrayList<>();
-        Command.of(topic).forEach(one -> known.add(one.words()));
-        throw Failure.usage(
-            "there is no command '" + longer + "'" + Help.nearest(longer, known, "help"));
+        throw unknownCommand(word, longer);
       }
       topic = longer;
+    }
+
+    private Failure unknownCommand(String word, String whole) {
+      if (topic.isEmpty() && Root.has(word)) {
+        return Failure.usage("'" + word + "' is a command of v3, but ETCDCTL_API is 2");
+      }
+      List<String> known = new ArrayList<>();
+      if (topic.isEmpty()) {
+        known.addAll(Command.firstWords());
+        known.addAll(Root.includedNames());
+      } else {
+        Command.of(topic).forEach(one -> known.add(one.words().substring(topic.length() + 1)));
+      }
+      Optional<String> meant = Suggestion.of(word, known).map(name -> (topic + " " + name).strip());
+      return Failure.usage("there is no command '" + whole + "'" + Help.advice(meant, "help"));
     }
 
     private void option(String word) throws Failure {
@@ -206,7 +205,6 @@ public record Arguments(
       }
       option.check(option.dashed(), value);
       spellings.add(name);
-      hasSpellingOfV3 |= !option.isNamedInV2(name);
       options.computeIfAbsent(option, first -> new ArrayList<>()).add(value);
       if (topic.isEmpty() && (option == Option.HELP || option == Option.VERSION)) {
         next = words.size();
@@ -233,7 +231,6 @@ public record Arguments(
     }
 
     private Failure unknown(String word) {
-      String name = word.replaceFirst("--?", "").split("=", 2)[0];
       List<String> spellings = known().stream().map(Option::dashed).toList();
       String where = topic.isEmpty() ? "" : " of " + topic;
       String value =
@@ -244,7 +241,7 @@ public record Arguments(
           "there is no option "
               + word
               + where
-              + Help.nearest("--" + name, spellings, (topic + " --help").strip())
+              + Help.advice(Suggestion.ofFlag(word, spellings), (topic + " --help").strip())
               + value);
     }
   }

@@ -219,15 +219,12 @@ public enum Command {
     };
   }
 
-  /**
-   * Returns the words and the purpose of each command {@linkplain #isForOperators for operators}.
-   */
-  public static Map<String, String> ofOperators() {
+  /** Returns each of the {@link #firstWords} with the purpose of its first command. */
+  public static Map<String, String> purposes() {
     Map<String, String> purposes = new LinkedHashMap<>();
     for (Command command : values()) {
-      if (command.isForOperators()) {
-        purposes.put(command.words(), command.help());
-      }
+      purposes.putIfAbsent(
+          command.group().isEmpty() ? command.words : command.group(), command.help);
     }
     return purposes;
   }
@@ -277,13 +274,6 @@ public enum Command {
 
   /** Returns the words that can start a command: the one-word commands and the groups. */
   public static List<String> firstWords() {
-    List<String> first = new ArrayList<>();
-    for (Command command : values()) {
-      String word = command.group().isEmpty() ? command.words : command.group();
-      if (!first.contains(word)) {
-        first.add(word);
-      }
-    }
-    return first;
+    return List.copyOf(purposes().keySet());
   }
 }

@@ -2,9 +2,9 @@ package io.conclave.ctl.syntax;
 
 import io.conclave.ctl.v3.Root;
 import io.conclave.node.flags.BuildVersion;
-import io.conclave.node.flags.NearestWord;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** Generates the help texts from the {@link Command} and {@link Option} tables. */
 public final class Help {
@@ -57,6 +57,10 @@ public final class Help {
 
   private static final String PROGRAM = "conclavectl";
 
+  private static final String ABOUT =
+      "These are the commands of the v2 API, as in etcdctl %s, and those for operators.\n\n"
+          .formatted(BuildVersion.ETCD);
+
   private Help() {}
 
   /** Returns the help for a command or a group, or the overview if {@code topic} is empty. */
@@ -69,12 +73,15 @@ public final class Help {
       text.append("  ").append(command.help()).append("\n\n");
       options(text, "options:", command.options());
       examples(text, EXAMPLES.getOrDefault(command, List.of()));
+      if (Root.has(topic.split(" ")[0])) {
+        text.append("This is the form of v2. For that of v3, set ETCDCTL_API=3.\n");
+      }
       text.append("Options of all commands, such as --endpoints: ").append(PROGRAM);
       return text.append(" --help\n").toString();
     } else {
       text.append("usage: ").append(PROGRAM).append(topic.isEmpty() ? "" : " " + topic);
       text.append(" COMMAND [OPTION...] [ARGUMENT...]\n\n");
-      text.append(topic.isEmpty() ? about() : "commands:\n");
+      text.append(topic.isEmpty() ? ABOUT : "commands:\n");
       for (Command one : Command.values()) {
         if (topic.isEmpty() && TITLES.containsKey(one)) {
           text.append(one == Command.GET ? "" : "\n").append(TITLES.get(one)).append(":\n");
@@ -87,18 +94,9 @@ public final class Help {
       text.append('\n');
     }
     if (topic.isEmpty()) {
-      text.append("history, files and sizes, with any ETCDCTL_API:\n");
-      row(text, "history KEY", "list who changed a key, and when");
-      row(text, "undo KEY --to REVISION", "put a key or a prefix back as it was");
-      row(text, "dump PREFIX", "print the keys of a prefix as YAML or JSON");
-      row(text, "load FILE", "write the keys of such a file that differ");
-      row(text, "archive run DIR", "keep every revision in a directory");
-      row(text, "du [PREFIX]", "show what fills the store");
-      row(text, "quota set PREFIX SIZE", "limit the size of a prefix");
-      text.append("\nthe commands of etcdctl 3 (ETCDCTL_API=3 ")
-          .append(PROGRAM)
-          .append(" --help):\n  ");
-      text.append(String.join(" ", Root.COMMANDS)).append("\n\n");
+      text.append("the commands of the v3 API, and undo, dump and others (ETCDCTL_API=3 ");
+      text.append(PROGRAM).append(" help):\n  ");
+      text.append(String.join(" ", Root.includedNames())).append("\n\n");
       examples(text, List.of("set /app/port 80", "ls --recursive /app", "doctor", "help lock"));
     }
     options(text, "options of all commands:", Command.GLOBAL);
@@ -117,29 +115,6 @@ public final class Help {
     }
   }
 
-  private static String about() {
-    var text =
-        new StringBuilder(
-            PROGRAM
-                + " "
-                + BuildVersion.conclave()
-                + " is a client for etcd's v2 and v3 APIs. A line that is valid in both runs"
-                + " through v2,\n"
-                + "unless you set ETCDCTL_API=3.\n\n");
-    text.append("common commands:\n");
-    row(text, "put KEY VALUE", "write a key (v3); set KEY VALUE does that through v2");
-    row(text, "get KEY", "print the value of a key");
-    row(text, "get --prefix PREFIX", "print all keys of a prefix (v3); ls lists a directory of v2");
-    row(text, "del KEY", "delete a key (v3); rm KEY does that through v2");
-    row(text, "watch --prefix PREFIX", "print each change of a prefix (v3)");
-    row(text, "member list", "print all members");
-    row(text, "doctor", "diagnose problems of the cluster and suggest remedies");
-    row(text, "snapshot save FILE", "back up the cluster (v3)");
-    return text.append(
-            "\nThe following commands include those of etcdctl " + BuildVersion.ETCD + ".\n\n")
-        .toString();
-  }
-
   private static void options(StringBuilder text, String title, List<Option> options) {
     if (!options.isEmpty()) {
       text.append(title).append('\n');
@@ -154,11 +129,11 @@ public final class Help {
   }
 
   /**
-   * Returns a suffix for an error message: the closest known word, or else a pointer to the help.
+   * Returns a suffix for an error message: the word that was meant, or else a pointer to the help.
    */
-  static String nearest(String typed, List<String> known, String help) {
-    return NearestWord.to(typed, known)
-        .map(candidate -> "; did you mean " + candidate + "?")
+  static String advice(Optional<String> meant, String help) {
+    return meant
+        .map(word -> "; did you mean " + word + "?")
         .orElse("; see " + PROGRAM + " " + help);
   }
 }

@@ -4,8 +4,6 @@ import io.conclave.ctl.connection.CallOptions;
 import io.conclave.ctl.process.Failure;
 import io.conclave.go.GoText;
 import io.conclave.go.TypedDuration;
-import java.util.Locale;
-import java.util.Optional;
 
 /**
  * The command-line options of {@code conclavectl}. An option has the same meaning in every command
@@ -230,22 +228,9 @@ public enum Option {
     return this == DISCOVERY_SRV ? "d" : isOnlyOfV3() ? letter : "";
   }
 
-  /** Returns the variable of this option in etcdctl 2, or an empty string. */
-  public String v2Variable() {
-    return switch (this) {
-      case ENDPOINTS, ENDPOINT, PEERS, DISCOVERY_SRV, CERT_FILE, KEY_FILE, CA_FILE ->
-          variable(word);
-      default -> "";
-    };
-  }
-
-  /** Returns the variable that only etcdctl 3 has for this option, or an empty string. */
-  public String v3Variable() {
-    return v3Word().isEmpty() ? "" : variable(v3Word());
-  }
-
-  private static String variable(String name) {
-    return "ETCDCTL_" + name.toUpperCase(Locale.ROOT).replace('-', '_');
+  /** Returns the name of a global option in etcdctl 3 with its dashes, or else its only name. */
+  public String v3Flag() {
+    return v3Word().isEmpty() ? dashed() : "--" + v3Word();
   }
 
   public boolean isSwitch() {
@@ -270,6 +255,10 @@ public enum Option {
         + (v3Word().isEmpty() || isOnlyOfV3() ? "" : ", --" + v3Word());
   }
 
+  String placeholder() {
+    return placeholder;
+  }
+
   String help() {
     return help;
   }
@@ -280,16 +269,8 @@ public enum Option {
    * @param name the option or variable that has the value
    */
   public void check(String name, String value) throws Failure {
-    Optional<String> problem = problem(value);
-    if (problem.isPresent()) {
-      throw Failure.usage(name + " " + problem.get());
+    if (!kind.accepts(value)) {
+      throw Failure.usage(name + " takes " + kind.meaning + ", not '" + value + "'");
     }
-  }
-
-  /** Returns why the value is not valid for this option, as a text that follows its name. */
-  public Optional<String> problem(String value) {
-    return kind.accepts(value)
-        ? Optional.empty()
-        : Optional.of("takes " + kind.meaning + ", not '" + value + "'");
   }
 }

@@ -4,7 +4,6 @@ import io.conclave.base.Bytes;
 import io.conclave.client.ClusterClient.Request;
 import io.conclave.client.ClusterClient.Response;
 import io.conclave.ctl.connection.Json;
-import io.conclave.ctl.grpc.Client;
 import io.conclave.ctl.http.Cluster;
 import io.conclave.ctl.http.Cluster.ErrorFormat;
 import io.conclave.ctl.process.Console;
@@ -13,8 +12,6 @@ import io.conclave.ctl.syntax.Arguments;
 import io.conclave.ctl.syntax.Option;
 import io.conclave.diagnosis.AccessWarning;
 import io.conclave.diagnosis.Diagnosis;
-import io.conclave.net.grpc.AuthEnableRequest;
-import io.conclave.net.grpc.AuthService;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.util.List;
@@ -120,20 +117,13 @@ public final class AuthCommands {
 
   public void getRole() throws Failure {
     String name = role();
-    Cluster cluster = connect();
-    Json role = get(cluster, at(ROLES, name));
-    RoleRanges ranges =
-        ApiChoice.isAutomatic(console)
-            ? RoleRanges.of(name, cluster.withoutDebug())
-            : RoleRanges.NONE;
+    Json role = get(connect(), at(ROLES, name));
     Json keys = role.at("permissions").at("kv");
     out.println("Role: " + role.at("role").text());
     out.println("KV Read:");
     keys.at("read").texts().forEach(pattern -> out.println("\t" + pattern));
-    ranges.read().forEach(range -> out.println("\t" + range));
     out.println("KV Write:");
     keys.at("write").texts().forEach(pattern -> out.println("\t" + pattern));
-    ranges.write().forEach(range -> out.println("\t" + range));
   }
 
   public void addRole() throws Failure {
@@ -149,12 +139,7 @@ public final class AuthCommands {
 
   public void removeRole() throws Failure {
     String name = role();
-    Cluster cluster = connect();
-    if (isGuestOfClosedStore(name, cluster)) {
-      console.err().println(NO_GUEST);
-    } else {
-      change(cluster, new Request("DELETE", at(ROLES, name), Map.of(), Bytes.EMPTY));
-    }
+    delete(at(ROLES, name));
     out.println("Role " + name + " removed");
   }
 
@@ -194,14 +179,11 @@ public final class AuthCommands {
             + ",\"write\":"
             + (write || both ? list : "null")
             + "}}";
-    boolean grants = change.equals("grant");
-    boolean isClosed = lacksGuest && isGuestOfClosedStore(name, cluster);
-    if (grants || !isClosed) {
-      String field = isClosed ? "permissions" : change; // The former creates the role.
-      String body = "{\"role\":" + Json.quote(name) + ",\"" + field + "\":" + keys + "}";
-      put(cluster, at(ROLES, name), body);
-    }
-    if (lacksGuest && !grants) {
+    put(
+        cluster,
+        at(ROLES, name),
+        "{\"role\":" + Json.quote(name) + ",\"" + change + "\":" + keys + "}");
+    if (lacksGuest && change.equals("revoke")) {
       console
           .err()
           .println(NO_GUEST + " To let them read, run: role grant guest --path '/*' --read");
@@ -209,32 +191,10 @@ public final class AuthCommands {
     out.println("Role " + name + " updated");
   }
 
-  /**
-   * Scripts change the role guest after {@link #enable}, and must not fail if it made none. Members
-   * up to release 1.2.0 refuse such changes.
-   */
-  private boolean isGuestOfClosedStore(String name, Cluster cluster) throws Failure {
-    Cluster quiet = cluster.withoutDebug();
-    return name.equals(GUEST)
-        && ApiChoice.isAutomatic(console)
-        && quiet.send(Request.get(at(ROLES, name)), true).status() == 404
-        && get(quiet, ENABLE).at("enabled").isTrue();
-  }
-
-  /** Whether an operator has chosen that guests only read. The default role may also write. */
-  private static boolean hasReadOnlyGuest(Cluster cluster) throws Failure {
-    Response guest = cluster.send(Request.get(at(ROLES, GUEST)), true);
-    return guest.status() == 200
-        && MemberCommands.json(guest).at("permissions").at("kv").at("write").texts().isEmpty();
-  }
-
   public void enable() throws Failure {
     arguments.require(0, "No arguments accepted");
     Cluster cluster = connect();
-    if (!ApiChoice.isAutomatic(console) || !enableForV3Keys(cluster.withoutDebug())) {
-      cluster.restartDeadline();
-      change(cluster, new Request("PUT", ENABLE, Map.of(), Bytes.EMPTY));
-    }
+    change(cluster, new Request("PUT", ENABLE, Map.of(), Bytes.EMPTY));
     out.println("Authentication Enabled");
     out.flush();
     cluster.restartDeadline();
@@ -245,45 +205,6 @@ public final class AuthCommands {
       console
           .err()
           .println("Warning: anonymous clients may still have access: run 'conclavectl doctor'.");
-    }
-  }
-
-  /**
-   * Enables authentication through v3 if only v3 has written keys. v2 would create the role guest,
-   * and so leave those keys open to everybody.
-   *
-   * @return whether authentication was enabled
-   */
-  private boolean enableForV3Keys(Cluster cluster) throws Failure {
-    try (Client client = cluster.v3Client()) {
-      KeyWriters writers;
-      try {
-        if (!cluster.hasOneStore()
-            || get(cluster, ENABLE).at("enabled").isTrue()
-            || hasReadOnlyGuest(cluster)
-            || !client.reachesMember()) {
-          return false;
-        }
-        writers =
-            KeyWriters.of(client, get(cluster, "/v2/stats/store"), get(cluster, Diagnosis.PATH));
-        cluster.restartDeadline();
-        if (writers == KeyWriters.V2_OR_NONE) {
-          return false;
-        }
-
-      } catch (Failure unknown) {
-        return false; // The v2 request reports the failure, or is followed by a warning.
-      }
-      client.call(AuthService.AUTH_ENABLE, new AuthEnableRequest());
-      if (writers != KeyWriters.ONLY_V3) {
-        console
-            .err()
-            .println(
-                "Warning: no role guest was created, because the remaining history shows no"
-                    + " write through v2. If clients of v2 need access without credentials, add"
-                    + " that role and grant it permissions with ETCDCTL_API=2.");
-      }
-      return true;
     }
   }
 

@@ -4,7 +4,6 @@ import io.conclave.base.Bytes;
 import io.conclave.client.ClusterClient.Request;
 import io.conclave.client.ClusterClient.Response;
 import io.conclave.ctl.connection.Json;
-import io.conclave.ctl.history.TerminalText;
 import io.conclave.ctl.http.Cluster;
 import io.conclave.ctl.http.Cluster.ErrorFormat;
 import io.conclave.ctl.process.Console;
@@ -50,24 +49,11 @@ public final class KeyCommands {
   }
 
   private void get() throws Failure {
-    Response response = cluster.send(read(key()).build(), true);
-    try {
-      KeyEvent found = event(response);
-      if (found.isDirectory()) {
-        throw new Failure(Failure.REFUSED, found.key() + ": is a directory");
-      }
-      V3Keys.withStoredBytes(found, cluster, console).print(console, arguments.format());
-      if (V3Keys.hasOwn(key(), cluster, console)) {
-        String read = TerminalText.shellWord(Bytes.utf8(found.key()));
-        V3Habits.note(
-            console,
-            "this is the key " + read + ", and another one has the name that you typed",
-            "read that one");
-      }
-    } catch (Failure missed) {
-      MissedKey.read(missed, key(), arguments.is(Option.QUORUM), cluster, console)
-          .print(console, arguments.format());
+    KeyEvent found = send(read(key()).build(), true);
+    if (found.isDirectory()) {
+      throw new Failure(Failure.REFUSED, found.key() + ": is a directory");
     }
+    found.print(console, arguments.format());
   }
 
   private void ls() throws Failure {
@@ -180,16 +166,6 @@ public final class KeyCommands {
     return arguments.positional().getFirst();
   }
 
-  /** The failure of {@link #event} if the user lacks the permission. */
-  static final class Unauthorized extends Failure {
-    private static final long serialVersionUID = 1L;
-    private static final String CODE = "110";
-
-    Unauthorized(Failure plain) {
-      super(plain.status(), plain.getMessage());
-    }
-  }
-
   public static KeyEvent event(Response response) throws Failure {
     return event(
         response.status(), response.headers().getOrDefault("x-etcd-index", "0"), response.body());
@@ -219,7 +195,6 @@ public final class KeyCommands {
     }
     String message = json.at("message").text() + " (" + json.at("cause").text() + ")";
     String text = code + ": " + message + " [" + json.at("index").number() + "]";
-    Failure failure = Failure.error(Failure.SERVER, text);
-    throw code.equals(Unauthorized.CODE) ? new Unauthorized(failure) : failure;
+    throw Failure.error(Failure.SERVER, text);
   }
 }

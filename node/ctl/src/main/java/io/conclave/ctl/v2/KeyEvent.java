@@ -2,77 +2,21 @@ package io.conclave.ctl.v2;
 
 import io.conclave.base.Bytes;
 import io.conclave.ctl.connection.Json;
-import io.conclave.ctl.grpc.CallFailure;
-import io.conclave.ctl.grpc.Client;
 import io.conclave.ctl.process.Console;
-import io.conclave.net.grpc.KeyValue;
-import io.conclave.net.grpc.LeaseService;
-import io.conclave.net.grpc.LeaseTimeToLiveRequest;
-import io.conclave.net.grpc.ResponseHeader;
-import java.io.IOException;
 import java.io.PrintStream;
-import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
  * A response of the v2 keys API: the action, the resulting node and the previous node.
  *
  * @param index the store's index at the time of the response, or when a watch began
- * @param value the value of the node, which need not be text if v3 delivered it
  */
-public record KeyEvent(Json json, String index, Bytes value) {
+public record KeyEvent(Json json, String index) {
   private static final String SHOWN_WITHOUT_VALUE = "delete";
 
   /** Matches the JSON escape of U+FFFD, unless its backslash is itself escaped. */
   private static final Pattern ESCAPED_REPLACEMENT =
       Pattern.compile("(?<!\\\\)((?:\\\\\\\\)*)\\\\ufffd");
-
-  KeyEvent(Json json, String index) {
-    this(json, index, Bytes.utf8(json.at("node").at("value").text()));
-  }
-
-  /**
-   * Converts a {@code KeyValue} of a v3 response, so that a command has one format for all keys.
-   */
-  static KeyEvent ofV3(
-      String action,
-      KeyValue kv,
-      Optional<KeyValue> previous,
-      ResponseHeader header,
-      Client client) {
-    String text =
-        "{\"action\":\"%s\",\"node\":%s,\"prevNode\":%s}"
-            .formatted(
-                action,
-                nodeOfV3(kv, ttl(kv, client)),
-                previous.map(old -> nodeOfV3(old, 0)).orElse("null"));
-    long revision = header.revision();
-    try {
-      return new KeyEvent(Json.parse(Bytes.utf8(text)), Long.toString(revision), kv.value());
-    } catch (IOException impossible) {
-      throw new IllegalStateException(impossible);
-    }
-  }
-
-  /** Returns the seconds that the key's lease has left; 0 without a lease, and -1 if unknown. */
-  private static long ttl(KeyValue kv, Client client) {
-    LeaseTimeToLiveRequest request = new LeaseTimeToLiveRequest().id(kv.lease());
-    try {
-      return kv.lease() == 0 ? 0 : client.call(LeaseService.LEASE_TIME_TO_LIVE, request).ttl();
-    } catch (CallFailure unknown) {
-      return -1;
-    }
-  }
-
-  private static String nodeOfV3(KeyValue kv, long ttl) {
-    return "{\"key\":%s,\"value\":%s,\"createdIndex\":%s,\"modifiedIndex\":%s,\"ttl\":%s}"
-        .formatted(
-            Json.quote(kv.key().utf8()),
-            Json.quote(kv.value().utf8()),
-            kv.createRevision(),
-            kv.modRevision(),
-            ttl);
-  }
 
   String action() {
     return json.at("action").text();
@@ -84,6 +28,10 @@ public record KeyEvent(Json json, String index, Bytes value) {
 
   String key() {
     return node().at("key").text();
+  }
+
+  public Bytes value() {
+    return Bytes.utf8(node().at("value").text());
   }
 
   public boolean isDirectory() {
@@ -103,7 +51,7 @@ public record KeyEvent(Json json, String index, Bytes value) {
         if (deleted) {
           printPreviousValue(console);
         } else {
-          value(console);
+          console.line(value());
         }
       }
       case "extended" -> {
@@ -117,16 +65,12 @@ public record KeyEvent(Json json, String index, Bytes value) {
         out.println("Index: " + index);
         if (!deleted) {
           out.println();
-          value(console);
+          console.line(value());
         }
       }
       case "json" -> console.line(asJson());
       default -> console.err().println("Unsupported output format: " + format);
     }
-  }
-
-  private void value(Console console) {
-    console.line(value);
   }
 
   private void printPreviousValue(Console console) {

@@ -192,7 +192,9 @@ public final class Lock {
     var builder = ChildProcesses.builder(words).inheritIO();
     builder.environment().put("CONCLAVE_LOCK_KEY", own.key());
     builder.environment().put("CONCLAVE_LOCK_INDEX", Long.toString(own.index()));
-    if (ApiChoice.isAutomatic(console)) { // A script for etcdctl 3 would get an empty token.
+    if (console
+        .variable("ETCDCTL_API")
+        .isEmpty()) { // A script for etcdctl 3 would get an empty token.
       builder.environment().put("ETCD_LOCK_KEY", own.key());
       builder.environment().put("ETCD_LOCK_REV", Long.toString(own.index()));
     }

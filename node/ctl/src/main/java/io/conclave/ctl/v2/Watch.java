@@ -20,7 +20,7 @@ import java.time.Duration;
  * watch is reopened periodically to advance its start index to the member's current index. Another
  * member can then still resume it.
  */
-final class Watch implements KeyEvents {
+final class Watch {
   private static final String INDEX = "X-Etcd-Index";
   private static final int TIMED_OUT = -2;
   private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(2);
@@ -55,8 +55,8 @@ final class Watch implements KeyEvents {
     return cluster;
   }
 
-  @Override
-  public KeyEvent next() throws Failure {
+  /** Waits for the next change. */
+  KeyEvent next() throws Failure {
     while (true) {
       Exchange exchange = open(false);
       begun = true;

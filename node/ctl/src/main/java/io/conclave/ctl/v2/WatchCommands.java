@@ -1,7 +1,6 @@
 package io.conclave.ctl.v2;
 
 import io.conclave.base.Bytes;
-import io.conclave.ctl.http.Cluster;
 import io.conclave.ctl.process.ChildProcesses;
 import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
@@ -41,19 +40,6 @@ public final class WatchCommands {
     boolean recursive = arguments.is(Option.RECURSIVE);
     long after = arguments.number(Option.AFTER_INDEX);
     var watch = new Watch(cluster, key, recursive, after == 0 ? 0 : after + 1);
-    if (recursive
-        || after != 0
-        || KeyRequestBuilder.isCanonical(key)
-        || !ApiChoice.isAutomatic(console)) {
-      print(watch, recursive, cluster);
-    } else {
-      try (var both = new WatchOfBothApis(watch, cluster.withoutDebug(), key, console)) {
-        print(both, false, cluster);
-      }
-    }
-  }
-
-  private void print(KeyEvents watch, boolean recursive, Cluster cluster) throws Failure {
     boolean done = false;
     while (!done) {
       KeyEvent event = watch.next();
@@ -61,7 +47,7 @@ public final class WatchCommands {
         if (recursive) {
           console.line(Bytes.utf8("[" + event.action() + "] " + event.key()));
         }
-        V3Keys.withStoredBytes(event, cluster, console).print(console, arguments.format());
+        event.print(console, arguments.format());
         done = !arguments.is(Option.FOREVER) || console.out().checkError();
       }
     }

@@ -1,6 +1,5 @@
 /**
- * The v2 commands, and the choice between them and the v3 commands of the same name. Its tests are
- * in the testkit: {@code CommandReplayTest} compares the commands with etcdctl's, {@code
- * CommandLineTest} runs those that etcdctl lacks, and {@code V3CommandLineTest} tests the choice.
+ * The v2 commands. Their tests are in the testkit: {@code CommandReplayTest} compares the commands
+ * with etcdctl's, and {@code CommandLineTest} runs those that etcdctl lacks.
  */
 package io.conclave.ctl.v2;

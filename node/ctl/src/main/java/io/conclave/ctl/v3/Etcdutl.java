@@ -12,7 +12,6 @@ import io.conclave.ctl.v3.etcd.SnapshotGroup;
 import io.conclave.ctl.v3.etcd.SnapshotRestore;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -77,13 +76,13 @@ public final class Etcdutl implements Program {
     try {
       last = line.parseArgs(given.toArray(String[]::new)).asCommandLineList().getLast();
     } catch (ParameterException invalid) {
-      throw Syntax.failure(invalid);
+      throw Syntax.failure(invalid, Syntax.listedCommands(line));
     }
     if (!program.help && last.getCommand() instanceof V3Command command) {
       program.printer(); // refuses an unknown format before anything is changed
       command.run();
     } else {
-      console.out().print(V3Help.of(last.getCommandSpec(), Map.of()));
+      console.out().print(V3Help.of(last.getCommandSpec()));
     }
   }
 

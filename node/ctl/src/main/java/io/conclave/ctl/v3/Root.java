@@ -36,6 +36,7 @@ import io.conclave.ctl.v3.own.DuCommand;
 import io.conclave.ctl.v3.own.DumpCommand;
 import io.conclave.ctl.v3.own.HistoryCommand;
 import io.conclave.ctl.v3.own.LoadCommand;
+import io.conclave.ctl.v3.own.LsCommand;
 import io.conclave.ctl.v3.own.QuotaGroup;
 import io.conclave.ctl.v3.own.UndoCommand;
 import java.util.ArrayList;
@@ -43,20 +44,22 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
+import picocli.CommandLine.UnmatchedArgumentException;
 
 /** The root of the v3 commands: parses a command line, and runs its command or prints help. */
 @Command(
     name = "conclavectl",
     description =
-        "The commands of etcdctl 3. Each global flag can also be set by a variable, such as"
-            + " ETCDCTL_ENDPOINTS.",
-    footer = "%nThe v2 commands: ETCDCTL_API=2 conclavectl help")
+        "A client for Conclave and etcd. Each option of all commands can also be set by a variable,"
+            + " such as ETCDCTL_ENDPOINTS. 'conclavectl help COMMAND' explains a command.",
+    footer = "%nThe commands of the v2 API, such as set and mkdir: ETCDCTL_API=2 conclavectl help")
 public final class Root implements Program.Online {
   /** The first words of the commands that etcdctl 3 has. */
   public static final List<String> COMMANDS =
@@ -85,9 +88,16 @@ public final class Root implements Program.Online {
           "downgrade",
           "version");
 
-  /** The commands that only Conclave has. They work with any {@code ETCDCTL_API}. */
+  /** The commands of etcdctl 3 that are not included, each with its remedy. */
+  private static final Map<String, String> OMITTED =
+      Map.of(
+          "make-mirror", "use the etcdctl of etcd 3 for it",
+          "migrate", "Conclave serves v2 and v3 from the same keys",
+          "downgrade", "it applies only to versions of etcd");
+
+  /** The commands that only Conclave has. Those that v2 lacks work with any {@code ETCDCTL_API}. */
   public static final List<String> OWN_COMMANDS =
-      List.of("history", "undo", "dump", "load", "du", "quota", "archive");
+      List.of("ls", "history", "undo", "dump", "load", "du", "quota", "archive");
 
   private static final Optional<QuickModel> QUICK =
       BriefCommands.ARE_ALONE ? QuickModel.stored() : Optional.empty();
@@ -128,11 +138,9 @@ public final class Root implements Program.Online {
           case "role" -> new RoleGroup();
           case "auth" -> new AuthGroup();
           case "check" -> new CheckGroup();
-          case "make-mirror" -> new OmittedCommand("use the etcdctl of etcd 3 for it");
-          case "migrate" -> new OmittedCommand("Conclave serves v2 and v3 from the same keys");
-          case "downgrade" -> new OmittedCommand("it applies only to versions of etcd");
 
           // Conclave's own
+          case "ls" -> new LsCommand();
           case "history" -> new HistoryCommand();
           case "undo" -> new UndoCommand();
           case "dump" -> new DumpCommand();
@@ -141,8 +149,22 @@ public final class Root implements Program.Online {
           case "quota" -> new QuotaGroup();
           case "archive" -> new ArchiveGroup();
 
-          default -> null;
+          default -> OMITTED.containsKey(name) ? new OmittedCommand(OMITTED.get(name)) : null;
         });
+  }
+
+  /** Returns whether a command or a group has this name. */
+  public static boolean has(String name) {
+    return COMMANDS.contains(name) || OWN_COMMANDS.contains(name);
+  }
+
+  /** Returns the names of the commands that do more than to fail. */
+  public static List<String> includedNames() {
+    return names().filter(name -> !OMITTED.containsKey(name)).toList();
+  }
+
+  private static Stream<String> names() {
+    return Stream.concat(COMMANDS.stream(), OWN_COMMANDS.stream());
   }
 
   /** Returns the only command of etcdctl 3 that begins with {@code word}, or else the word. */
@@ -154,10 +176,9 @@ public final class Root implements Program.Online {
   /**
    * Runs a command line.
    *
-   * @param ofOperators the names and purposes of the further commands that the help lists
+   * @param others the names and purposes of the commands that picocli does not parse
    */
-  public static void run(
-      List<String> words, Console console, Supplier<Map<String, String>> ofOperators)
+  public static void run(List<String> words, Console console, Supplier<Map<String, String>> others)
       throws Failure {
     if (words.stream().anyMatch(Words::hasLostBytes)) {
       throw Exit.BAD_ARGUMENTS.because(
@@ -168,10 +189,12 @@ public final class Root implements Program.Online {
       if (parsed.isPresent()) {
         of(parsed.get()).runWithVariables(parsed.get(), words);
       } else {
-        new Root(console, words).run(ofOperators);
+        new Root(console, words).run(others);
       }
     } catch (ParameterException invalid) {
-      throw Syntax.failure(invalid).ofInvalidSetting();
+      List<String> known = new ArrayList<>(includedNames());
+      known.addAll(others.get().keySet());
+      throw Syntax.failure(invalid, known).ofInvalidSetting();
     }
   }
 
@@ -192,7 +215,7 @@ public final class Root implements Program.Online {
   /** Returns the {@link ModelTable} of the brief commands, which the build stores. */
   public static String modelTable() {
     List<Class<?>> commands = new ArrayList<>();
-    for (String name : COMMANDS) {
+    for (String name : names().toList()) {
       if (BriefCommands.NAMES.contains(name)) {
         commands.add(create(name).orElseThrow().getClass());
       }
@@ -205,33 +228,29 @@ public final class Root implements Program.Online {
     return Syntax.withCommandFirst(new Root(null, words).commandLine(words), words);
   }
 
-  /** Returns whether the v3 commands have all the flags of a command line, where they stand. */
+  /** Returns whether the v3 commands have the command of a line, and all of its flags. */
   public static boolean accepts(List<String> words) {
+    List<String> given = Syntax.withHelpAsFlag(words);
+    return parses(given) || parses(withCommandFirst(given));
+  }
+
+  private static boolean parses(List<String> words) {
     if (parseQuickly(words, words, null).isPresent()) {
       return true;
     }
     try {
-      new Root(null, words).commandLine(words).parseArgs(words.toArray(String[]::new));
-      return true;
+      ParseResult parsed =
+          new Root(null, words).commandLine(words).parseArgs(words.toArray(String[]::new));
+      // Beside --help, picocli tolerates unknown words.
+      return parsed.asCommandLineList().getLast().getUnmatchedArguments().isEmpty();
     } catch (ParameterException invalid) {
       return false;
     }
   }
 
-  /**
-   * Returns whether a group, such as {@code member}, has a command that begins with {@code name}.
-   */
-  public static boolean hasSubcommand(String group, String name) {
-    return create(group).stream()
-        .flatMap(found -> new CommandLine(found).getSubcommands().keySet().stream())
-        .anyMatch(command -> command.startsWith(name));
-  }
-
   /** Returns the description of all commands. */
   public static CommandLine allCommands() {
-    List<String> names = new ArrayList<>(COMMANDS);
-    names.addAll(OWN_COMMANDS);
-    return new Root(null, List.of()).commandLine(names);
+    return new Root(null, List.of()).commandLine(names().toList());
   }
 
   /** Builds only the commands that the words name, because reflection on all of them is slow. */
@@ -250,7 +269,7 @@ public final class Root implements Program.Online {
     return Syntax.configure(line);
   }
 
-  private void run(Supplier<Map<String, String>> ofOperators) throws Failure {
+  private void run(Supplier<Map<String, String>> others) throws Failure {
     List<String> given = Syntax.withHelpAsFlag(words);
     CommandLine line = commandLine(given);
     ParseResult parsed;
@@ -261,17 +280,20 @@ public final class Root implements Program.Online {
       if (moved.equals(given)) {
         throw invalid;
       }
-      new Root(console, moved).run(ofOperators); // this one has already received some flags
+      new Root(console, moved).run(others); // this one has already received some flags
       return;
     }
     CommandLine last = parsed.asCommandLineList().getLast();
+    if (!(last.getCommand() instanceof V3Command) && !last.getUnmatchedArguments().isEmpty()) {
+      throw new UnmatchedArgumentException(last, last.getUnmatchedArguments()); // as in 'help typo'
+    }
     if (flags.help || !(last.getCommand() instanceof V3Command)) {
       console
           .out()
           .print(
               last == line
-                  ? V3Help.of(allCommands().getCommandSpec(), ofOperators.get())
-                  : V3Help.of(last.getCommandSpec(), Map.of()));
+                  ? V3Help.overview(allCommands().getCommandSpec(), others.get())
+                  : V3Help.of(last.getCommandSpec()));
       return;
     }
     runWithVariables(parsed, given);

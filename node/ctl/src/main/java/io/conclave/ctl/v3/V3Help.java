@@ -1,5 +1,8 @@
 package io.conclave.ctl.v3;
 
+import io.conclave.ctl.v3.command.Syntax;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import picocli.CommandLine;
@@ -18,16 +21,69 @@ final class V3Help {
   private static final int WIDTH = 110;
   private static final int NAME_WIDTH = 36;
 
+  /** The titles of the overview, each with its commands. */
+  private static final List<Map.Entry<String, String>> SECTIONS =
+      List.of(
+          Map.entry("everyday commands:", "put get ls del watch history undo doctor"),
+          Map.entry("keys:", "txn lease lock elect dump load du quota compaction"),
+          Map.entry("users:", "user role auth"),
+          Map.entry(
+              "the cluster:",
+              "member endpoint top clients move-leader alarm overruled discovery check debug"),
+          Map.entry("backups and moves:", "snapshot archive backup compare revert-move"),
+          Map.entry("other commands:", "completion version defrag"));
+
   private V3Help() {}
 
-  static String of(CommandSpec command, Map<String, String> ofOperators) {
+  /**
+   * Returns the help of the program.
+   *
+   * @param others the names and purposes of the commands that picocli does not parse
+   */
+  static String overview(CommandSpec root, Map<String, String> others) {
+    Map<String, String> purposes = new HashMap<>(others);
+    purposes.putAll(purposes(root));
+    var sections = new StringBuilder();
+    for (Map.Entry<String, String> section : SECTIONS) {
+      TextTable rows = table();
+      for (String name : section.getValue().split(" ", -1)) {
+        rows.addRowValues(name, purposes.get(name));
+      }
+      section(sections, section.getKey(), rows);
+    }
+    return around(root, sections);
+  }
+
+  static String of(CommandSpec command) {
+    TextTable rows = table();
+    parameters(command)
+        .forEach(one -> rows.addRowValues(one.paramLabel(), String.join(" ", one.description())));
+    purposes(command).forEach(rows::addRowValues);
+    var section = new StringBuilder();
+    section(section, command.subcommands().isEmpty() ? "arguments:" : "commands:", rows);
+    return around(command, section);
+  }
+
+  private static List<PositionalParamSpec> parameters(CommandSpec command) {
+    return command.positionalParameters().stream().filter(one -> !one.hidden()).toList();
+  }
+
+  private static Map<String, String> purposes(CommandSpec group) {
+    Map<String, String> purposes = new LinkedHashMap<>();
+    for (String name : Syntax.listedCommands(group.commandLine())) {
+      String[] about = group.subcommands().get(name).getCommandSpec().usageMessage().description();
+      purposes.put(name, about[0].formatted());
+    }
+    return purposes;
+  }
+
+  /** Puts the usage before the sections, and the options after them. */
+  private static String around(CommandSpec command, CharSequence sections) {
     boolean isGroup = !command.subcommands().isEmpty();
-    List<PositionalParamSpec> parameters =
-        command.positionalParameters().stream().filter(one -> !one.hidden()).toList();
     var text =
         new StringBuilder(
             "usage: " + command.qualifiedName() + (isGroup ? " COMMAND" : "") + " [OPTION...]");
-    parameters.forEach(one -> text.append(' ').append(one.paramLabel()));
+    parameters(command).forEach(one -> text.append(' ').append(one.paramLabel()));
     TextTable description =
         TextTable.forColumns(
             CommandLine.Help.defaultColorScheme(Ansi.OFF),
@@ -36,24 +92,7 @@ final class V3Help {
     for (String paragraph : command.usageMessage().description()) {
       description.addRowValues(paragraph.formatted());
     }
-    text.append("\n\n").append(description);
-    TextTable rows = table();
-    parameters.forEach(
-        one -> rows.addRowValues(one.paramLabel(), String.join(" ", one.description())));
-    command
-        .subcommands()
-        .forEach((name, one) -> {
-          String[] about = one.getCommandSpec().usageMessage().description();
-          if (about.length > 0 && !one.getCommandSpec().usageMessage().hidden()) {
-            rows.addRowValues(name, about[0].formatted());
-          }
-        });
-    section(text, isGroup ? "commands:" : "arguments:", rows);
-    if (!ofOperators.isEmpty()) {
-      TextTable own = table();
-      ofOperators.forEach(own::addRowValues);
-      section(text, "commands for operators:", own);
-    }
+    text.append("\n\n").append(description).append(sections);
     TextTable options = table();
     for (OptionSpec option : command.options()) {
       if (!option.hidden() && !option.inherited()) {
@@ -70,8 +109,7 @@ final class V3Help {
       text.append(line.formatted()).append('\n');
     }
     if (command.parent() != null && command.root().userObject() instanceof Root) {
-      text.append(
-          "\nOptions of all commands, such as --endpoints: ETCDCTL_API=3 conclavectl --help\n");
+      text.append("\nOptions of all commands, such as --endpoints: conclavectl --help\n");
     }
     return text.toString();
   }

@@ -4,12 +4,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.sun.net.httpserver.HttpServer;
 import io.conclave.ctl.CtlOutput;
+import io.conclave.loopback.FreePort;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
@@ -41,12 +43,42 @@ class ClusterTest {
     }
   }
 
+  @Test
+  void noRequestIsSentWithoutItsTokenOrWithoutTls() throws IOException {
+    List<String> tokens = new CopyOnWriteArrayList<>();
+    var member = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    member.createContext(
+        "/",
+        exchange -> {
+          tokens.add(String.valueOf(exchange.getRequestHeaders().getFirst("Authorization")));
+          exchange.sendResponseHeaders(401, -1);
+          exchange.close();
+        });
+    member.start();
+    try {
+      String address = "127.0.0.1:" + member.getAddress().getPort();
+      var variables = Map.of("ETCDCTL_AUTH_JWT_TOKEN", "stale");
+      CtlOutput.run(4, variables, List.of("--no-sync", "--endpoints", address, "rm", "/k"));
+      assertEquals(List.of("Bearer stale"), tokens);
+
+      String mixed = "https://127.0.0.1:" + FreePort.take() + ",http://" + address;
+      CtlOutput.assertContains(
+          CtlOutput.run(4, variables, List.of("--no-sync", "--endpoints", mixed, "rm", "/k")),
+          "not sent without TLS");
+      assertEquals(1, tokens.size());
+    } finally {
+      member.stop(0);
+    }
+  }
+
   /** The total timeout applies to a watch only until it has the member list. */
   @Test
   void theTotalTimeoutEndsACommandThatStillAsksForTheMembers() throws IOException {
     try (var silent = new ServerSocket(0, 8, InetAddress.getByName("127.0.0.1"))) {
 
-      var variables = Map.of("ETCDCTL_ENDPOINTS", "http://127.0.0.1:" + silent.getLocalPort());
+      var variables =
+          Map.of(
+              "ETCDCTL_API", "2", "ETCDCTL_ENDPOINTS", "http://127.0.0.1:" + silent.getLocalPort());
       List<String> words = List.of("--timeout", "5s", "--total-timeout", "300ms", "watch", "/k");
       CtlOutput.assertContains(CtlOutput.run(4, variables, words), "context deadline exceeded");
     }

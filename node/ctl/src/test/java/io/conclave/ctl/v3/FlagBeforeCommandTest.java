@@ -5,13 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.conclave.ctl.CtlOutput;
 import io.conclave.ctl.members.ScriptedMember;
-import io.conclave.ctl.process.Console;
-import io.conclave.ctl.process.Failure;
-import io.conclave.ctl.v2.ApiChoice;
 import io.conclave.net.grpc.KeyValue;
 import io.conclave.net.grpc.RangeResponse;
 import java.io.IOException;
-import java.io.InputStream;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -34,21 +30,6 @@ final class FlagBeforeCommandTest {
   })
   void theNameOfTheCommandMovesToTheFront(String line, String moved) {
     assertEquals(words(moved), Root.withCommandFirst(words(line)));
-  }
-
-  @ParameterizedTest
-  @CsvSource({
-    "--lease 1a put k v, '', true",
-    "--limit 1 get k, '', true",
-    "member --peer-urls http://a:1 add m, '', true",
-    "--since 10m history k, 2, true",
-    "--lease 1a put k v, 2, false",
-    "--user root --ttl=5 lock name true, '', false"
-  })
-  void v3GetsOnlyTheLinesThatV2Refuses(String line, String api, boolean isV3) throws Failure {
-    var variables = Map.of("ETCDCTL_API", api);
-    var console = new Console(InputStream.nullInputStream(), System.out, System.err, variables);
-    assertEquals(isV3, ApiChoice.isV3(words(line), console));
   }
 
   @Test

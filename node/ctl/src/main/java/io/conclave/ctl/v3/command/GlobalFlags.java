@@ -45,7 +45,11 @@ public final class GlobalFlags extends ConnectionFlags {
     if (problem.isPresent()) {
       throw Exit.BAD_ARGUMENTS.because(problem.get());
     }
-    return new Client(urls, settings(tls, credentials(console), console));
+    // Like etcdctl, a command with an empty name or password does not authenticate.
+    Optional<Credentials> login =
+        credentials(console)
+            .filter(given -> !given.user().isEmpty() && !given.password().isEmpty());
+    return new Client(urls, settings(tls, login, console));
   }
 
   private List<String> urls(Console console) throws Failure {
@@ -69,27 +73,5 @@ public final class GlobalFlags extends ConnectionFlags {
     } catch (IOException unusable) {
       throw Exit.BAD_ARGUMENTS.because(unusable.getMessage());
     }
-  }
-
-  /** Whether {@link #client} reads a password from the standard input. */
-  public boolean promptsForPassword() {
-    return !user.isEmpty() && token.isEmpty() && password.isEmpty() && !user.contains(":");
-  }
-
-  private Optional<Credentials> credentials(Console console) throws Failure {
-    if (user.isEmpty() || !token.isEmpty()) {
-      return Optional.empty();
-    }
-    int colon = user.indexOf(':');
-    Credentials given =
-        !password.isEmpty()
-            ? new Credentials(user, password)
-            : colon < 0
-                ? new Credentials(user, console.secret("Password: "))
-                : new Credentials(user.substring(0, colon), user.substring(colon + 1));
-    // Like etcdctl, a command with an empty name or password does not authenticate.
-    return given.user().isEmpty() || given.password().isEmpty()
-        ? Optional.empty()
-        : Optional.of(given);
   }
 }

@@ -113,17 +113,41 @@ public final class Syntax {
         : Optional.empty();
   }
 
-  /** Returns the failure for a command line that cannot be parsed. */
-  public static Failure failure(ParameterException invalid) {
+  /** Returns the subcommands that the help lists. */
+  public static List<String> listedCommands(CommandLine group) {
+    return group.getSubcommands().entrySet().stream()
+        .filter(command -> !command.getValue().getCommandSpec().usageMessage().hidden())
+        .map(Map.Entry::getKey)
+        .toList();
+  }
+
+  /**
+   * Returns the failure for a command line that cannot be parsed.
+   *
+   * @param firstWords the words with which a command can begin
+   */
+  public static Failure failure(ParameterException invalid, List<String> firstWords) {
     CommandLine line = invalid.getCommandLine();
     String advice =
         invalid instanceof UnmatchedArgumentException unmatched
-                && unmatched.getUnmatched().stream().limit(1).anyMatch(word -> isBelow(line, word))
-            ? "\nIt is a flag of a subcommand, so put it after that command's name."
+                && !unmatched.getUnmatched().isEmpty()
+            ? advice(line, unmatched.getUnmatched().getFirst(), firstWords)
             : "";
     return Exit.ERROR.because(
         "%s%s\nRun '%s --help' for usage."
             .formatted(describe(invalid), advice, line.getCommandSpec().qualifiedName()));
+  }
+
+  private static String advice(CommandLine line, String unknown, List<String> firstWords) {
+    if (isBelow(line, unknown)) {
+      return "\nIt is a flag of a subcommand, so put it after that command's name.";
+    }
+    List<String> commands = line.getParent() == null ? firstWords : listedCommands(line);
+    Optional<String> meant =
+        unknown.startsWith("-")
+            ? Suggestion.ofFlag(unknown, line.getCommandSpec().optionsMap().keySet())
+            : Suggestion.of(unknown, commands);
+    return meant.map(word -> "\nDid you mean " + word + "?").orElse("");
   }
 
   private static boolean isBelow(CommandLine group, String flag) {

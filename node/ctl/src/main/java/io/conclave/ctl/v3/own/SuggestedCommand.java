@@ -1,11 +1,11 @@
 package io.conclave.ctl.v3.own;
 
 import io.conclave.base.Bytes;
+import io.conclave.ctl.connection.ConnectionVariables;
 import io.conclave.ctl.history.TerminalText;
 import io.conclave.ctl.process.Console;
 import io.conclave.ctl.v3.command.GlobalFlags;
 import java.util.LinkedHashMap;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
@@ -41,8 +41,7 @@ record SuggestedCommand(GlobalFlags flags, Console console) {
   }
 
   private String variable(String flag) {
-    return console.variable(
-        "ETCDCTL_" + flag.substring(2).toUpperCase(Locale.ROOT).replace('-', '_'));
+    return console.variable(ConnectionVariables.nameOf(flag));
   }
 
   private Map<String, String> connection() {
