@@ -2,25 +2,69 @@ package io.conclave.ctl.syntax;
 
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.v3.Root;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
-import java.util.stream.Stream;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
 /**
- * Generates shell completion scripts. Commands and options come from the {@link Command} table and
- * the v3 commands; keys are completed by querying the cluster. File names are offered only where a
- * file is expected.
+ * Generates shell completion scripts. Commands and flags come from the v3 commands and the {@link
+ * Command} table, and keys from {@code ls}. Flags are offered only after a dash.
  */
 public final class Completion {
   private static final List<String> PROGRAMS = List.of("conclavectl", "etcdctl");
 
-  private Completion() {}
+  /** Lists a directory through v3 under either name, because the timeout is spelled as in v3. */
+  private static final String LS = "--command-timeout 2s ls -p";
+
+  /** The flags of the typed line that {@link #LS} needs to reach the same cluster. */
+  private static final String CONNECTION_FLAGS =
+      "--endpoints|--endpoint|--peers|-C|--cacert|--ca-file|--cert|--cert-file|--key|--key-file"
+          + "|--user|--username|-u|--password";
+
+  /** What an argument or the value of a flag names. */
+  private enum Kind {
+    NOTHING,
+    OTHER,
+    KEY,
+    FILE;
+
+    /** Derives the kind from a placeholder in the help. */
+    static Kind of(String label) {
+      if (label.matches(".*(FILE|DIR).*")) {
+        return FILE;
+      }
+      return label.matches("\\[?(KEY|PREFIX).*") ? KEY : label.isEmpty() ? NOTHING : OTHER;
+    }
+  }
+
+  private record Flag(String help, Kind value) {}
+
+  /** What may follow the words of a command or group. */
+  private static final class Offers {
+    final Map<String, String> subcommands = new TreeMap<>();
+    final Map<String, Flag> flags = new TreeMap<>();
+    Kind argument = Kind.NOTHING;
+  }
+
+  /** The offers by the words of their command. The empty name has the flags of all commands. */
+  private final Map<String, Offers> commands = new TreeMap<>();
+
+  private Completion() {
+    addV3("", Root.allCommands().getCommandSpec());
+    offersOf("").subcommands.put("help", "show the help of a command");
+    Command.GLOBAL.forEach(option -> addV2(offersOf(""), option));
+    for (Command command : Command.values()) {
+      String name = command.words().substring(command.words().lastIndexOf(' ') + 1);
+      offersOf(command.group()).subcommands.putIfAbsent(name, command.help());
+      offersOf("").subcommands.putIfAbsent(command.words().split(" ")[0], command.help());
+      Offers offers = offersOf(command.words());
+      offers.argument = command == Command.LOCK ? Kind.KEY : Kind.of(command.arguments());
+      command.options().forEach(option -> addV2(offers, option));
+    }
+  }
 
   /**
    * Returns the completion script for a shell.
@@ -29,119 +73,46 @@ public final class Completion {
    */
   public static String script(String shell) throws Failure {
     return switch (shell) {
-      case "bash" -> bash();
-      case "zsh" -> "autoload -U +X compinit bashcompinit\ncompinit\nbashcompinit\n" + bash();
-      case "fish" -> fish();
+      case "bash" -> new Completion().bash();
+      case "zsh" ->
+          "autoload -U +X compinit bashcompinit\ncompinit\nbashcompinit\n"
+              + new Completion().bash();
+      case "fish" -> new Completion().fish();
       default -> throw Failure.usage("completion is for bash, zsh or fish, not '" + shell + "'");
     };
   }
 
-  /**
-   * Returns the bash script. It recognizes a command by its words, even if other words stand
-   * between them.
-   */
-  private static String bash() {
-    Map<String, Set<String>> offers = new TreeMap<>();
-    offer(offers, "", "help");
-    for (Command command : Command.values()) {
-      offer(offers, "", command.words().split(" ")[0]);
-      offer(offers, command.group(), lastWord(command));
-      offer(offers, command.words(), "$all");
-      command.options().forEach(option -> offer(offers, command.words(), option.dashed()));
-    }
-    List<String> all = new ArrayList<>();
-    for (V3Word word : v3Words()) {
-      if (word.isOption() && word.command().isEmpty()) {
-        all.add(word.word());
-      } else {
-        offer(offers, word.command(), word.word());
-        offer(
-            offers,
-            word.isOption() ? word.command() : (word.command() + " " + word.word()).strip(),
-            "$all");
-      }
-    }
-    var cases = new StringBuilder();
-    offers.forEach((command, words) ->
-        add(
-            cases,
-            command,
-            String.join(" ", words),
-            Command.named(command).map(Completion::argumentKind).orElse("")));
-    Command.GLOBAL.forEach(option -> all.add(option.dashed()));
-    return """
-    _conclavectl() {
-      local current=${COMP_WORDS[COMP_CWORD]} command= words= wanted= i=1
-      local all='%s'
-      while [ $i -lt $COMP_CWORD ]; do
-        case "${command:+$command }${COMP_WORDS[i]}" in
-          %s) command="${command:+$command }${COMP_WORDS[i]}";;
-        esac
-        i=$((i + 1))
-      done
-      case "$command" in
-    %s  esac
-      case "${COMP_WORDS[COMP_CWORD - 1]}" in
-        --*-file | --*-dir | --snap | --cacert | --cert | --key) wanted=file current=${current#=};;
-      esac
-      case "$wanted$current" in
-        *-*) COMPREPLY=($(compgen -W "$words" -- "$current"));;
-        key*)
-          [[ $COMP_LINE =~ (--endpoints?|--peers|-C)[=\\ ]+([^\\ ]+) ]]
-          COMPREPLY=($(compgen -W "$("${COMP_WORDS[0]}" --total-timeout 2s \
-            ${BASH_REMATCH[2]:+--endpoints "${BASH_REMATCH[2]}"} ls -p "${current%%/*}/" \
-            </dev/null 2>/dev/null)" -- "$current"))
-          case "${COMPREPLY[0]}" in */) compopt -o nospace 2>/dev/null;; esac;;
-        file*) COMPREPLY=($(compgen -f -- "$current"));;
-        *) COMPREPLY=($(compgen -W "$words" -- "$current"));;
-      esac
-    }
-    complete -F _conclavectl %s
-    """
-        .formatted(
-            String.join(" ", all),
-            String.join(
-                "|",
-                offers.keySet().stream()
-                    .filter(name -> !name.isEmpty())
-                    .map(name -> "'" + name + "'")
-                    .toList()),
-            cases,
-            String.join(" ", PROGRAMS));
+  private Offers offersOf(String command) {
+    return commands.computeIfAbsent(command, first -> new Offers());
   }
 
-  private static void offer(Map<String, Set<String>> offers, String command, String word) {
-    offers.computeIfAbsent(command, first -> new TreeSet<>()).add(word);
+  private static void addV2(Offers offers, Option option) {
+    offers.flags.putIfAbsent(
+        option.dashed(), new Flag(option.help(), Kind.of(option.placeholder())));
   }
 
-  /** A subcommand or a long option that may follow a v3 command, which is empty for the root. */
-  private record V3Word(String command, String word, String help) {
-    boolean isOption() {
-      return word.startsWith("-");
-    }
-  }
-
-  private static List<V3Word> v3Words() {
-    List<V3Word> words = new ArrayList<>();
-    addV3Words("", Root.allCommands().getCommandSpec(), words);
-    return words;
-  }
-
-  private static void addV3Words(String path, CommandSpec command, List<V3Word> words) {
+  private void addV3(String path, CommandSpec command) {
+    Offers offers = offersOf(path);
+    command.positionalParameters().stream()
+        .filter(parameter -> !parameter.hidden())
+        .findFirst()
+        .ifPresent(parameter -> offers.argument = Kind.of(parameter.paramLabel()));
     for (OptionSpec option : command.options()) {
       if (!option.hidden() && !option.inherited()) {
-        Stream.of(option.names())
-            .filter(name -> name.startsWith("--"))
-            .limit(1)
-            .forEach(name -> words.add(new V3Word(path, name, firstLine(option.description()))));
+        Kind value = option.typeInfo().isBoolean() ? Kind.NOTHING : Kind.of(option.paramLabel());
+        for (String name : option.names()) {
+          offers.flags.put(name, new Flag(firstLine(option.description()), value));
+        }
       }
     }
     command
         .subcommands()
-        .forEach((name, one) -> {
-          words.add(
-              new V3Word(path, name, firstLine(one.getCommandSpec().usageMessage().description())));
-          addV3Words((path + " " + name).strip(), one.getCommandSpec(), words);
+        .forEach((name, line) -> {
+          CommandSpec one = line.getCommandSpec();
+          if (!one.usageMessage().hidden()) {
+            offers.subcommands.put(name, firstLine(one.usageMessage().description()));
+            addV3((path + " " + name).strip(), one);
+          }
         });
   }
 
@@ -149,71 +120,126 @@ public final class Completion {
     return lines.length == 0 ? "" : lines[0];
   }
 
-  /** Returns the kind of a command's argument: {@code key}, {@code file} or an empty string. */
-  private static String argumentKind(Command command) {
-    String arguments = command.arguments();
-    boolean isKey = arguments.matches("\\[?KEY.*") || command == Command.LOCK;
-    return isKey ? "key" : arguments.contains("FILE") ? "file" : "";
+  /**
+   * Returns the bash script. It splits the line itself, because bash also splits a word at a colon
+   * and an equals sign. It never expands a key, since other users choose those.
+   */
+  private String bash() {
+    var cases = new StringBuilder();
+    commands.forEach((command, offers) ->
+        cases.append(
+            "    '%s') words='%s' flags+=' %s' valued+=' %s' files+=' %s' wanted=%s;;\n"
+                .formatted(
+                    command,
+                    String.join(" ", offers.subcommands.keySet()),
+                    String.join(" ", offers.flags.keySet()),
+                    flagsOf(offers, List.of(Kind.OTHER, Kind.KEY, Kind.FILE)),
+                    flagsOf(offers, List.of(Kind.FILE)),
+                    offers.argument)));
+    return """
+    _conclavectl_enter() {
+      command=$1
+      case $command in
+    %s  esac
+    }
+    _conclavectl() {
+      local command words flags= valued= files= wanted typed= flag= word offer line=${COMP_LINE:0:$COMP_POINT}
+      local -a connection=()
+      _conclavectl_enter ''
+      line=${line//\\\\ /$'\\1'} # An escaped space belongs to its word.
+      while [[ $line == *' '* ]]; do
+        word=${line%%%% *} line=${line#* }
+        [ -n "$word" ] || continue
+        case ${flag:-${word%%%%=*}} in
+          %s) connection+=("${word//$'\\1'/ }");;
+        esac
+        if [ -n "$flag" ]; then flag=
+        elif [[ "$valued " == *" $word "* ]]; then flag=$word
+        elif [ "$word" != help ] && [[ " $words " == *" $word "* ]]; then _conclavectl_enter "${command:+$command }$word"
+        fi
+      done
+      case $flag:$line in
+        :-*=*) flag=${line%%%%=*} line=${line#*=};;
+        :-*) wanted=NOTHING words=$flags;;
+      esac
+      if [ -n "$flag" ]; then
+        words= wanted=OTHER
+        [[ "$files " != *" $flag "* ]] || wanted=FILE
+      fi
+      typed=${line//$'\\1'/ } typed=${typed//\\\\/}
+      COMPREPLY=()
+      case $wanted in
+        FILE)
+          compopt -o filenames 2>/dev/null
+          while IFS= read -r offer; do COMPREPLY+=("$offer"); done < <(compgen -f -- "$typed");;
+        KEY)
+          # bash replaces only the text after the last colon or equals sign.
+          word=${typed%%"${typed##*[:=]}"}
+          [[ $COMP_WORDBREAKS == *:* ]] || word=
+          while IFS= read -r offer; do
+            [[ $offer != "$typed"* ]] || { printf -v offer %%q "${offer#"$word"}"; COMPREPLY+=("$offer"); }
+          done < <("${COMP_WORDS[0]}" "${connection[@]}" %s -- "${typed%%"${typed##*/}"}" </dev/null 2>/dev/null)
+          [[ ${COMPREPLY[*]} != */ ]] || compopt -o nospace 2>/dev/null;;
+        *) COMPREPLY=($(compgen -W "$words" -- "$typed"));;
+      esac
+      return 0
+    }
+    complete -F _conclavectl %s
+    """
+        .formatted(cases, CONNECTION_FLAGS, LS, String.join(" ", PROGRAMS));
   }
 
-  private static void add(StringBuilder cases, String command, String words, String wanted) {
-    cases.append("    '").append(command).append("') words=\"").append(words.strip()).append('"');
-    cases.append(wanted.isEmpty() ? "" : " wanted=" + wanted).append(";;\n");
+  private static String flagsOf(Offers offers, List<Kind> values) {
+    return offers.flags.entrySet().stream()
+        .filter(flag -> values.contains(flag.getValue().value()))
+        .map(Map.Entry::getKey)
+        .collect(Collectors.joining(" "));
   }
 
-  private static String fish() {
+  private String fish() {
     var script = new StringBuilder();
     for (String program : PROGRAMS) {
       script.append("complete -c ").append(program).append(" -f\n");
-      for (Option option : Command.GLOBAL) {
-        fish(script, program, "", option);
-      }
-      for (Command command : Command.values()) {
-        String group = command.group();
-        String name = lastWord(command);
-        String before =
-            group.isEmpty() ? "__fish_use_subcommand" : "__fish_seen_subcommand_from " + group;
-        line(script, program, before, "-a " + name, command.help());
-        String inside = "__fish_seen_subcommand_from " + name;
-        String both = group.isEmpty() ? inside : before + "; and " + inside;
-        command.options().forEach(option -> fish(script, program, both, option));
-        if (argumentKind(command).equals("key")) {
-          String keys =
-              "-a '(%s --total-timeout 2s ls -p (string replace -r \"[^/]*\\$\" \"\" --"
-                  + " /(commandline -ct)) </dev/null 2>/dev/null)'";
-          line(script, program, both, keys.formatted(program), "key");
-        } else if (argumentKind(command).equals("file")) {
-          line(script, program, both, "-F", "file");
-        }
-      }
-      for (V3Word word : v3Words()) {
-        String inside =
-            "__fish_seen_subcommand_from "
-                + word.command().replace(" ", "; and __fish_seen_subcommand_from ");
-        String when =
-            !word.command().isEmpty() ? inside : word.isOption() ? "" : "__fish_use_subcommand";
-        line(
-            script,
-            program,
-            when,
-            word.isOption() ? "-l " + word.word().substring(2) : "-a " + word.word(),
-            word.help());
-      }
-      for (String first : Command.firstWords()) {
-        if (Command.named(first).isEmpty()) {
-          line(script, program, "__fish_use_subcommand", "-a " + first, "command group");
-        }
-      }
+      commands.forEach((command, offers) -> fish(script, program, command, offers));
     }
     return script.toString();
   }
 
-  private static void fish(StringBuilder script, String program, String when, Option option) {
-    String name =
-        option.dashed().startsWith("--")
-            ? "-l " + option.dashed().substring(2)
-            : "-o " + option.dashed().substring(1);
-    line(script, program, when, name + (option.isSwitch() ? "" : " -r"), option.help());
+  private void fish(StringBuilder script, String program, String command, Offers offers) {
+    String seen = "__fish_seen_subcommand_from ";
+    String groups = groupsWith(command);
+    String inside =
+        (command.isEmpty() ? "" : seen + command.replace(" ", "; and " + seen))
+            + (groups.isEmpty() ? "" : "; and not " + seen + groups);
+    String beforeSubcommand =
+        (command.isEmpty() ? "" : inside + "; and ")
+            + "not "
+            + seen
+            + String.join(" ", offers.subcommands.keySet()).replace("help ", "");
+    offers.subcommands.forEach(
+        (name, help) -> line(script, program, beforeSubcommand, "-a " + name, help));
+    offers.flags.forEach((name, flag) -> {
+      String spelling =
+          name.startsWith("--") ? "-l " + name.substring(2) : "-s " + name.substring(1);
+      String value = flag.value() == Kind.FILE ? " -rF" : flag.value() == Kind.NOTHING ? "" : " -x";
+      line(script, program, inside, spelling + value, flag.help());
+    });
+    if (offers.argument == Kind.KEY) {
+      String keys =
+          "-a '(%s %s -- (string replace -r -- \"[^/]*\\$\" \"\" (commandline -ct)) </dev/null"
+              + " 2>/dev/null)'";
+      line(script, program, inside, keys.formatted(program, LS), "key");
+    } else if (offers.argument == Kind.FILE) {
+      line(script, program, inside, "-F", "file");
+    }
+  }
+
+  /** Returns the groups that also have a command of this name, as {@code user} has {@code get}. */
+  private String groupsWith(String name) {
+    return commands.keySet().stream()
+        .filter(command -> command.endsWith(" " + name))
+        .map(command -> command.split(" ")[0])
+        .collect(Collectors.joining(" "));
   }
 
   private static void line(
@@ -223,9 +249,5 @@ public final class Completion {
       script.append(" -n '").append(when).append('\'');
     }
     script.append(' ').append(what).append(" -d '").append(help.replace("'", "\\'")).append("'\n");
-  }
-
-  private static String lastWord(Command command) {
-    return command.words().substring(command.words().lastIndexOf(' ') + 1);
   }
 }
