@@ -8,6 +8,7 @@ CLUSTER_PORT=${CLUSTER_PORT:-23790}
 CLUSTER_HOME=$(mktemp -d)
 . "$CONCLAVE_DEPLOY/members.sh"
 STARTED=
+unset ETCDCTL_API # The demos show the defaults.
 # Options for the v2 commands of conclavectl and etcdctl, which otherwise wait only a second for a member.
 PATIENT="--timeout 60s --total-timeout 120s"
 
