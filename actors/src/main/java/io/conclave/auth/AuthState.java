@@ -156,6 +156,24 @@ public record AuthState(
     return marks.isGuestPrivate() ? Optional.empty() : role(Role.GUEST);
   }
 
+  /**
+   * Returns whether anonymous clients have a permission that enabling authentication through v2
+   * gives them unasked. v3 refuses such clients. No record says who has made the role, but an
+   * operator has granted reading on purpose if the role {@code root} is stored, because a set-up
+   * that used v3 gets no default role.
+   *
+   * <p>Only the member that serves a call asks this, because all releases must apply a command
+   * alike.
+   */
+  public boolean hasDefaultGuest() {
+    return isEnabled
+        && anonymousRole()
+            .filter(guest ->
+                guest.hasDefaultPattern(true)
+                    || (guest.hasDefaultPattern(false) && !rolesByName.containsKey(Role.ROOT)))
+            .isPresent();
+  }
+
   public Optional<User> user(Bytes name) {
     return Optional.ofNullable(usersByName.get(name)).map(User::withRootRole);
   }

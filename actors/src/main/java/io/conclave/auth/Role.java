@@ -97,6 +97,11 @@ public record Role(Bytes name, Permissions permissions, Permissions grant, Permi
         .anyMatch(Scope::isRange);
   }
 
+  /** Whether the role reads, or writes, with the pattern of {@link Permissions#EVERYTHING}. */
+  boolean hasDefaultPattern(boolean write) {
+    return patterns(write).containsAll(Permissions.ALL_KEYS.list());
+  }
+
   private List<Bytes> patterns(boolean write) {
     return (write ? permissions.write() : permissions.read()).list();
   }

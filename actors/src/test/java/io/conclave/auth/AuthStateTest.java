@@ -68,6 +68,33 @@ final class AuthStateTest {
   }
 
   @Test
+  void theDefaultGuestStaysSoUntilBothOfItsPermissionsAreRevoked() {
+    Bytes all = Bytes.utf8("/*");
+    addRootUser();
+    change(new AuthChange.Switch(true));
+    assertTrue(auth.hasDefaultGuest());
+    change(new AuthChange.Permit(Role.GUEST, all, true, false));
+    change(v3(newRole(ANN)));
+    change(new AuthChange.Permit(Role.GUEST, KEYS, true, true));
+    assertTrue(auth.hasDefaultGuest());
+    change(new AuthChange.Permit(Role.GUEST, all, false, false));
+    assertFalse(auth.hasDefaultGuest());
+  }
+
+  @Test
+  void aGuestThatReadsAllKeysOfAClosedStoreIsNotTheDefaultOne() {
+    Bytes all = Bytes.utf8("/*");
+    addRootUser();
+    change(v3(new AuthChange.Enable()));
+    change(newRole(Role.GUEST));
+    change(new AuthChange.Permit(Role.GUEST, all, true, false));
+    assertTrue(auth.anonymousRole().isPresent());
+    assertFalse(auth.hasDefaultGuest());
+    change(new AuthChange.Permit(Role.GUEST, all, true, true));
+    assertTrue(auth.hasDefaultGuest());
+  }
+
+  @Test
   void aGuestRoleOfV3IsPrivateAndItsMarksEndWithIt() {
     addRootUser();
     change(v3(new AuthChange.Enable()));

@@ -175,7 +175,7 @@ final class Reads {
     KeySpace tree = keys.newest();
     return tree.isPlaceholder()
         ? !tree.auth().isEnabled()
-        : tree.allows(caller, new Command.Revoke(lease));
+        : !V3Access.isDefaultGuest(tree, caller) && tree.allows(caller, new Command.Revoke(lease));
   }
 
   private Optional<Status> keysRefusal(Caller caller, KeySpace tree, Permission needed) {

@@ -76,7 +76,10 @@ public final class V3Access {
       warnIfUser(from.client().commonName(), auth);
     }
     return certified
-        .filter(known -> auth.user(known.name()).isPresent() || auth.anonymousRole().isEmpty())
+        .filter(known ->
+            auth.user(known.name()).isPresent()
+                || auth.anonymousRole().isEmpty()
+                || auth.hasDefaultGuest())
         .map(Caller.class::cast)
         .orElse(GUEST);
   }
@@ -121,7 +124,9 @@ public final class V3Access {
    * rules allow it, the token is valid, and this member knows the current rules.
    */
   Optional<Status> refusal(Caller caller, ClientView tree, boolean allowedByRules) {
-    if (!(caller instanceof Caller.InvalidCredentials) && allowedByRules) {
+    if (!(caller instanceof Caller.InvalidCredentials)
+        && !isDefaultGuest(tree, caller)
+        && allowedByRules) {
       return cutOffRefusal(tree);
     }
     return Optional.of(refusal(caller));
@@ -150,7 +155,13 @@ public final class V3Access {
 
   /** Whether {@code caller} may make the calls that need a user, but no permission. */
   static boolean isUser(ClientView tree, Caller caller) {
-    return !tree.auth().isEnabled() || AccessRule.hasRoles(tree.auth(), caller);
+    return !tree.auth().isEnabled()
+        || (AccessRule.hasRoles(tree.auth(), caller) && !isDefaultGuest(tree, caller));
+  }
+
+  /** Whether {@code caller} has only the default role of v2, which does not apply to v3 calls. */
+  static boolean isDefaultGuest(ClientView tree, Caller caller) {
+    return caller instanceof Caller.Guest && tree.auth().hasDefaultGuest();
   }
 
   /** Returns the error status for a denied call from {@code caller}. */

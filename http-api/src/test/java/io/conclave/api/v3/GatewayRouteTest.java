@@ -134,7 +134,7 @@ final class GatewayRouteTest {
     }
   }
 
-  /** Users and roles are those of v2; whoever asks without a token is a guest. */
+  /** Users and roles are those of v2; a client without a token is a guest, but not by default. */
   @Test
   void withoutATokenOnlyWhatGuestsMayDoIsDone() throws IOException, InterruptedException {
     String put = "{\"key\":\"L2E=\",\"value\":\"YQ==\"}";
@@ -146,25 +146,42 @@ final class GatewayRouteTest {
       String root = "{\"user\":\"root\",\"password\":\"pw\"}";
       assertEquals(201, send(guarded, "PUT", "/v2/auth/users/root", root).statusCode());
       assertEquals(200, send(guarded, "PUT", "/v2/auth/enable", "").statusCode());
-      assertEquals(200, send(guarded, "POST", "/v3/kv/txn", txn).statusCode());
+      assertEquals(200, send(guarded, "GET", "/v2/keys/a", "").statusCode());
+      assertRefusesAnonymousCalls(guarded, put, get);
       assertEquals(400, send(guarded, "POST", "/v3/cluster/member/add", add).statusCode());
 
       String noWrites = "{\"role\":\"guest\",\"revoke\":{\"kv\":{\"write\":[\"/*\"]}}}";
       assertEquals(200, send(guarded, "PUT", "/v2/auth/roles/guest", noWrites).statusCode());
-      assertEquals(200, send(guarded, "POST", "/v3/kv/range", get).statusCode());
-      for (String call : List.of("put", "txn", "deleterange")) {
-        String request = call.equals("txn") ? txn : call.equals("put") ? put : get;
-        assertEquals(400, send(guarded, "POST", "/v3/kv/" + call, request).statusCode(), call);
-      }
+      assertRefusesAnonymousCalls(guarded, put, get);
 
       String oneKey =
           "{\"role\":\"guest\",\"revoke\":{\"kv\":{\"read\":[\"/*\"]}},"
               + "\"grant\":{\"kv\":{\"read\":[\"/\",\"/a\"]}}}";
       assertEquals(200, send(guarded, "PUT", "/v2/auth/roles/guest", oneKey).statusCode());
+      for (String call : List.of("put", "txn", "deleterange")) {
+        String request = call.equals("txn") ? txn : call.equals("put") ? put : get;
+        assertEquals(400, send(guarded, "POST", "/v3/kv/" + call, request).statusCode(), call);
+      }
+
       assertEquals(200, send(guarded, "POST", "/v3/kv/range", get).statusCode());
       String more = "{\"key\":\"L2E=\",\"range_end\":\"L2I=\"}";
       assertEquals(400, send(guarded, "POST", "/v3/kv/range", more).statusCode());
       assertEquals(400, send(guarded, "POST", "/v3/maintenance/hash", "{}").statusCode());
+    }
+  }
+
+  private static void assertRefusesAnonymousCalls(TestServer server, String put, String get)
+      throws IOException, InterruptedException {
+    for (List<String> call :
+        List.of(
+            List.of("kv/put", put),
+            List.of("kv/range", get),
+            List.of("history/changes", get),
+            List.of("lease/grant", "{\"TTL\":60}"),
+            List.of("lease/keepalive", "{\"ID\":1}"),
+            List.of("lease/leases", "{}"))) {
+      String body = send(server, "POST", "/v3/" + call.getFirst(), call.getLast()).body();
+      assertTrue(body.contains("user name is empty"), call + ": " + body);
     }
   }
 

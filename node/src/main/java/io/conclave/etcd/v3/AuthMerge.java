@@ -150,11 +150,12 @@ public final class AuthMerge {
     String ownName = text(store);
     String otherName = text(store == Store.V2 ? Store.V3 : Store.V2);
     if (other.isEnabled() && !own.isEnabled()) {
+      boolean hasGuests = admitsGuests(merged) && (store == Store.V2 || !merged.hasDefaultGuest());
       warnings.add(
           "authentication was on only for %s and now applies to both APIs: %s clients need"
                   .formatted(otherName, ownName)
               + " credentials"
-              + (admitsGuests(merged) ? " for what the role guest does not allow" : ""));
+              + (hasGuests ? " for what the role guest does not allow" : ""));
     }
     List<Bytes> gaining = new ArrayList<>();
     List<Bytes> completed = new ArrayList<>();

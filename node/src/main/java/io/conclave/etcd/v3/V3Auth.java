@@ -57,7 +57,9 @@ public final class V3Auth {
 
   /** Returns a sentence for each right that clients lose when etcd serves these users by v3. */
   public static List<String> exportWarnings(AuthState auth) {
-    return auth.isEnabled() && auth.anonymousRole().filter(role -> role.patterns() > 0).isPresent()
+    return auth.isEnabled()
+            && !auth.hasDefaultGuest()
+            && auth.anonymousRole().filter(role -> role.patterns() > 0).isPresent()
         ? List.of(
             "etcd does not apply the role guest to v3 clients without credentials: these clients"
                 + " need a user with that role")

@@ -120,7 +120,9 @@ class ArchiveAttributesTest {
     Saved last = save();
     assertRestores(last, Long.toString(last.revision()));
 
-    // This gives guests access to all keys.
+    // This lets guests read all keys.
+    String guest = "{\"role\":\"guest\",\"permissions\":{\"kv\":{\"read\":[\"*\"]}}}";
+    assertEquals(201, send("PUT", "/v2/auth/roles/guest", guest));
     assertEquals(200, send("PUT", "/v2/auth/enable", ""));
     assertEquals(200, send("POST", "/v3/history/changes", ALL.replace("true", "false")));
     assertEquals(400, send("POST", "/v3/history/changes", ALL));
