@@ -149,6 +149,11 @@ public final class ClusterClient {
       return new NoResponse(message, true, null);
     }
 
+    /** Creates the exception for a response which shows that the request had no effect. */
+    public static NoResponse refused(String message) {
+      return new NoResponse(message, false, null);
+    }
+
     /** Returns whether an endpoint may have executed the request; false if certainly none has. */
     public boolean maybeDone() {
       return maybeDone;

@@ -25,7 +25,7 @@ public final class Failover<E> {
   public record Failed<E>(E endpoint, NoResponse why) {}
 
   /**
-   * @param repeatable whether the request is idempotent
+   * @param repeatable whether a late second execution of the request is harmless
    */
   public Failover(List<E> endpoints, boolean repeatable) {
     this.endpoints = List.copyOf(endpoints);

@@ -4,7 +4,6 @@ import io.conclave.ctl.process.Failure;
 import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.Status;
 import io.conclave.net.grpc.Status.Code;
-import io.conclave.raft.core.ProposalTracker;
 
 /** A failed call. Unless a command handles it, it is printed as etcdctl 3 prints it. */
 public final class CallFailure extends Failure {
@@ -71,11 +70,17 @@ public final class CallFailure extends Failure {
         : new Failure(exitStatus, message(detail, format.formatted(text())));
   }
 
-  /** Adds that a change of the members which was sent may take effect, unless it was refused. */
-  CallFailure ofMemberChange() {
-    boolean isRefusal = EtcdError.isOfStore(description) && !is(EtcdError.WRITE_TIMED_OUT);
-    String doubt = ProposalTracker.Failure.CHANGE_UNKNOWN;
-    return !isTemporary() || isRefusal || description.endsWith(doubt)
+  /**
+   * Adds that a change which was sent may take effect, unless it was refused.
+   *
+   * @param doubt the words that say so
+   */
+  CallFailure ofChange(String doubt) {
+    boolean isRefusal =
+        EtcdError.isOfStore(description)
+            && !is(EtcdError.WRITE_TIMED_OUT)
+            && !is(EtcdError.STOPPED);
+    return !(isTemporary() || code == Code.INTERNAL) || isRefusal || description.endsWith(doubt)
         ? this
         : new CallFailure(status(), code, description, (detail + "\n" + doubt).strip());
   }

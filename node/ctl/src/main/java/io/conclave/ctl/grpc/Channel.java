@@ -40,6 +40,11 @@ interface Channel extends AutoCloseable {
 
   void send(Message request, boolean isLast) throws IOException;
 
+  /** Returns false if the failed call has certainly not reached the endpoint. */
+  default boolean mayHaveSent() {
+    return true;
+  }
+
   /** Returns whether {@link #receive} would return or fail at once. */
   boolean hasPart();
 

@@ -20,6 +20,7 @@ import io.conclave.net.grpc.RangeRequest;
 import io.conclave.net.grpc.Rpc;
 import io.conclave.net.grpc.Status.Code;
 import io.conclave.net.grpc.VotersService;
+import io.conclave.raft.core.ProposalTracker;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -49,6 +50,9 @@ public final class Client implements AutoCloseable {
   /** The calls other than reads that have the same effect if they are sent twice. */
   private static final Set<Rpc<?, ?>> REPEATABLE =
       Set.of(AuthService.AUTHENTICATE, MaintenanceService.HASH_KV);
+
+  /** The service whose calls change no keys, leases, users or members. */
+  private static final String MAINTENANCE = "etcdserverpb.Maintenance/";
 
   private static final Set<Rpc<?, ?>> MEMBER_CHANGES =
       Set.of(
@@ -412,6 +416,7 @@ public final class Client implements AutoCloseable {
         }
         return result;
       } catch (CallFailure failure) {
+        sent &= connection.mayHaveSent();
         connection.close();
         if (failure.isAboutToken() && settings.credentials().isPresent() && !renewed) {
           tokenOrNull = null;
@@ -430,12 +435,19 @@ public final class Client implements AutoCloseable {
             problems.putIfAbsent(connection.address(), failure.detail());
             last = timedOut(problems);
           }
-          throw sent && MEMBER_CHANGES.contains(call) ? last.ofMemberChange() : last;
+          boolean isChange = !repeatable && !call.path().startsWith(MAINTENANCE);
+          throw sent && isChange ? last.ofChange(doubtAbout(call)) : last;
         }
       } finally {
         timer.complete(false);
       }
     }
+  }
+
+  private static String doubtAbout(Rpc<?, ?> change) {
+    return MEMBER_CHANGES.contains(change)
+        ? ProposalTracker.Failure.CHANGE_UNKNOWN
+        : "the change may have been made, or may still take effect";
   }
 
   /** Returns a deadline that leaves a first request its least time. */

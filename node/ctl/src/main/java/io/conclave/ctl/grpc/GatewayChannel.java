@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.conclave.base.Bytes;
 import io.conclave.client.ClusterClient;
+import io.conclave.client.ClusterClient.NoResponse;
 import io.conclave.client.ClusterClient.Request;
 import io.conclave.client.Exchange;
 import io.conclave.ctl.connection.ConnectionSettings;
@@ -227,6 +228,13 @@ final class GatewayChannel implements Channel {
   private void deliver(Part part) throws InterruptedException {
     room.acquire();
     parts.add(Optional.of(part));
+  }
+
+  /** The gateway connects only when it sends, so a refused connection fails the call. */
+  @Override
+  public boolean mayHaveSent() {
+    IOException why = failure;
+    return !(why != null && why.getCause() instanceof NoResponse none && !none.maybeDone());
   }
 
   @Override

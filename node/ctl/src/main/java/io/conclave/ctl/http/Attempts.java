@@ -7,6 +7,7 @@ import io.conclave.client.Failover;
 import io.conclave.client.Failover.Failed;
 import io.conclave.ctl.http.Cluster.ErrorFormat;
 import io.conclave.ctl.process.Failure;
+import io.conclave.raft.core.ProposalTracker;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.NoRouteToHostException;
@@ -21,6 +22,13 @@ import java.util.Optional;
 final class Attempts {
   private static final String UNAVAILABLE = "client: etcd cluster is unavailable or misconfigured";
   private static final int UNREADY = 503;
+
+  /** The causes of a server error after which a change certainly had no effect. */
+  private static final List<String> WITHOUT_EFFECT =
+      List.of(
+          ProposalTracker.Failure.NOT_STARTED,
+          new ProposalTracker.Failure.Busy().cause(),
+          new ProposalTracker.Failure.DiskFull().cause());
 
   /** Timeout of the {@code /readyz} request that finds out why a member failed. */
   private static final Duration READINESS_TIMEOUT = Duration.ofSeconds(1);
@@ -64,7 +72,10 @@ final class Attempts {
 
   NoResponse unable(Endpoint endpoint, String response) {
     unable.add(endpoint);
-    return NoResponse.unusable(endpoint + " answered " + response);
+    String text = endpoint + " answered " + response;
+    return WITHOUT_EFFECT.stream().anyMatch(response::endsWith)
+        ? NoResponse.refused(text)
+        : NoResponse.unusable(text);
   }
 
   private Failure failure() {
@@ -81,10 +92,14 @@ final class Attempts {
 
   /** Returns the words that a short error needs if a change was sent, but got no response. */
   private String doubt(NoResponse why) {
-    boolean isUnanswered = why.maybeDone() && why.getCause() != null;
-    return !repeatable && isUnanswered && transport.errorFormat == ErrorFormat.IN_SHORT
-        ? "; the change may still take effect"
-        : "";
+    return isInDoubt(why) && why.getCause() != null ? "; the change may still take effect" : "";
+  }
+
+  /** With a single endpoint, the commands on keys keep the exact errors of etcdctl 2. */
+  private boolean isInDoubt(NoResponse why) {
+    return !repeatable
+        && why.maybeDone()
+        && (endpointCount > 1 || transport.errorFormat == ErrorFormat.IN_SHORT);
   }
 
   /**
@@ -122,7 +137,7 @@ final class Attempts {
               : failed.why().getMessage();
       text.append("error #").append(count++).append(": ").append(error).append('\n');
     }
-    if (count < endpointCount) {
+    if (count > 0 && isInDoubt(failover.failed().getLast().why())) {
       text.append("The change may have been made: no other endpoint was asked to make it.\n");
     }
     return text.toString();

@@ -31,7 +31,7 @@ import java.util.regex.Pattern;
  * with the timeouts, TLS files and credentials of the command line.
  *
  * <p>The first response with a status below 500 is used. A write is retried at another endpoint
- * only if the first certainly did not apply it, or if it is idempotent.
+ * only if the first certainly did not apply it, or if a late copy of it is harmless.
  */
 public final class Cluster {
 
@@ -176,7 +176,8 @@ public final class Cluster {
   /**
    * Sends a request to one endpoint after the other, until one responds.
    *
-   * @param repeatable whether the request is idempotent
+   * @param repeatable whether the request is a read, or is harmless if it takes effect again after
+   *     the command has ended. A plain set is not, because it would overwrite a newer value
    * @return a response with a status below 500
    */
   public Response send(Request request, boolean repeatable) throws Failure {
@@ -190,7 +191,7 @@ public final class Cluster {
       }
       if (wantsHttps(response)) {
         attempts.reason = endpoint + " speaks https: the URL must begin with https://";
-        throw NoResponse.unusable(attempts.reason);
+        throw NoResponse.refused(attempts.reason);
       }
       if (response.status() / 100 == 2
           && !response.headers().containsKey(CLUSTER_ID)

@@ -175,7 +175,7 @@ public final class Import {
         if (next.ttlSeconds() > 0) {
           set.withForm("ttl", Bytes.utf8(Long.toString(next.ttlSeconds())));
         }
-        KeyCommands.event(cluster.send(set.build(), true));
+        KeyCommands.event(cluster.send(set.build(), false));
       }
     } catch (Failure broken) {
       String text = "failed to copy key " + key + ": " + broken.getMessage();

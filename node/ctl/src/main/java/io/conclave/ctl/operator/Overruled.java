@@ -40,7 +40,8 @@ public final class Overruled {
       throw Failure.usage("overruled prints the formats simple and json, not " + format);
     }
     Cluster cluster = Cluster.given(arguments, console, Cluster.ErrorFormat.IN_DETAIL);
-    Response response = cluster.send(new Request(method, PATH, Map.of(), Bytes.EMPTY), true);
+    var request = new Request(method, PATH, Map.of(), Bytes.EMPTY);
+    Response response = cluster.send(request, Request.isSafe(method));
     if (response.status() != 200) {
       throw cluster.failure(
           switch (response.status()) {

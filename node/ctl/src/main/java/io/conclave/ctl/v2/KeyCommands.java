@@ -1,7 +1,6 @@
 package io.conclave.ctl.v2;
 
 import io.conclave.base.Bytes;
-import io.conclave.client.ClusterClient.Request;
 import io.conclave.client.ClusterClient.Response;
 import io.conclave.ctl.connection.Json;
 import io.conclave.ctl.http.Cluster;
@@ -36,20 +35,20 @@ public final class KeyCommands {
     switch (command) {
       case GET -> get();
       case LS -> ls();
-      case SET -> show(put(Optional.empty()), isUnconditional());
-      case MK -> show(arguments.is(Option.IN_ORDER) ? post() : put(Optional.of(false)), false);
-      case UPDATE -> show(put(Optional.of(true)), true);
-      case MKDIR -> show(putDirectory(Optional.of(false)), false);
-      case SETDIR -> show(putDirectory(Optional.empty()), false);
-      case UPDATEDIR -> show(putDirectory(Optional.of(true)), true);
-      case RM -> show(delete(), false);
-      case RMDIR -> show(new KeyRequestBuilder("DELETE", key()).with("dir", true), false);
+      case SET -> change(put(Optional.empty()));
+      case MK -> change(arguments.is(Option.IN_ORDER) ? post() : put(Optional.of(false)));
+      case UPDATE -> change(put(Optional.of(true)));
+      case MKDIR -> change(putDirectory(Optional.of(false)));
+      case SETDIR -> change(putDirectory(Optional.empty()));
+      case UPDATEDIR -> change(putDirectory(Optional.of(true)));
+      case RM -> change(delete());
+      case RMDIR -> change(new KeyRequestBuilder("DELETE", key()).with("dir", true));
       default -> throw new IllegalArgumentException(command.words());
     }
   }
 
   private void get() throws Failure {
-    KeyEvent found = send(read(key()).build(), true);
+    KeyEvent found = event(cluster.send(read(key()).build(), true));
     if (found.isDirectory()) {
       throw new Failure(Failure.REFUSED, found.key() + ": is a directory");
     }
@@ -58,7 +57,7 @@ public final class KeyCommands {
 
   private void ls() throws Failure {
     String key = arguments.positional().isEmpty() ? "/" : arguments.positional().getFirst();
-    KeyEvent found = send(read(key).build(), true);
+    KeyEvent found = event(cluster.send(read(key).build(), true));
     if (!found.isDirectory()) {
       console.line(Bytes.utf8(found.key()));
     }
@@ -86,11 +85,6 @@ public final class KeyCommands {
     exists.ifPresent(expected -> request.with("prevExist", expected));
     compare(request, Option.SWAP_WITH_VALUE, Option.SWAP_WITH_INDEX);
     return withTtl(request);
-  }
-
-  private boolean isUnconditional() {
-    return arguments.text(Option.SWAP_WITH_VALUE).orElse("").isEmpty()
-        && arguments.number(Option.SWAP_WITH_INDEX) == 0;
   }
 
   private KeyRequestBuilder post() throws Failure {
@@ -132,15 +126,11 @@ public final class KeyCommands {
     return seconds > 0 ? request.withForm("ttl", Bytes.utf8(Long.toString(seconds))) : request;
   }
 
-  private void show(KeyRequestBuilder change, boolean repeatable) throws Failure {
-    KeyEvent event = send(change.build(), repeatable);
+  private void change(KeyRequestBuilder request) throws Failure {
+    KeyEvent event = event(cluster.send(request.build(), false));
     if (!event.isDirectory()) {
       event.print(console, arguments.format());
     }
-  }
-
-  private KeyEvent send(Request request, boolean repeatable) throws Failure {
-    return event(cluster.send(request, repeatable));
   }
 
   private String key() throws Failure {

@@ -77,7 +77,8 @@ final class HandedBackTest {
   void aWriteWithAnUnknownOutcomeIsNotRepeated() throws Failure {
     first.thenFail(EtcdError.STOPPED.status());
     try (Client client = client(first, second)) {
-      assertThrows(CallFailure.class, () -> client.call(KvService.PUT, PUT));
+      var failure = assertThrows(CallFailure.class, () -> client.call(KvService.PUT, PUT));
+      assertTrue(failure.detail().contains("may have been made"), failure::detail);
     }
     assertEquals(0, second.callCount());
   }

@@ -1,19 +1,24 @@
 package io.conclave.ctl.http;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.sun.net.httpserver.HttpServer;
 import io.conclave.ctl.CtlOutput;
 import io.conclave.loopback.FreePort;
+import io.conclave.raft.core.ProposalTracker.Failure;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ClusterTest {
   @Test
@@ -66,6 +71,46 @@ class ClusterTest {
           CtlOutput.run(4, variables, List.of("--no-sync", "--endpoints", mixed, "rm", "/k")),
           "not sent without TLS");
       assertEquals(1, tokens.size());
+    } finally {
+      member.stop(0);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"set /k v", "update /k v", "updatedir /d", "overruled give-up"})
+  void aWriteThatTimedOutAtAMemberIsNotRepeated(String line) throws IOException {
+    assertEquals(1, countAttempts(line, "etcdserver: request timed out", "may have been made"));
+  }
+
+  @Test
+  void aWriteThatAMemberDidNotTakeGoesToTheNextOne() throws IOException {
+    assertEquals(2, countAttempts("set /k v", new Failure.DiskFull().cause(), "error #2"));
+  }
+
+  /** Runs a write with three endpoints. One refuses connections, and two respond with an error. */
+  private static int countAttempts(String line, String cause, String printed) throws IOException {
+    var writes = new AtomicInteger();
+    var member = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    byte[] error = "{\"message\":\"Raft Error\",\"cause\":\"%s\"}".formatted(cause).getBytes(UTF_8);
+    member.createContext(
+        "/",
+        exchange -> {
+          try (exchange) {
+            writes.addAndGet(exchange.getRequestMethod().equals("GET") ? 0 : 1);
+            exchange.sendResponseHeaders(500, error.length);
+            exchange.getResponseBody().write(error);
+          }
+        });
+    member.start();
+    try (var refusing = new Socket()) {
+      refusing.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+      String endpoints =
+          "http://127.0.0.1:%d,http://127.0.0.1:%2$d/a,http://127.0.0.1:%2$d/b"
+              .formatted(refusing.getLocalPort(), member.getAddress().getPort());
+      var variables = Map.of("ETCDCTL_API", "2", "ETCDCTL_ENDPOINTS", endpoints);
+      List<String> words = List.of(("--no-sync " + line).split(" "));
+      CtlOutput.assertContains(CtlOutput.run(4, variables, words), printed);
+      return writes.get();
     } finally {
       member.stop(0);
     }
