@@ -57,6 +57,8 @@ class Http1ProxyTest {
           assertEquals(new Outcome(0, "", ""), waiter.awaitEnd());
         }
       }
+      // The command lasts for a renewal.
+      succeeds(start("3", direct.replace(member.toString(), url) + "lock --ttl 30 mutex sleep 6"));
       assertEquals(List.of(), cluster.leases());
     } finally {
       proxy.stop(0);

@@ -38,7 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** {@code conclavectl lock} and the real {@code etcdctl lock} of v3, with authentication on. */
+/** The {@code lock} of v2 and the real {@code etcdctl lock} of v3, with authentication on. */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("campaign")
 @Tag("portable")
@@ -119,7 +119,7 @@ final class LockBesideEtcdctlTest {
               "lock",
               "proxied",
               "true"));
-      Process process = TestProcess.builder(command).redirectErrorStream(true).start();
+      Process process = throughV2(command).redirectErrorStream(true).start();
       String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
       assertEquals(4, process.waitFor(), output);
       assertTrue(output.contains("use '/proxied' in all clients"), output);
@@ -189,7 +189,7 @@ final class LockBesideEtcdctlTest {
     }
     Files.createFile(files.resolve("ours"));
     assertEquals(0, ours(ROOT, "raced", "ours").waitFor());
-    assertTrue(token("ours") > revision + 1);
+    assertTrue(token("ours") > revision + 2);
     assertEquals(1, keys("raced/").size());
     assertEquals(List.of(), keys("/raced/"));
   }
@@ -204,10 +204,12 @@ final class LockBesideEtcdctlTest {
   }
 
   @Test
-  void aUserWithRightsOnlyForTheV2DirectoryIsWarned() throws Exception {
+  void aUserWithRightsOnlyForTheV2DirectoryIsRefused() throws Exception {
     Files.createFile(files.resolve("ours"));
-    assertEquals(0, ours(APP, "own/job", "ours").waitFor(), () -> read("ours.out"));
-    assertTrue(read("ours.out").contains("use '/own/job' for both"), () -> read("ours.out"));
+    assertEquals(4, ours(APP, "own/job", "ours").waitFor(), () -> read("ours.out"));
+    assertTrue(read("ours.out").contains("use '/own/job' in all"), () -> read("ours.out"));
+    assertEquals("", read("log"));
+    assertEquals(List.of(), keys("/own/job/"));
   }
 
   /** Logs its start and its end, and ends when a file with the holder's name exists. */
@@ -223,7 +225,13 @@ final class LockBesideEtcdctlTest {
     command.addAll(List.of("--timeout=60s", "--username=" + user));
     command.addAll(List.of("--endpoints=" + etcd.member(0).clientEndpoint(), "lock", name));
     command.addAll(job(holder));
-    return start(TestProcess.builder(command), holder);
+    return start(throughV2(command), holder);
+  }
+
+  private static ProcessBuilder throughV2(List<String> command) {
+    ProcessBuilder builder = TestProcess.builder(command);
+    builder.environment().put("ETCDCTL_API", "2");
+    return builder;
   }
 
   /** Returns the launcher if node is packaged, because its AOT cache makes each start cheap. */

@@ -32,6 +32,7 @@ public final class CallStream<Q extends Message, R extends Message> implements A
   private final Rpc<Q, R> call;
   private final CallOptions options;
   private final Map<String, String> headers = new HashMap<>();
+  private final long begunNanos = System.nanoTime();
   private ByteBuffer data = ByteBuffer.allocate(0);
   private boolean ended;
 
@@ -54,6 +55,11 @@ public final class CallStream<Q extends Message, R extends Message> implements A
   /** Returns the endpoint that serves the call, as the user wrote it. */
   public String endpoint() {
     return connection.address().text();
+  }
+
+  /** Returns the time just before the first request was sent. */
+  long begunNanos() {
+    return begunNanos;
   }
 
   /** Sends a further request of a watch or a keep-alive. */

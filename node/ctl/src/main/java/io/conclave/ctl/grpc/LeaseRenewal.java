@@ -15,10 +15,20 @@ public final class LeaseRenewal implements AutoCloseable {
   private final Client client;
   private final LeaseKeepAliveRequest request;
   private CallStream<LeaseKeepAliveRequest, LeaseKeepAliveResponse> streamOrNull;
-  private Duration ttl = Duration.ZERO;
+  private final int renewals;
+  private Duration ttl;
+  private long sentNanos;
 
+  /** Creates the renewal of a lease whose TTL is unknown. The first renewal is due at once. */
   public LeaseRenewal(Client client, long lease) {
+    this(client, lease, Duration.ZERO, RENEWALS);
+  }
+
+  /** Creates the renewal of a new lease, which is due {@code renewals} times within the TTL. */
+  public LeaseRenewal(Client client, long lease, Duration ttl, int renewals) {
     this.client = client;
+    this.ttl = ttl;
+    this.renewals = renewals;
     this.request = new LeaseKeepAliveRequest().id(lease);
   }
 
@@ -32,18 +42,20 @@ public final class LeaseRenewal implements AutoCloseable {
   public LeaseKeepAliveResponse next() throws CallFailure {
     Duration limit = ttl.isZero() ? client.settings().commandTimeout() : ttl;
     long deadlineNanos = System.nanoTime() + limit.toNanos();
-    Console.pause(ttl.dividedBy(RENEWALS));
+    Console.pause(ttl.dividedBy(renewals));
     while (true) {
       try {
-        Duration left = Duration.ofNanos(deadlineNanos - System.nanoTime());
+        sentNanos = System.nanoTime();
+        Duration left = Duration.ofNanos(deadlineNanos - sentNanos);
         if (streamOrNull == null) {
           streamOrNull = client.open(LeaseService.LEASE_KEEP_ALIVE, request, left);
+          sentNanos = streamOrNull.begunNanos();
         } else {
           streamOrNull.send(request);
         }
         LeaseKeepAliveResponse response =
             streamOrNull
-                .next(limit.dividedBy(RENEWALS))
+                .next(limit.dividedBy(renewals))
                 .orElseThrow(
                     () -> new CallFailure(Code.UNAVAILABLE, "the member ended the stream"));
         ttl = Duration.ofSeconds(Math.clamp(response.ttl(), 0, Integer.MAX_VALUE));
@@ -56,6 +68,11 @@ public final class LeaseRenewal implements AutoCloseable {
         }
       }
     }
+  }
+
+  /** Returns the time just before the last renewal was sent. */
+  public long sentNanos() {
+    return sentNanos;
   }
 
   @Override

@@ -4,6 +4,7 @@ import io.conclave.base.Bytes;
 import io.conclave.client.ClusterClient.Request;
 import io.conclave.client.ClusterClient.Response;
 import io.conclave.ctl.connection.Json;
+import io.conclave.ctl.grpc.LockKeys;
 import io.conclave.ctl.http.Cluster;
 import io.conclave.ctl.process.Failure;
 import java.io.IOException;
@@ -27,7 +28,7 @@ record V2LockEntry(String key, long index, long ttlSeconds) implements LockEntry
             .withForm("value", Bytes.utf8(owner))
             .withForm("ttl", Bytes.utf8(Long.toString(ttlSeconds)))
             .build();
-    // If a response is lost, the key that the request created expires with its TTL.
+    // A surplus key only delays the queue until its TTL ends, so the request may be repeated.
     KeyEvent created = KeyCommands.event(cluster.send(create, true));
     return new V2LockEntry(created.key(), created.modifiedIndex(), ttlSeconds);
   }
@@ -50,7 +51,7 @@ record V2LockEntry(String key, long index, long ttlSeconds) implements LockEntry
       if (created < index
           && created > predecessor.at("createdIndex").number()
           && !node.at("dir").isTrue()
-          && LockEntry.isEntry(
+          && LockKeys.isEntry(
               other.substring(other.lastIndexOf('/') + 1),
               !node.at("expiration").text().isEmpty())) {
         predecessor = node;

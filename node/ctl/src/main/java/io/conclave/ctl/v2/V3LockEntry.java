@@ -3,8 +3,8 @@ package io.conclave.ctl.v2;
 import io.conclave.base.Bytes;
 import io.conclave.ctl.grpc.CallFailure;
 import io.conclave.ctl.grpc.Client;
+import io.conclave.ctl.grpc.LockKeys;
 import io.conclave.ctl.http.Cluster;
-import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
 import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.KeyValue;
@@ -47,6 +47,9 @@ final class V3LockEntry implements LockEntry {
   private final String name;
   private volatile long lease;
 
+  /** The revision at which the key was created, as of the last read of the queue. */
+  private long created;
+
   /**
    * A key of the queue or below it.
    *
@@ -65,21 +68,17 @@ final class V3LockEntry implements LockEntry {
   /**
    * Creates the lease and the key.
    *
-   * @return false if the cluster has no v3 API, or this user may not use it for the lock; there is
-   *     a warning if v3 clients could hold the lock all the same
+   * @return false if the cluster has no v3 API
+   * @throws Failure also if this user may not join the queue, because v3 clients could then hold
+   *     the lock at the same time
    */
-  boolean create(Cluster cluster, String owner, long ttlSeconds, Console console) throws Failure {
+  boolean create(Cluster cluster, String owner, long ttlSeconds) throws Failure {
     if (!client.reachesMember()) {
       if (!cluster.reportsV3()) {
         return false;
       }
       if (!client.reachesMember()) { // a member responds, so the first failure may have been brief
-
-        throw Failure.error(
-            Failure.SERVER,
-            ("v3 reaches no member, so the lock '%s' cannot exclude v3 clients: name the members"
-                    + " as endpoints, or use '%s' in all clients")
-                .formatted(lock, KeyRequestBuilder.clean("/" + lock + "/.")));
+        throw cannotExclude("v3 reaches no member", "name the members as endpoints");
       }
     }
     try {
@@ -90,20 +89,25 @@ final class V3LockEntry implements LockEntry {
       return true;
     } catch (CallFailure failure) {
       if (NOT_ALLOWED.stream().anyMatch(failure::is)) {
-        warn(failure.description(), console);
-      } else if (!failure.is(EtcdError.NOT_UPGRADED)) { // without v3, there are no v3 locks either
-        throw inV2Format(failure);
+        throw cannotExclude(failure.description(), "get permission for the prefix '" + lock + "/'");
       }
-      return false;
+      if (failure.is(EtcdError.NOT_UPGRADED)) {
+        return false; // without v3, there are no v3 locks either
+      }
+      throw inV2Format(failure);
     }
   }
 
-  private void warn(String problem, Console console) {
-    console
-        .err()
-        .println(
-            "warning: this lock does not exclude v3 clients that lock '%s' (%s); use '%s' for both"
-                .formatted(lock, problem, KeyRequestBuilder.clean("/" + lock + "/.")));
+  private Failure cannotExclude(String cause, String remedy) {
+    return Failure.error(
+        Failure.SERVER,
+        "%s, so the lock '%s' cannot exclude v3 clients: %s, or use '%s' in all clients"
+            .formatted(cause, lock, remedy, KeyRequestBuilder.clean("/" + lock + "/.")));
+  }
+
+  @Override
+  public long index() {
+    return created;
   }
 
   /**
@@ -113,7 +117,7 @@ final class V3LockEntry implements LockEntry {
   List<String> overtakers() throws Failure {
     return read().older.stream()
         .map(key -> key.name.substring(key.name.lastIndexOf('/') + 1))
-        .filter(other -> INDEX_NAME.matcher(other).matches() && other.compareTo(name) > 0)
+        .filter(other -> LockKeys.INDEX_NAME.matcher(other).matches() && other.compareTo(name) > 0)
         .toList();
   }
 
@@ -125,7 +129,7 @@ final class V3LockEntry implements LockEntry {
     }
     Optional<Key> predecessor =
         queue.older.stream()
-            .filter(key -> LockEntry.isEntry(key.name, key.hasLease))
+            .filter(key -> LockKeys.isEntry(key.name, key.hasLease))
             .max(Comparator.comparingLong(Key::created));
     if (predecessor.isEmpty()) {
       return Position.FIRST;
@@ -142,7 +146,7 @@ final class V3LockEntry implements LockEntry {
       keys.add(new Key(below, kv.key(), kv.createRevision(), kv.lease() != 0));
     }
     Optional<Key> own = keys.stream().filter(key -> key.name.equals(name)).findFirst();
-    long created = own.map(Key::created).orElse(0L);
+    created = own.map(Key::created).orElse(0L);
     List<Key> older = keys.stream().filter(key -> key.created < created).toList();
     return new Queue(found.headerOrEmpty().revision(), own, older);
   }

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 
-/** Runs the command of {@code lock} or {@code watch}. As with etcdctl, it gets no input. */
+/** Runs the command of {@code watch}, or of {@code lock} under etcd's name. It gets no input. */
 final class ChildCommand {
   private ChildCommand() {}
 
@@ -22,9 +22,7 @@ final class ChildCommand {
   static int run(
       List<String> words, Map<String, String> variables, Console console, Supplier<String> signal)
       throws IOException {
-    if (words.stream().anyMatch(word -> word.codePoints().anyMatch(Words::isEscape))) {
-      throw new IOException("exec: an argument of the command is not UTF-8");
-    }
+    requireText(words);
     var builder =
         ChildProcesses.builder(words)
             .redirectOutput(Redirect.INHERIT)
@@ -38,16 +36,28 @@ final class ChildCommand {
       child.getOutputStream().close();
       return child.waitFor();
     } catch (IOException failed) {
-      String why = String.valueOf(failed.getMessage());
-      throw new IOException(
-          "exec: \""
-              + words.getFirst()
-              + "\": "
-              + (why.contains("No such file") ? "executable file not found in $PATH" : why),
-          failed);
+      throw notStarted(words, failed);
     } catch (InterruptedException signalled) {
       children.stop(signal.get());
       return child.onExit().join().exitValue();
     }
+  }
+
+  /** Refuses words that Java cannot pass to a program unchanged. */
+  static void requireText(List<String> words) throws IOException {
+    if (words.stream().anyMatch(word -> word.codePoints().anyMatch(Words::isEscape))) {
+      throw new IOException("exec: an argument of the command is not UTF-8");
+    }
+  }
+
+  /** Returns the failure to start a command in the words of etcdctl. */
+  static IOException notStarted(List<String> words, IOException failed) {
+    String why = String.valueOf(failed.getMessage());
+    return new IOException(
+        "exec: \""
+            + words.getFirst()
+            + "\": "
+            + (why.contains("No such file") ? "executable file not found in $PATH" : why),
+        failed);
   }
 }

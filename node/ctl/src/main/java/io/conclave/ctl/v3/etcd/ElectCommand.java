@@ -55,8 +55,10 @@ public final class ElectCommand extends V3Command {
       return;
     }
     try (var session = new Session(client(), TTL_SECONDS, console())) {
-      print(session.acquire(arguments.getFirst(), arguments.getLast()));
-      if (!session.holdUntilSignal()) {
+      RangeResponse own =
+          session.acquire(arguments.getFirst(), arguments.getLast(), Session.Contenders.ALL_KEYS);
+      print(own);
+      if (!session.holdUntilSignal(own)) {
         throw Exit.ERROR.because("elect: session expired");
       }
     }

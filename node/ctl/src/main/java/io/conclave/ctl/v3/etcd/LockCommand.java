@@ -2,10 +2,15 @@ package io.conclave.ctl.v3.etcd;
 
 import io.conclave.base.Bytes;
 import io.conclave.ctl.process.Failure;
+import io.conclave.ctl.process.LockState;
+import io.conclave.ctl.process.LockedCommand;
 import io.conclave.ctl.process.Words;
 import io.conclave.ctl.v3.command.Exit;
 import io.conclave.ctl.v3.command.V3Command;
+import io.conclave.ctl.v3.etcd.Session.Contenders;
+import io.conclave.net.grpc.KeyValue;
 import io.conclave.net.grpc.RangeResponse;
+import io.conclave.signal.Signals;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,9 +19,14 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code lock}. */
+/**
+ * {@code lock}. Under the name {@code conclavectl}, it runs its command as the {@code lock} of v2
+ * does, and stops it when the lock is lost. Under etcd's name the command runs on, as with etcdctl.
+ * Both fail if the lock was not held to the end.
+ */
 @Command(name = "lock", description = "hold a lock until Ctrl-C, or while a command runs")
 public final class LockCommand extends V3Command {
+  private static final long TTL_SECONDS = 10;
   private static final long TTL_SECONDS_IF_ZERO = 60;
 
   @Parameters(
@@ -28,8 +38,9 @@ public final class LockCommand extends V3Command {
   @Option(
       names = "--ttl",
       paramLabel = "SECONDS",
-      description = "time until the lock of a killed holder expires (10)")
-  long ttlSeconds = 10;
+      description =
+          "time until the lock of a killed holder expires (10; 30 for a command of conclavectl)")
+  long ttlSeconds = TTL_SECONDS;
 
   @Override
   public void run() throws Failure {
@@ -37,39 +48,72 @@ public final class LockCommand extends V3Command {
       throw Exit.BAD_ARGUMENTS.because(
           "lock takes a lock name argument and an optional command to execute");
     }
+    List<String> command = arguments.subList(1, arguments.size());
+    boolean stopsCommand = console().isOwnName() && !command.isEmpty();
+    if (stopsCommand) {
+      client().reachesMember(); // chooses the JSON gateway behind a proxy for HTTP/1
+    }
+    long seconds = stopsCommand && !isGiven("--ttl") ? LockState.TTL_SECONDS : ttlSeconds;
     try (var session =
-        new Session(client(), ttlSeconds > 0 ? ttlSeconds : TTL_SECONDS_IF_ZERO, console())) {
-      RangeResponse own = session.acquire(Words.bytes(arguments.getFirst()), Bytes.EMPTY);
-      if (arguments.size() > 1) {
-        execute(session, own);
+        new Session(client(), seconds > 0 ? seconds : TTL_SECONDS_IF_ZERO, console())) {
+      RangeResponse own =
+          session.acquire(
+              Words.bytes(arguments.getFirst()),
+              Bytes.EMPTY,
+              stopsCommand ? Contenders.LOCK_KEYS : Contenders.ALL_KEYS);
+      if (!command.isEmpty()) {
+        execute(command, session, own);
         return;
       }
       new KeyPrinter(printer()).print(own);
       console().out().flush();
-      if (!session.holdUntilSignal()) {
+      if (!session.holdUntilSignal(own)) {
         throw Exit.ERROR.because("session expired");
       }
     }
   }
 
-  private void execute(Session session, RangeResponse own) throws Failure {
+  private void execute(List<String> command, Session session, RangeResponse own) throws Failure {
+    KeyValue key = own.kvs().getFirst();
     Map<String, String> variables =
         Map.of(
-            "ETCD_LOCK_KEY", own.kvs().getFirst().key().utf8(),
-            "ETCD_LOCK_REV", Long.toString(own.headerOrEmpty().revision()));
+            "ETCD_LOCK_KEY", key.key().utf8(),
+            "ETCD_LOCK_REV", Long.toString(own.headerOrEmpty().revision()),
+            "CONCLAVE_LOCK_KEY", key.key().utf8(),
+            "CONCLAVE_LOCK_INDEX", Long.toString(key.createRevision()));
     int status;
     try {
       status =
-          ChildCommand.run(
-              arguments.subList(1, arguments.size()), variables, console(), session::signal);
+          console().isOwnName()
+              ? runWhileHeld(command, variables, session.state())
+              : ChildCommand.run(command, variables, console(), session::signal);
     } catch (IOException failed) {
       throw Exit.ERROR.because(failed.getMessage());
     }
-    if (session.hasExpired()) {
-      console().err().println("Warning: the lock was lost before the command ended");
+    if (status == 0 || session.state().isLost()) {
+      session.state().confirm(() -> session.isHeld(own));
     }
     if (status != 0) {
       throw new Failure(status, "Error: exit status " + status);
+    }
+  }
+
+  private int runWhileHeld(List<String> words, Map<String, String> variables, LockState lock)
+      throws IOException, Failure {
+    ChildCommand.requireText(words);
+    console().out().flush();
+    var command = new LockedCommand(words, lock);
+    Thread owner = Thread.currentThread();
+    List<Runnable> restoreSignals =
+        Signals.TERMINATING.keySet().stream()
+            .map(name -> Signals.on(name, () -> command.forward(name, owner::interrupt)))
+            .toList();
+    try {
+      return command.run(variables);
+    } catch (IOException failed) {
+      throw ChildCommand.notStarted(words, failed);
+    } finally {
+      restoreSignals.forEach(Runnable::run);
     }
   }
 }

@@ -4,13 +4,18 @@ import io.conclave.base.Bytes;
 import io.conclave.ctl.grpc.CallFailure;
 import io.conclave.ctl.grpc.Client;
 import io.conclave.ctl.grpc.LeaseRenewal;
+import io.conclave.ctl.grpc.LockKeys;
 import io.conclave.ctl.grpc.ResumingWatch;
 import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
+import io.conclave.ctl.process.LockState;
 import io.conclave.ctl.v3.command.Exit;
 import io.conclave.net.grpc.Compare;
+import io.conclave.net.grpc.EtcdError;
+import io.conclave.net.grpc.KeyValue;
 import io.conclave.net.grpc.KvService;
 import io.conclave.net.grpc.LeaseGrantRequest;
+import io.conclave.net.grpc.LeaseGrantResponse;
 import io.conclave.net.grpc.LeaseRevokeRequest;
 import io.conclave.net.grpc.LeaseService;
 import io.conclave.net.grpc.PutRequest;
@@ -21,9 +26,10 @@ import io.conclave.net.grpc.TxnRequest;
 import io.conclave.net.grpc.WatchCreateRequest;
 import io.conclave.net.grpc.WatchResponse;
 import io.conclave.signal.Signals;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CountDownLatch;
+import java.util.Optional;
 
 /**
  * A place in the queue of a lock or an election: a key below {@code NAME/} with a lease that is
@@ -36,20 +42,33 @@ final class Session implements AutoCloseable {
   private final Console console;
   private final Thread owner = Thread.currentThread();
   private final long lease;
-  private final Thread renewer;
+  private final LockState state;
+  private final List<Thread> threads = new ArrayList<>();
   private final List<Runnable> restoreSignals = new ArrayList<>();
-  private final CountDownLatch expired = new CountDownLatch(1);
+  private volatile boolean hasExpired;
   private volatile String signal = "TERM";
 
   /** Whether the owner waits for its turn, so that the end of the lease must interrupt it. */
   private boolean isQueued;
 
+  /** The keys below the name of the queue that count as contenders. */
+  enum Contenders {
+    /** All keys count, as for etcd's clients. */
+    ALL_KEYS,
+    /** Other data, and locks with longer names, do not count, as for the {@code lock} of v2. */
+    LOCK_KEYS
+  }
+
   Session(Client client, long ttlSeconds, Console console) throws CallFailure {
     this.client = client;
     this.console = console;
-    this.lease =
-        client.call(LeaseService.LEASE_GRANT, new LeaseGrantRequest().ttl(ttlSeconds)).id();
-    this.renewer = Thread.ofPlatform().daemon().start(this::renew);
+    long sentNanos = System.nanoTime();
+    LeaseGrantResponse granted =
+        client.call(LeaseService.LEASE_GRANT, new LeaseGrantRequest().ttl(ttlSeconds));
+    Duration ttl = Duration.ofSeconds(Math.clamp(granted.ttl(), 1, Integer.MAX_VALUE));
+    this.lease = granted.id();
+    this.state = new LockState(ttl, sentNanos);
+    threads.add(Thread.ofPlatform().daemon().start(() -> renew(ttl)));
     for (String name : List.of("INT", "TERM")) {
       restoreSignals.add(
           Signals.on(
@@ -61,37 +80,47 @@ final class Session implements AutoCloseable {
     }
   }
 
-  private void renew() {
-    try (var renewal = new LeaseRenewal(client, lease)) {
-      while (renewal.next().ttl() > 0) {}
+  private void renew(Duration ttl) {
+    try (var renewal = new LeaseRenewal(client, lease, ttl, LockState.RENEWALS)) {
+      while (renewal.next().ttl() > 0) {
+        state.renewed(renewal.sentNanos());
+      }
+      state.lose("its lease has expired or was revoked");
     } catch (CallFailure failure) {
       if (!Thread.currentThread().isInterrupted()) {
         console.err().println("Warning: the lease could not be renewed: " + failure.text());
       }
+      state.lose("its lease could not be renewed");
     }
     synchronized (this) {
-      expired.countDown();
+      hasExpired = true;
       if (isQueued) {
         owner.interrupt();
       }
     }
   }
 
-  /** Joins the queue, waits to be first, and returns the {@code RangeResponse} with the own key. */
-  RangeResponse acquire(Bytes name, Bytes value) throws Failure {
+  /**
+   * Joins the queue, waits to be first, and returns the {@code RangeResponse} with the own key. The
+   * loss of that key is then recorded in {@link #state}.
+   */
+  RangeResponse acquire(Bytes name, Bytes value, Contenders contenders) throws Failure {
     Bytes prefix = name.concat(Bytes.utf8("/"));
     Bytes key = prefix.concat(Bytes.utf8(Long.toHexString(lease)));
     setQueued(true);
     try {
-      while (!hasExpired()) {
+      while (!hasExpired) {
         try {
-          return awaitTurn(prefix, key, enqueue(key, value));
+          // The transaction is guarded by its comparison and its lease, so it may be repeated.
+          RangeResponse own = awaitTurn(prefix, key, enqueue(key, value), contenders);
+          threads.add(Thread.ofPlatform().daemon().start(() -> watchForLoss(own)));
+          return own;
         } catch (CallFailure failure) {
           client.recover(failure); // the key keeps its place
         }
       }
     } catch (CallFailure failure) {
-      if (!hasExpired()) {
+      if (!hasExpired) {
         throw owner.isInterrupted() ? Exit.ERROR.because("context canceled") : failure;
       }
     } finally {
@@ -120,27 +149,65 @@ final class Session implements AutoCloseable {
     return found.kvs().getFirst().createRevision();
   }
 
-  private RangeResponse awaitTurn(Bytes prefix, Bytes key, long created) throws Failure {
+  private RangeResponse awaitTurn(Bytes prefix, Bytes key, long created, Contenders contenders)
+      throws Failure {
     KeyRange range = KeyRange.prefix(prefix);
-    RangeRequest predecessor =
+    RangeRequest older =
         new RangeRequest()
             .key(range.key())
             .rangeEnd(range.end())
             .maxCreateRevision(created - 1)
             .sortTarget(RangeRequest.SortTarget.CREATE)
-            .sortOrder(RangeRequest.SortOrder.DESCEND)
-            .limit(1)
-            .keysOnly(true);
-    for (RangeResponse found = client.call(KvService.RANGE, predecessor);
-        !found.kvs().isEmpty();
-        found = client.call(KvService.RANGE, predecessor)) {
-      awaitChange(found.kvs().getFirst().key(), found.headerOrEmpty().revision());
+            .sortOrder(RangeRequest.SortOrder.DESCEND);
+    if (contenders == Contenders.ALL_KEYS) {
+      older.limit(1).keysOnly(true); // a server may then omit the lease, which isLockKey needs
     }
-    RangeResponse own = client.call(KvService.RANGE, new RangeRequest().key(key));
-    if (own.kvs().stream().noneMatch(kv -> kv.createRevision() == created)) {
-      throw sessionExpired();
+    while (true) {
+      RangeResponse found = client.call(KvService.RANGE, older);
+      Optional<KeyValue> predecessor =
+          found.kvs().stream()
+              .filter(kv -> contenders == Contenders.ALL_KEYS || isLockKey(kv, prefix))
+              .findFirst();
+      if (predecessor.isEmpty()) {
+        return read(key, created).orElseThrow(Session::sessionExpired);
+      }
+      awaitChange(predecessor.get().key(), found.headerOrEmpty().revision());
     }
-    return own;
+  }
+
+  /** A key of v2 with a TTL has no lease, but its name identifies it. */
+  private static boolean isLockKey(KeyValue kv, Bytes prefix) {
+    String name = kv.key().slice(prefix.length(), kv.key().length()).utf8();
+    return LockKeys.isEntry(name, kv.lease() != 0);
+  }
+
+  /** Reads the own key from a quorum. Returns empty if it has been deleted since its creation. */
+  private Optional<RangeResponse> read(Bytes key, long created) throws CallFailure {
+    return Optional.of(client.call(KvService.RANGE, new RangeRequest().key(key)))
+        .filter(own -> own.kvs().stream().anyMatch(kv -> kv.createRevision() == created));
+  }
+
+  /** Returns whether the key that {@link #acquire} has returned still exists. */
+  boolean isHeld(RangeResponse own) throws CallFailure {
+    KeyValue kv = own.kvs().getFirst();
+    return read(kv.key(), kv.createRevision()).isPresent();
+  }
+
+  /** Waits for the deletion of the own key, which the renewals of the lease would not notice. */
+  private void watchForLoss(RangeResponse own) {
+    KeyValue kv = own.kvs().getFirst();
+    while (!state.isLost() && !Thread.currentThread().isInterrupted()) {
+      try {
+        Optional<RangeResponse> current = read(kv.key(), kv.createRevision());
+        if (current.isPresent()) {
+          awaitChange(kv.key(), current.get().headerOrEmpty().revision());
+        } else {
+          state.lose(LockState.KEY_GONE);
+        }
+      } catch (Failure notNow) {
+        Console.pause(LockState.PAUSE); // the renewals decide when to give up
+      }
+    }
   }
 
   private void awaitChange(Bytes key, long after) throws Failure {
@@ -156,18 +223,21 @@ final class Session implements AutoCloseable {
     }
   }
 
-  /** Waits for a signal, and returns false if the lease ends before. */
-  boolean holdUntilSignal() {
-    try {
-      expired.await();
-      return false;
-    } catch (InterruptedException signalled) {
-      return !hasExpired();
+  /**
+   * Waits for a signal, and returns whether the key was held until then.
+   *
+   * @param own the result of {@link #acquire}
+   * @throws CallFailure if that is unknown
+   */
+  boolean holdUntilSignal(RangeResponse own) throws CallFailure {
+    while (!state.isLost() && !Thread.interrupted()) {
+      Console.pause(LockState.PAUSE);
     }
+    return !state.isLost() && isHeld(own);
   }
 
-  boolean hasExpired() {
-    return expired.getCount() == 0;
+  LockState state() {
+    return state;
   }
 
   /** Returns the name of the last signal. */
@@ -179,14 +249,16 @@ final class Session implements AutoCloseable {
   @Override
   public void close() {
     Thread.interrupted();
-    boolean wasAlive = !hasExpired();
-    renewer.interrupt();
+    boolean wasAlive = !hasExpired;
+    threads.forEach(Thread::interrupt);
     try {
       if (wasAlive) {
         client.call(LeaseService.LEASE_REVOKE, new LeaseRevokeRequest().id(lease));
       }
     } catch (CallFailure failure) {
-      console.err().println("Warning: the lease could not be revoked: " + failure.text());
+      if (!failure.is(EtcdError.LEASE_NOT_FOUND)) {
+        console.err().println("Warning: the lease could not be revoked: " + failure.text());
+      }
     } finally {
       restoreSignals.forEach(Runnable::run);
     }
