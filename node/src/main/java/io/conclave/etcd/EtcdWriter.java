@@ -4,9 +4,9 @@ import io.conclave.base.BinaryWriter;
 import io.conclave.base.Bytes;
 import io.conclave.base.MalformedData;
 import io.conclave.base.UnreadableValue;
-import io.conclave.etcd.format.BoltFile;
 import io.conclave.etcd.format.BoltWriter;
 import io.conclave.etcd.format.BoltWriter.Bucket;
+import io.conclave.etcd.format.Buckets;
 import io.conclave.etcd.v3.ConclaveBucket;
 import io.conclave.etcd.v3.EtcdExport;
 import io.conclave.etcd.v3.RestoredDatabase;
@@ -169,7 +169,7 @@ public final class EtcdWriter {
    * directory appears only when it is complete. The source is read once, so damage to its pages may
    * show only during the copy.
    *
-   * @param source a file of {@code snapshot save}, or a copy of {@code member/snap/db}
+   * @param source any {@link SourceFile}
    * @param logDirectory the member's {@code --wal-dir}, which must hold no other log
    * @param jump a distance is applied to the copy, for etcd. Conclave jumps at its start too,
    *     unless this is {@link Jump#NONE}
@@ -183,7 +183,7 @@ public final class EtcdWriter {
       Optional<Path> logDirectory,
       Consumer<String> progress)
       throws IOException {
-    try (BoltFile database = BoltFile.open(source)) {
+    try (Buckets database = SourceFile.open(source, directory, progress)) {
       var position = new LogPosition(1, Math.max(1, V3Replay.consistentIndex(database)));
       var writer =
           new EtcdWriter(position, ConclaveBucket.newestTerm(database), self, members, progress);

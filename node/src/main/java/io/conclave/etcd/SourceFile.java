@@ -3,7 +3,10 @@ package io.conclave.etcd;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.conclave.etcd.format.BoltFile;
+import io.conclave.etcd.format.Buckets;
+import io.conclave.etcd.v3.BackupBuckets;
 import io.conclave.persistence.backup.Backup;
+import io.conclave.persistence.disk.DataFile;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -11,8 +14,9 @@ import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 
-/** Recognizes a file that is given as the source of a restore, by its first bytes. */
+/** Recognizes a snapshot or a backup by its first bytes, and opens it for a tool. */
 public enum SourceFile {
   /** A backup of Conclave. */
   BACKUP,
@@ -32,6 +36,29 @@ public enum SourceFile {
           new Archive(0, "(\u00b5/\u00fd", "compressed with zstd", "unzstd, or tar xf"),
           new Archive(0, "PK\u0003\u0004", "a zip archive", "unzip"),
           new Archive(257, "ustar", "a tar archive", "tar xf"));
+
+  /** Returns the backup in a directory of {@code backup --backup-dir}, or else {@code source}. */
+  public static Path locate(Path source) {
+    Path inside = DataFile.BACKUP.in(DataFile.MEMBER.in(source));
+    return Files.exists(inside) ? inside : source;
+  }
+
+  /**
+   * Opens a file of either kind. A backup is read and verified at once, and a database is not.
+   *
+   * @param progress receives a line every few seconds
+   */
+  public static Buckets open(Path file, Consumer<String> progress) throws IOException {
+    return open(file, Path.of(System.getProperty("java.io.tmpdir")), progress);
+  }
+
+  /** Like {@link #open(Path, Consumer)}, with the directory for a temporary file. */
+  static Buckets open(Path file, Path scratch, Consumer<String> progress) throws IOException {
+    return switch (of(file)) {
+      case BACKUP -> new BackupBuckets(file, scratch, progress);
+      case ETCD_DATABASE -> BoltFile.open(file);
+    };
+  }
 
   /**
    * Returns the kind of a file, whose content may still turn out to be damaged.

@@ -5,7 +5,6 @@ import static java.nio.file.StandardOpenOption.READ;
 
 import io.conclave.base.Bytes;
 import io.conclave.base.HeapTooSmall;
-import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -36,7 +35,7 @@ import java.util.Optional;
  * scan takes time linear in the size of the file and holds only the pages from the root to one
  * leaf.
  */
-public final class BoltFile implements Closeable {
+public final class BoltFile implements Buckets {
   public static final int MAGIC = 0xED0CDAED;
   public static final int VERSION = 2;
 
@@ -63,11 +62,6 @@ public final class BoltFile implements Closeable {
   private final Path path;
   private final FileChannel file;
   private final Meta meta;
-
-  /** Receives the entries of a bucket. */
-  public interface Visitor {
-    void visit(Bytes key, Bytes value) throws IOException;
-  }
 
   /** Receives the entries of a bucket, each with the offset of its value in the file. */
   public interface PlacedVisitor {
@@ -114,12 +108,7 @@ public final class BoltFile implements Closeable {
     }
   }
 
-  /**
-   * Visits the entries of a top-level bucket in the order of their keys. A missing bucket has no
-   * entries. Nested buckets, which etcd does not use, are skipped.
-   *
-   * @throws IOException if a page is damaged; the visitor may have received entries before that
-   */
+  @Override
   public void forEach(String bucket, Visitor visitor) throws IOException {
     forEachPlaced(bucket, (key, value, place) -> visitor.visit(key, value));
   }
@@ -148,11 +137,7 @@ public final class BoltFile implements Closeable {
     return Bytes.adopt(read(file, offset, length).array());
   }
 
-  public boolean hasBucket(String bucket) throws IOException {
-    return !find(bucket).isEmpty();
-  }
-
-  /** Returns the names of the top-level buckets, in order. */
+  @Override
   public List<Bytes> bucketNames() throws IOException {
     List<Bytes> names = new ArrayList<>();
     new Scan(true, (name, value, place) -> names.add(name))
@@ -160,7 +145,7 @@ public final class BoltFile implements Closeable {
     return names;
   }
 
-  /** Returns the size of all pages. The file may be longer. */
+  @Override
   public long sizeBytes() {
     return meta.pageCount * meta.pageBytes;
   }
@@ -179,6 +164,7 @@ public final class BoltFile implements Closeable {
     return found;
   }
 
+  @Override
   public Path path() {
     return path;
   }
@@ -190,20 +176,6 @@ public final class BoltFile implements Closeable {
 
   public int pageBytes() {
     return meta.pageBytes;
-  }
-
-  /** Returns the value of one key. This scans the bucket, so it is meant for small buckets. */
-  public Optional<Bytes> get(String bucket, String key) throws IOException {
-    Bytes wanted = Bytes.utf8(key);
-    List<Bytes> found = new ArrayList<>();
-    forEach(
-        bucket,
-        (name, value) -> {
-          if (name.equals(wanted)) {
-            found.add(value);
-          }
-        });
-    return found.stream().findFirst();
   }
 
   /**
@@ -279,11 +251,6 @@ public final class BoltFile implements Closeable {
       }
     }
     return bytes.flip().order(LITTLE_ENDIAN);
-  }
-
-  /** Returns the failure for a finding in this file, such as {@code page 7 is missing}. */
-  public IOException damage(String finding) {
-    return new IOException(path + " is damaged: " + finding);
   }
 
   /** One depth-first traversal of a bucket. */

@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -106,6 +107,11 @@ public final class BoltWriter {
     BoltWriter written = new BoltWriter(buckets, new Pages(output));
     output.drain();
     return ByteBuffer.wrap(written.fixedPages());
+  }
+
+  /** Returns the top-level buckets by name. */
+  public SortedMap<Bytes, Bucket> buckets() {
+    return Collections.unmodifiableSortedMap(buckets);
   }
 
   public long sizeBytes() {

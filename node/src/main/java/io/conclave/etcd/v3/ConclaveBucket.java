@@ -5,6 +5,7 @@ import io.conclave.base.BinaryWriter;
 import io.conclave.base.Bytes;
 import io.conclave.base.MalformedData;
 import io.conclave.etcd.format.BoltFile;
+import io.conclave.etcd.format.Buckets;
 import io.conclave.keyspace.TreeCodec;
 import io.conclave.keyspace.TreeOutline;
 import io.conclave.keyspace.key.PrefixQuota;
@@ -80,7 +81,7 @@ public record ConclaveBucket(KeySpace outline, long revision) {
    * Whether Conclave wrote a database, and no etcd has run on it since. Only an etcd that runs
    * stores a cluster version in a snapshot file of Conclave; a restore does not.
    */
-  static boolean isCurrent(BoltFile database) throws IOException {
+  static boolean isCurrent(Buckets database) throws IOException {
     return database.hasBucket(NAME) && database.get("cluster", "clusterVersion").isEmpty();
   }
 
@@ -97,7 +98,7 @@ public record ConclaveBucket(KeySpace outline, long revision) {
   }
 
   /** Returns the newest Raft term that Conclave or etcd has recorded in a database, or else 1. */
-  public static long newestTerm(BoltFile database) throws IOException {
+  public static long newestTerm(Buckets database) throws IOException {
     return Stream.of(database.get(NAME, TERM), database.get("meta", TERM))
         .flatMap(Optional::stream)
         .filter(stored -> stored.length() == Long.BYTES)

@@ -10,6 +10,7 @@ import io.conclave.base.HeapTooSmall;
 import io.conclave.base.MalformedData;
 import io.conclave.base.Value;
 import io.conclave.etcd.format.BoltFile;
+import io.conclave.etcd.format.Buckets;
 import io.conclave.keyspace.key.HeapBytes;
 import io.conclave.keyspace.key.Revisions;
 import io.conclave.keyspace.key.ValueKeeper;
@@ -95,7 +96,7 @@ final class EtcdDatabase {
     return secondsById;
   }
 
-  static void requireBuckets(BoltFile database) throws IOException {
+  static void requireBuckets(Buckets database) throws IOException {
     if (!database.hasBucket("key") || !database.hasBucket("meta")) {
       throw new IOException(
           database.path() + " is a bbolt database of another program: it lacks etcd's buckets");
@@ -103,18 +104,18 @@ final class EtcdDatabase {
   }
 
   /** Returns the last compaction, or 0. etcd refuses reads below it as soon as it is scheduled. */
-  static long compactedRevision(BoltFile database) throws IOException {
+  static long compactedRevision(Buckets database) throws IOException {
     return Math.max(
         revision(database, "scheduledCompactRev"), revision(database, "finishedCompactRev"));
   }
 
   /** Returns the current revision, whose record a compaction may have removed. */
-  static long newestRevision(BoltFile database) throws IOException {
+  static long newestRevision(Buckets database) throws IOException {
     return newestRevision(database, (position, record) -> {});
   }
 
-  /** Like {@link #newestRevision(BoltFile)}, and passes the records on that it reads for that. */
-  static long newestRevision(BoltFile database, BoltFile.Visitor records) throws IOException {
+  /** Like {@link #newestRevision(Buckets)}, and passes the records on that it reads for that. */
+  static long newestRevision(Buckets database, Buckets.Visitor records) throws IOException {
     long[] newest = {Math.max(1, compactedRevision(database))};
     database.forEach(
         "key",
@@ -129,7 +130,7 @@ final class EtcdDatabase {
     return position.length() == REVISION_BYTES + 1 && position.at(REVISION_BYTES) == 't';
   }
 
-  private static long revision(BoltFile database, String name) throws IOException {
+  private static long revision(Buckets database, String name) throws IOException {
     return database.get("meta", name).map(EtcdDatabase::revision).orElse(0L);
   }
 

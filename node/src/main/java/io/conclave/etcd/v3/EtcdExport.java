@@ -21,6 +21,7 @@ import java.security.MessageDigest;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SortedMap;
 
 /**
  * A key space in the form of etcd's snapshot file: a bbolt database, followed by its SHA-256. It
@@ -166,6 +167,10 @@ public final class EtcdExport implements Closeable {
   /** Returns a number as etcd stores it outside protobuf: eight bytes, big-endian. */
   public static Bytes number(long number) {
     return new BinaryWriter(Long.BYTES).writeLong(number).finish();
+  }
+
+  SortedMap<Bytes, Bucket> buckets() {
+    return database.buckets();
   }
 
   /** Returns the size of the database, without the 32 bytes of the hash. */

@@ -2,6 +2,7 @@ package io.conclave.etcd.v3;
 
 import io.conclave.base.BinaryWriter;
 import io.conclave.base.Bytes;
+import io.conclave.base.Value;
 import io.conclave.etcd.format.BoltWriter;
 import io.conclave.keyspace.Demand;
 import io.conclave.keyspace.command.KeyChange;
@@ -142,6 +143,25 @@ final class KeyBucket implements BoltWriter.Bucket, Closeable {
     return Bytes.adopt((tombstone ? key.put((byte) 't') : key).array());
   }
 
+  /** Returns the parts of the record of a key, without reading its value. */
+  static Value[] record(KeyValue key) {
+    Revisions revisions = key.revisions();
+    long modified = Math.max(FIRST_REVISION, revisions.modified());
+    BinaryWriter head = new BinaryWriter(key.key().length() + 56);
+    head.writeByte(0x0a).writeBytes(key.key());
+    head.writeByte(0x10).writeVarint(Math.max(FIRST_REVISION, revisions.created()));
+    head.writeByte(0x18).writeVarint(modified);
+    head.writeByte(0x20).writeVarint(revisions.version());
+    if (key.content().length() > 0) {
+      head.writeByte(0x2a).writeVarint(key.content().length());
+    }
+    Bytes tail =
+        key.lease() == 0
+            ? Bytes.EMPTY
+            : new BinaryWriter(16).writeByte(0x30).writeVarint(key.lease()).finish();
+    return new Value[] {head.finish(), key.content(), tail};
+  }
+
   @Override
   public void writeTo(BoltWriter.Entries entries) throws IOException {
     Records records = new Records(entries);
@@ -179,21 +199,8 @@ final class KeyBucket implements BoltWriter.Bucket, Closeable {
     }
 
     void put(KeyValue key) throws IOException {
-      Revisions revisions = key.revisions();
-      long modified = Math.max(FIRST_REVISION, revisions.modified());
-      BinaryWriter head = new BinaryWriter(key.key().length() + 56);
-      head.writeByte(0x0a).writeBytes(key.key());
-      head.writeByte(0x10).writeVarint(Math.max(FIRST_REVISION, revisions.created()));
-      head.writeByte(0x18).writeVarint(modified);
-      head.writeByte(0x20).writeVarint(revisions.version());
-      if (key.content().length() > 0) {
-        head.writeByte(0x2a).writeVarint(key.content().length());
-      }
-      Bytes tail =
-          key.lease() == 0
-              ? Bytes.EMPTY
-              : new BinaryWriter(16).writeByte(0x30).writeVarint(key.lease()).finish();
-      entries.put(nextKey(modified, false), head.finish(), key.content(), tail);
+      long modified = Math.max(FIRST_REVISION, key.revisions().modified());
+      entries.put(nextKey(modified, false), record(key));
     }
 
     void delete(Bytes key, long revision) throws IOException {

@@ -5,6 +5,7 @@ import static io.conclave.etcd.format.StoredMessages.decode;
 import io.conclave.base.Bytes;
 import io.conclave.base.MalformedData;
 import io.conclave.etcd.format.BoltFile;
+import io.conclave.etcd.format.Buckets;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.net.grpc.KeyValue;
 import java.io.IOException;
@@ -31,8 +32,8 @@ public record KeysHash(long hash, long revision, long compacted) {
    * @param wanted the revision to hash, or 0 for the newest
    * @throws IOException if the file is damaged, or lacks that revision
    */
-  public static KeysHash of(Path file, long wanted) throws IOException {
-    try (BoltFile database = BoltFile.open(file)) {
+  public static KeysHash of(Buckets database, long wanted) throws IOException {
+    try {
       EtcdDatabase.requireBuckets(database);
       long newest = EtcdDatabase.newestRevision(database);
       long compacted = EtcdDatabase.compactedRevision(database);
@@ -49,15 +50,18 @@ public record KeysHash(long hash, long revision, long compacted) {
               : asEtcd(database, revision, compacted);
       return new KeysHash(hash, revision, compacted == 0 ? -1 : compacted);
     } catch (MalformedData malformed) {
-      throw new IOException(file + " is damaged: " + malformed.getMessage(), malformed);
+      throw database.damage(String.valueOf(malformed.getMessage()));
     } catch (UncheckedIOException unwritten) {
       throw unwritten.getCause();
     }
   }
 
-  private static long asConclave(BoltFile database, long revision) throws IOException {
+  private static long asConclave(Buckets database, long revision) throws IOException {
     var scratch = new FileValue.Scratch(Path.of(System.getProperty("java.io.tmpdir")));
-    KeySpace tree = EtcdDatabase.readKeys(database, scratch, progress -> {}).current();
+    KeySpace tree =
+        database instanceof BoltFile file
+            ? EtcdDatabase.readKeys(file, scratch, progress -> {}).current()
+            : ((BackupBuckets) database).tree();
     KeySpace then =
         revision == tree.revision()
             ? tree
@@ -66,7 +70,7 @@ public record KeysHash(long hash, long revision, long compacted) {
   }
 
   /** Hashes the records after the compaction, and the older ones that are live at the revision. */
-  private static long asEtcd(BoltFile database, long revision, long compacted) throws IOException {
+  private static long asEtcd(Buckets database, long revision, long compacted) throws IOException {
     Map<Bytes, Bytes> positionByKey = new HashMap<>();
     database.forEach(
         "key",

@@ -1,9 +1,9 @@
 package io.conclave.etcd.v3;
 
 import io.conclave.base.Bytes;
-import io.conclave.etcd.format.BoltFile;
 import io.conclave.etcd.format.BoltWriter;
 import io.conclave.etcd.format.BoltWriter.Bucket;
+import io.conclave.etcd.format.Buckets;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
@@ -23,7 +23,7 @@ public final class RestoredDatabase {
    * @param bump if above 0, the revision rises by this amount, and all older ones are compacted
    */
   public static Map<String, Bucket> buckets(
-      BoltFile source, Bucket members, long index, Map<Bytes, Bytes> raftState, long bump)
+      Buckets source, Bucket members, long index, Map<Bytes, Bytes> raftState, long bump)
       throws IOException {
     EtcdDatabase.requireBuckets(source);
     Map<String, Bucket> buckets = new HashMap<>();

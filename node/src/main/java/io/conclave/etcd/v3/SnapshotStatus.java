@@ -2,9 +2,9 @@ package io.conclave.etcd.v3;
 
 import io.conclave.base.Bytes;
 import io.conclave.etcd.format.BoltFile;
+import io.conclave.etcd.format.Buckets;
 import io.conclave.persistence.backup.Progress;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 
@@ -26,32 +26,30 @@ public record SnapshotStatus(long hash, long revision, long entries, long sizeBy
    * @param lines receives a line of progress every few seconds
    * @throws IOException if the file is damaged
    */
-  public static SnapshotStatus of(Path file, boolean checksSha256, Consumer<String> lines)
+  public static SnapshotStatus of(Buckets database, boolean checksSha256, Consumer<String> lines)
       throws IOException {
-    try (BoltFile database = BoltFile.open(file)) {
-      if (checksSha256) {
-        SnapshotHash.verify(database, lines);
-      }
-      var progress = new Progress("reading " + file, database.sizeBytes(), lines);
-      Totals totals = new Totals();
-      for (Bytes name : database.bucketNames()) {
-        totals.hash.update(name.asBuffer());
-        boolean hasRevisions = name.utf8().equals("key");
-        database.forEach(
-            name.utf8(),
-            (key, value) -> {
-              totals.hash.update(key.asBuffer());
-              totals.hash.update(value.asBuffer());
-              totals.entries++;
-              progress.add((long) key.length() + value.length());
-              if (hasRevisions && key.length() >= Long.BYTES) {
-                totals.revision = key.asBuffer().getLong();
-              }
-            });
-      }
-      return new SnapshotStatus(
-          totals.hash.getValue(), totals.revision, totals.entries, database.sizeBytes());
+    if (checksSha256 && database instanceof BoltFile file) {
+      SnapshotHash.verify(file, lines);
     }
+    var progress = new Progress("reading " + database.path(), database.sizeBytes(), lines);
+    Totals totals = new Totals();
+    for (Bytes name : database.bucketNames()) {
+      totals.hash.update(name.asBuffer());
+      boolean hasRevisions = name.utf8().equals("key");
+      database.forEach(
+          name.utf8(),
+          (key, value) -> {
+            totals.hash.update(key.asBuffer());
+            totals.hash.update(value.asBuffer());
+            totals.entries++;
+            progress.add((long) key.length() + value.length());
+            if (hasRevisions && key.length() >= Long.BYTES) {
+              totals.revision = key.asBuffer().getLong();
+            }
+          });
+    }
+    return new SnapshotStatus(
+        totals.hash.getValue(), totals.revision, totals.entries, database.sizeBytes());
   }
 
   private static final class Totals {

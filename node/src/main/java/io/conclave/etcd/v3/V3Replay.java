@@ -6,6 +6,7 @@ import io.conclave.auth.AccessRule.Caller;
 import io.conclave.base.BinaryReader;
 import io.conclave.base.Bytes;
 import io.conclave.etcd.format.BoltFile;
+import io.conclave.etcd.format.Buckets;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.command.KeyOperation.Put;
@@ -76,7 +77,7 @@ public final class V3Replay {
   }
 
   /** Returns the index of the last log entry that a database includes; 0 if it names none. */
-  public static long consistentIndex(BoltFile database) throws IOException {
+  public static long consistentIndex(Buckets database) throws IOException {
     return database
         .get("meta", "consistent_index")
         .map(index -> new BinaryReader(index).readLong())

@@ -159,8 +159,7 @@ public record Restoring(
       Bootstrap.verify(settings);
       founders.putAll(settings.initialCluster().members());
     }
-    Path inside = DataFile.BACKUP.in(DataFile.MEMBER.in(source));
-    Path file = Files.exists(inside) ? inside : source;
+    Path file = SourceFile.locate(source);
     Backup given;
     try {
       given =

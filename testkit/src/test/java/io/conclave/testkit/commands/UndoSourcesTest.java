@@ -229,17 +229,21 @@ class UndoSourcesTest {
         "set /t/dir/k old",
         "set /t/plain old");
     ctl("snapshot save @t.db");
+    v2("backup @t.backup");
     v2(
         "rm /t --recursive",
         "set /t/live new --ttl 1000",
         "mkdir /t/up --ttl 1000",
         "set /t/up/k new");
     compact();
-    assertHas(
-        ctl("undo -y --snapshot @t.db --prefix /t/"),
-        "/t/ttl: it had a v2 TTL",
-        "/t/dir/k: it had a v2 TTL");
-    assertEquals("/t/live new /t/plain old /t/up/k new", keys("/t/"));
+    for (String file : List.of("t.db", "t.backup")) {
+      assertHas(
+          ctl("undo -y --snapshot @" + file + " --prefix /t/"),
+          "/t/ttl: it had a v2 TTL",
+          "/t/dir/k: it had a v2 TTL");
+      assertEquals("/t/live new /t/plain old /t/up/k new", keys("/t/"));
+      v2("rm /t/plain");
+    }
   }
 
   private void fitsTransactionsToLimits() throws Exception {

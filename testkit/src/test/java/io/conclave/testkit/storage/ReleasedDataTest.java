@@ -9,6 +9,7 @@ import io.conclave.base.Bytes;
 import io.conclave.etcd.EtcdWriter;
 import io.conclave.json.JsonMappers;
 import io.conclave.node.RunningMember;
+import io.conclave.testkit.commands.Etcdctl;
 import io.conclave.testkit.process.FreePorts;
 import io.conclave.testkit.process.ReleasedBuild;
 import io.conclave.testkit.wire.Readiness;
@@ -93,8 +94,39 @@ final class ReleasedDataTest {
     requireWhole(archive);
   }
 
+  static List<Path> backups() throws Exception {
+    return archives().stream()
+        .filter(file -> file.toString().matches(".*-(backup|copy)\\.zip"))
+        .toList();
+  }
+
+  @ParameterizedTest
+  @MethodSource("backups")
+  @Tag("gate")
+  void snapshotRestoreKeepsAllThatABackupHolds(Path archive) throws Exception {
+    unpack(archive);
+    String backup = Files.move(directory.resolve("backup"), directory.resolve("given")).toString();
+    Etcdctl.expect(0, "snapshot", "status", backup);
+    Etcdctl.expect(0, "dump", "--snapshot", backup, "");
+    Etcdctl.expect(
+        0,
+        "snapshot",
+        "restore",
+        backup,
+        "--bump-revision=0",
+        "--name=released",
+        "--data-dir=" + directory.resolve("data"),
+        "--initial-advertise-peer-urls=" + ports.peerUrl(),
+        "--initial-cluster=released=" + ports.peerUrl());
+    requireExpected();
+  }
+
   private void requireWhole(Path archive) throws Exception {
     unpack(archive);
+    requireExpected();
+  }
+
+  private void requireExpected() throws Exception {
     for (int starts = 1; starts <= 2; starts++) { // the second reads what the first one wrote
       RunningMember member = start();
       token = Optional.empty();

@@ -1,6 +1,7 @@
 package io.conclave.ctl.history;
 
 import io.conclave.base.Bytes;
+import io.conclave.etcd.SourceFile;
 import io.conclave.etcd.format.StoredMessages;
 import io.conclave.etcd.v3.SnapshotKeys;
 import io.conclave.net.grpc.Change;
@@ -50,7 +51,9 @@ public final class SavedKeys implements Closeable {
   public static SavedKeys read(Path file, Scope scope, Consumer<String> remarks)
       throws StoreFailure {
     try {
-      SavedKeys saved = new SavedKeys(new SnapshotKeys(file), scope, remarks);
+      SavedKeys saved =
+          new SavedKeys(
+              new SnapshotKeys(SourceFile.open(SourceFile.locate(file), remarks)), scope, remarks);
       try {
         saved.revision = saved.snapshot.scan(saved::addRecord, remarks);
         return saved;
@@ -169,7 +172,7 @@ public final class SavedKeys implements Closeable {
   private Change changeFrom(Bytes key, @Nullable Saved saved) throws StoreFailure, IOException {
     Change change = new Change().key(key);
     if (saved instanceof InSnapshot(SnapshotKeys.Place place)) {
-      KeyValue old = StoreFailure.reading(() -> snapshot.read(place));
+      KeyValue old = StoreFailure.reading(place::read);
       change.prevKv(old).prevHasTtl(snapshot.hasTtl(old));
     } else if (saved instanceof Archived archived) {
       Change last = StoredMessages.decode(Change::parse, spool.read(archived.change()));

@@ -1,7 +1,7 @@
 package io.conclave.ctl.history;
 
 import io.conclave.base.Bytes;
-import io.conclave.etcd.format.BoltFile;
+import io.conclave.etcd.SourceFile;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.net.grpc.Change;
 import io.conclave.net.grpc.ChangeListRequest;
@@ -30,21 +30,13 @@ public final class SnapshotHistory implements History {
     this.saved = SavedKeys.read(file, scope, remarks);
   }
 
+  /** Refuses a directory of an archive, which is easily given to the wrong flag. */
   public static void requireSnapshot(Path file) throws StoreFailure {
-    if (!StoreFailure.reading(() -> BoltFile.hasMagic(file))) {
-      throw new StoreFailure(TerminalText.line(file + whyNoSnapshot(file)));
+    if (Files.isDirectory(SourceFile.locate(file))) {
+      throw new StoreFailure(
+          TerminalText.line(
+              file + " is a directory; name a file of snapshot save or backup, or use --archive"));
     }
-  }
-
-  private static String whyNoSnapshot(Path file) {
-    if (Files.isDirectory(file)) {
-      return " is a directory; name a file of snapshot save, or use --archive";
-    }
-    return Files.exists(file)
-        ? " is not a file of snapshot save; unpack it if it is compressed. For a file of"
-            + " conclavectl backup, start a spare member with --restore-from, and save a snapshot"
-            + " of that"
-        : " does not exist; name a file of snapshot save";
   }
 
   @Override

@@ -24,6 +24,7 @@ import io.conclave.keyspace.key.Revisions;
 import io.conclave.keyspace.key.ValueKeeper;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.KeySpaceImport;
+import io.conclave.persistence.backup.Backup;
 import io.conclave.persistence.backup.ClusterOrigin;
 import io.conclave.persistence.disk.DurableFiles;
 import io.conclave.persistence.disk.UnfinishedMark;
@@ -36,6 +37,7 @@ import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -214,6 +216,50 @@ final class EtcdutlTest {
     assertEquals(
         Integer.toUnsignedString(tree.at(older).orElseThrow().keysHash()),
         run("hashkv " + own + " --rev=" + older).split(",", -1)[0]);
+  }
+
+  @Test
+  void aBackupHasTheFiguresAndTheRestoreOfItsSnapshot() throws Exception {
+    Path file = writeBackup();
+    Backup backup = Backup.read(file);
+    try (var export = EtcdExport.of(backup.tree(), backup.position(), backup.origin(), home);
+        var out = Files.newOutputStream(snapshot)) {
+      export.writeTo(out);
+    }
+    for (String command : List.of("snapshot status ", "hashkv ", "hashkv --rev=60 ")) {
+      assertEquals(run(command + snapshot), run(command + file), command);
+    }
+    String bump = "--bump-revision=1000 --mark-compacted";
+    restore(bump);
+    Path other = home.resolve("other");
+    run("snapshot restore " + file + " --data-dir " + other + " " + bump);
+    assertEquals(
+        -1, Files.mismatch(data.resolve("member/snap/db"), other.resolve("member/snap/db")));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"ends too early", "wrong checksum"})
+  void aDamagedBackupIsRefusedWithItsCause(String cause) throws Exception {
+    Path file = writeBackup();
+    byte[] bytes = Files.readAllBytes(file);
+    boolean isCut = cause.equals("ends too early");
+    bytes[bytes.length - 1] ^= 1;
+    Files.write(file, isCut ? Arrays.copyOf(bytes, bytes.length / 2) : bytes);
+    for (String command :
+        List.of(
+            "snapshot status", "hashkv", "snapshot restore --skip-hash-check --data-dir " + data)) {
+      String message = assertThrows(Failure.class, () -> run(command + " " + file)).getMessage();
+      assertTrue(message.contains(file.toString()) && message.contains(cause), message);
+    }
+    assertFalse(Files.exists(data));
+  }
+
+  private Path writeBackup() throws IOException {
+    KeySpace tree = EtcdData.ofSnapshotFile(snapshot, options()).tree();
+    Path file = home.resolve("keys.backup");
+    new Backup(tree, new LogPosition(3, 70), "", Optional.empty(), false, ClusterOrigin.ETCD_3)
+        .write(file);
+    return file;
   }
 
   @Test

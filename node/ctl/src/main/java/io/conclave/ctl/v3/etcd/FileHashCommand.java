@@ -5,7 +5,10 @@ import io.conclave.ctl.v3.command.AdminCommand;
 import io.conclave.ctl.v3.command.Exit;
 import io.conclave.ctl.v3.command.Printer;
 import io.conclave.ctl.v3.command.Table;
+import io.conclave.etcd.SourceFile;
+import io.conclave.etcd.format.Buckets;
 import io.conclave.etcd.v3.KeysHash;
+import io.conclave.etcd.v3.SnapshotStatus;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -22,7 +25,7 @@ public final class FileHashCommand extends AdminCommand {
   @Parameters(
       paramLabel = "FILE",
       hideParamSyntax = true,
-      description = "a snapshot file, or etcd's member/snap/db")
+      description = "a snapshot, a backup, or etcd's member/snap/db")
   List<String> arguments = new ArrayList<>();
 
   @Option(names = "--rev", paramLabel = "REVISION", description = "hash this revision (newest)")
@@ -30,14 +33,15 @@ public final class FileHashCommand extends AdminCommand {
 
   @Override
   public void run() throws Failure {
-    Path file = Path.of(only(arguments, "hashkv requires exactly one argument"));
+    Path file = SourceFile.locate(Path.of(only(arguments, "hashkv requires exactly one argument")));
     if (revision < 0) {
       throw Exit.BAD_ARGUMENTS.because("--rev must not be negative");
     }
-    SnapshotGroup.verify(file, true, console());
+    SnapshotGroup.kindOf(file, console());
     KeysHash keys;
-    try {
-      keys = KeysHash.of(file, revision);
+    try (Buckets database = SourceFile.open(file, console().err()::println)) {
+      SnapshotStatus.of(database, true, console().err()::println); // This finds any damage.
+      keys = KeysHash.of(database, revision);
     } catch (IOException failed) {
       throw Exit.ERROR.because(failed.getMessage());
     }

@@ -7,6 +7,7 @@ import io.conclave.ctl.v3.command.Exit;
 import io.conclave.ctl.v3.command.Printer;
 import io.conclave.ctl.v3.command.Table;
 import io.conclave.etcd.SourceFile;
+import io.conclave.etcd.format.Buckets;
 import io.conclave.etcd.v3.SnapshotStatus;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
@@ -27,21 +28,21 @@ import picocli.CommandLine.Parameters;
     subcommands = {SnapshotSave.class, SnapshotGroup.Status.class, SnapshotRestore.class})
 public final class SnapshotGroup {
   /**
-   * Reads a whole snapshot file.
+   * Reads a whole snapshot or backup.
    *
-   * @param checksSha256 whether the SHA-256 at its end must be right, if there is one
+   * @param checksSha256 whether the SHA-256 at the end of a snapshot must be right, if there is one
    */
   static SnapshotStatus verify(Path file, boolean checksSha256, Console console) throws Failure {
-    requireDatabase(file, console);
-    try {
-      return SnapshotStatus.of(file, checksSha256, console.err()::println);
+    kindOf(file, console);
+    try (Buckets database = SourceFile.open(file, console.err()::println)) {
+      return SnapshotStatus.of(database, checksSha256, console.err()::println);
     } catch (IOException damaged) {
       throw Exit.ERROR.because(damaged.getMessage());
     }
   }
 
-  /** Refuses a file that does not begin like a database of etcd. */
-  static void requireDatabase(Path file, Console console) throws Failure {
+  /** Returns the kind of a file, and refuses it if it begins like neither kind. */
+  static SourceFile kindOf(Path file, Console console) throws Failure {
     if (file.endsWith("snap/db") && !Files.isDirectory(file.getParent())) {
       console
           .err()
@@ -56,10 +57,7 @@ public final class SnapshotGroup {
       throw Exit.ERROR.because("'" + file + "' is a directory: give the name of a snapshot file");
     }
     try {
-      if (SourceFile.of(file) == SourceFile.BACKUP) {
-        throw new IOException(
-            file + " is a file of conclavectl backup: start a member with --restore-from");
-      }
+      return SourceFile.of(file);
     } catch (AccessDeniedException denied) {
       throw Exit.ERROR.because("open " + file + ": " + reason(denied));
     } catch (IOException otherFormat) {
@@ -83,12 +81,14 @@ public final class SnapshotGroup {
       name = "status",
       description = "verify a file, and print its hash, revision, entries and size")
   public static final class Status extends AdminCommand {
-    @Parameters(paramLabel = "FILE", hideParamSyntax = true, description = "a snapshot file")
+    @Parameters(paramLabel = "FILE", hideParamSyntax = true, description = "a snapshot or a backup")
     List<String> arguments = new ArrayList<>();
 
     @Override
     public void run() throws Failure {
-      Path file = Path.of(only(arguments, "snapshot status requires exactly one argument"));
+      Path file =
+          SourceFile.locate(
+              Path.of(only(arguments, "snapshot status requires exactly one argument")));
       SnapshotStatus status = verify(file, true, console());
       Printer printer = printer();
       printReport(

@@ -4,6 +4,7 @@ import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.v3.command.AdminCommand;
 import io.conclave.ctl.v3.command.Exit;
 import io.conclave.etcd.EtcdWriter;
+import io.conclave.etcd.SourceFile;
 import io.conclave.etcd.format.BoltFile;
 import io.conclave.etcd.v3.SnapshotHash;
 import io.conclave.keyspace.state.ClusterMember;
@@ -33,7 +34,7 @@ import picocli.CommandLine.Parameters;
 public final class SnapshotRestore extends AdminCommand {
   private static final String DEFAULT_URL = "http://localhost:2380";
 
-  @Parameters(paramLabel = "FILE", hideParamSyntax = true, description = "a snapshot file")
+  @Parameters(paramLabel = "FILE", hideParamSyntax = true, description = "a snapshot or a backup")
   List<String> arguments = new ArrayList<>();
 
   @Option(names = "--name", paramLabel = "NAME", description = "name of this member (default)")
@@ -85,7 +86,9 @@ public final class SnapshotRestore extends AdminCommand {
 
   @Override
   public void run() throws Failure {
-    Path file = Path.of(only(arguments, "snapshot restore requires exactly one argument"));
+    Path file =
+        SourceFile.locate(
+            Path.of(only(arguments, "snapshot restore requires exactly one argument")));
     if (bump < 0 || markCompacted != (bump > 0)) {
       throw Exit.BAD_ARGUMENTS.because(
           "give both --mark-compacted and a --bump-revision above 0, or neither");
@@ -105,11 +108,12 @@ public final class SnapshotRestore extends AdminCommand {
       boolean hasLog = UnfinishedMark.hasRecordedLog(target, log.get());
       requireEmpty("wal-dir", log.get(), entry -> hasLog && entry.startsWith(EtcdWriter.LOG));
     }
-    SnapshotGroup.requireDatabase(file, console());
+    // A backup has checksums of its own, which are always verified when it is read.
+    boolean needsHash = SnapshotGroup.kindOf(file, console()) == SourceFile.ETCD_DATABASE;
     try {
       UnfinishedMark mark = UnfinishedMark.put(target, log.orElse(target));
       try (mark) {
-        if (!skipHashCheck && !verifyHash(file)) {
+        if (needsHash && !skipHashCheck && !verifyHash(file)) {
           throw unlessDamaged(file, "snapshot missing hash but --skip-hash-check=false");
         }
         EtcdWriter.restore(file, jump(), self, members, target, log, console().err()::println);

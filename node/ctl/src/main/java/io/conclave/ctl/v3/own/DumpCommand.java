@@ -40,7 +40,7 @@ public final class DumpCommand extends StoreCommand {
   @Option(
       names = "--snapshot",
       paramLabel = "FILE",
-      description = "read this file of snapshot save, and no cluster")
+      description = "read this snapshot or backup, and no cluster")
   @Nullable Path snapshot;
 
   @Option(

@@ -34,7 +34,7 @@ public final class UndoCommand extends PastCommand {
   @Option(
       names = "--snapshot",
       paramLabel = "FILE",
-      description = "put the keys back as they are in this file of snapshot save")
+      description = "put the keys back as they are in this snapshot or backup")
   @Nullable Path snapshot;
 
   @Option(names = "--dry-run", description = "only show the plan")
