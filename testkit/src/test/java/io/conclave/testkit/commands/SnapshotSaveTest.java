@@ -1,6 +1,8 @@
 package io.conclave.testkit.commands;
 
+import static java.util.stream.Collectors.joining;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.json.JsonMappers;
@@ -16,12 +18,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The call {@code Snapshot} on real members. */
+/** The call {@code Snapshot} and the command {@code snapshot save} on real members. */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("slow")
 @Tag("gate")
@@ -35,7 +38,7 @@ final class SnapshotSaveTest {
     try (var etcd = ConclaveCluster.start(2)) {
       Keys.of(etcd.member(0)).set("large", large);
       etcd.member(1).kill();
-      save(etcd.member(0), file);
+      download(etcd.member(0), file);
       assertTrue(etcd.log().contains("may lack the newest writes"), etcd::log);
     }
     try (var etcd =
@@ -44,7 +47,54 @@ final class SnapshotSaveTest {
     }
   }
 
-  private static void save(Member member, Path file) throws Exception {
+  @Test
+  void aMemberThatIsCutOffIsSkippedOrNeedsTheFlag() throws Exception {
+    Path file = home.resolve("snapshot.db");
+    try (var etcd = ConclaveCluster.start(3)) {
+      Member leader = etcd.awaitLeader();
+      Member cutOff = etcd.followers().getFirst();
+      try (var _ = etcd.isolate(cutOff)) {
+        Keys.of(leader).set("new", "acknowledged");
+        String output = save(0, file.toString(), cutOff, leader);
+        assertTrue(output.contains("Skipping " + cutOff.clientEndpoint()), output);
+        assertTrue(dump(file).contains("acknowledged"));
+
+        output = save(5, file + " --command-timeout=2s", cutOff);
+        assertTrue(output.contains("add --allow-stale"), output);
+        assertTrue(dump(file).contains("acknowledged"));
+        assertFalse(Files.exists(Path.of(file + ".part")));
+
+        save(0, file + " --allow-stale", cutOff);
+        assertFalse(dump(file).contains("acknowledged"));
+        save(0, file + " --allow-stale --dial-timeout=1m", cutOff, leader);
+        assertTrue(dump(file).contains("acknowledged"));
+      }
+    }
+  }
+
+  @Test
+  void endpointsOfDifferentClustersAreRefused() {
+    Path file = home.resolve("snapshot.db");
+    try (var one = ConclaveCluster.start(1);
+        var other = ConclaveCluster.start(1)) {
+      String output = save(5, file + " --dial-timeout=1m", one.member(0), other.member(0));
+      assertTrue(output.contains("belong to different clusters"), output);
+      assertFalse(Files.exists(file));
+    }
+  }
+
+  private static String save(int status, String words, Member... members) {
+    String endpoints =
+        Stream.of(members).map(member -> member.clientEndpoint().toString()).collect(joining(","));
+    return Etcdctl.expect(
+        status, ("--endpoints " + endpoints + " snapshot save " + words).split(" ", -1));
+  }
+
+  private static String dump(Path file) {
+    return Etcdctl.expect(0, "dump", "--snapshot", file.toString(), "");
+  }
+
+  private static void download(Member member, Path file) throws Exception {
     HttpRequest request =
         HttpRequest.newBuilder(member.clientEndpoint().resolve("/v3/maintenance/snapshot"))
             .POST(BodyPublishers.ofString("{}"))

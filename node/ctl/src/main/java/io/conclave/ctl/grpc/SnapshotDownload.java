@@ -5,6 +5,7 @@ import io.conclave.etcd.v3.SnapshotHash;
 import io.conclave.net.grpc.MaintenanceService;
 import io.conclave.net.grpc.SnapshotRequest;
 import io.conclave.net.grpc.SnapshotResponse;
+import io.conclave.net.grpc.Status.Code;
 import io.conclave.persistence.backup.Progress;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -33,14 +34,25 @@ public final class SnapshotDownload {
   /**
    * Writes a snapshot to a file, and returns whether it matches the SHA-256 at its end.
    *
+   * @param revisionMin the oldest acceptable revision. Behind a balancer, the snapshot may come
+   *     from another member than the previous response. Older releases of etcd name no revision
    * @param timeout returns how long the next message may take
    */
   public static boolean to(
-      WritableByteChannel file, Client client, Supplier<Duration> timeout, Start start)
+      WritableByteChannel file,
+      Client client,
+      long revisionMin,
+      Supplier<Duration> timeout,
+      Start start)
       throws IOException, CallFailure {
     var download = new SnapshotDownload();
     try (var stream = client.open(MaintenanceService.SNAPSHOT, new SnapshotRequest())) {
       Optional<SnapshotResponse> next = stream.next(timeout.get());
+      if (next.flatMap(SnapshotResponse::header)
+          .filter(at -> at.revision() < revisionMin)
+          .isPresent()) {
+        throw new CallFailure(Code.UNAVAILABLE, "a member that is behind has responded: try again");
+      }
       Progress progress =
           start.begin(next.map(first -> first.remainingBytes() + first.blob().length()).orElse(0L));
       for (; next.isPresent(); next = stream.next(timeout.get())) {

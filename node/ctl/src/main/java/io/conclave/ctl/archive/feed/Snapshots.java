@@ -86,7 +86,8 @@ final class Snapshots implements AutoCloseable {
   Base take(Client client, Source.Probe probe) throws IOException, CallFailure {
     Path file = writer.downloadFile();
     try (FileChannel channel = DurableFiles.open(file)) {
-      if (!SnapshotDownload.to(channel.truncate(0), client, () -> MESSAGE_TIMEOUT, this::admit)) {
+      if (!SnapshotDownload.to(
+          channel.truncate(0), client, 0, () -> MESSAGE_TIMEOUT, this::admit)) {
         throw new CallFailure(Code.UNAVAILABLE, "the snapshot does not match its SHA-256");
       }
       channel.force(true);
