@@ -71,7 +71,7 @@ final class Transport {
   /** Refuses an endpoint that would get the user's request without its password or token. */
   private void requireSecrets(Endpoint endpoint) throws NoResponse {
     if (settings.hasSecret() && !maySendSecrets(List.of(endpoint.url()))) {
-      throw NoResponse.unusable(endpoint + ": " + ConnectionSettings.NO_SECRETS_WITHOUT_TLS);
+      throw NoResponse.refused(endpoint + ": " + ConnectionSettings.NO_SECRETS_WITHOUT_TLS);
     }
   }
 
@@ -94,7 +94,7 @@ final class Transport {
         at = Endpoint.parse(path < 0 ? location : location.substring(0, path));
       }
       if (endpoint.url().isHttps() && !at.url().isHttps()) {
-        throw NoResponse.unusable(endpoint + " redirects to " + at + ", which has no TLS");
+        throw NoResponse.refused(endpoint + " redirects to " + at + ", which has no TLS");
       }
       String target = path < 0 ? "/" : location.substring(path);
       asked = new Request(request.method(), target, request.headers(), request.body());
