@@ -5,6 +5,7 @@ import io.conclave.cluster.MemberStatus.Figure;
 import io.conclave.cluster.MemberStatus.Role;
 import io.conclave.cluster.StatusGap;
 import io.conclave.member.recovery.Wait;
+import io.conclave.net.tls.TlsMaterial;
 import io.conclave.raft.core.MemberId;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -52,7 +53,6 @@ public record Diagnosis(
       "look in the member's log for the client that holds them, or raise its limit on open files.";
 
   private static final Duration CLOCK_OFF_MAX = Duration.ofSeconds(3);
-  private static final Duration CERTIFICATE_LEFT_MIN = Duration.ofDays(30);
 
   static final long LAG_MAX = 1000;
 
@@ -370,13 +370,17 @@ public record Diagnosis(
         .forEach(near -> findings.add(ClientFindings.finding(name, near)));
     checkData(name, status, findings);
     long seconds = status.get(Figure.CERTIFICATE_SECONDS).orElse(Long.MAX_VALUE);
-    if (seconds < 0) {
-      findings.add("a certificate of %s has expired: replace it.".formatted(name));
-    } else if (seconds < CERTIFICATE_LEFT_MIN.toSeconds()) {
-      findings.add(
-          "a certificate of %s expires in %d days: replace it."
-              .formatted(name, Duration.ofSeconds(seconds).toDays()));
+    certificateEnd(Duration.ofSeconds(seconds))
+        .ifPresent(end -> findings.add("a certificate of %s %s: replace it.".formatted(name, end)));
+  }
+
+  /** Returns a phrase such as "expires in 3 days" if a certificate is due for renewal. */
+  public static Optional<String> certificateEnd(Duration left) {
+    if (left.compareTo(TlsMaterial.RENEW_BEFORE) >= 0) {
+      return Optional.empty();
     }
+    return Optional.of(
+        left.isNegative() ? "has expired" : "expires in %d days".formatted(left.toDays()));
   }
 
   private static void checkData(String name, MemberStatus status, List<String> findings) {

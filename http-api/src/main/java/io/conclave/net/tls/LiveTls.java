@@ -18,9 +18,6 @@ import org.slf4j.LoggerFactory;
  * @param <C> the kind of context: {@code SSLContext}, or Netty's {@code SslContext}
  */
 public final class LiveTls<C> implements AutoCloseable {
-  /** How long before its end a certificate is due for renewal. */
-  public static final Duration WARN_BEFORE = Duration.ofDays(30);
-
   private static final Logger LOG = LoggerFactory.getLogger(LiveTls.class);
   private static final Duration CHECK_EVERY = Duration.ofSeconds(5);
   private static final Duration WARN_EVERY = Duration.ofDays(1);
@@ -142,7 +139,7 @@ public final class LiveTls<C> implements AutoCloseable {
   }
 
   private void warnOfExpiry(Instant now) {
-    if (now.plus(WARN_BEFORE).isAfter(expiry) && !now.isBefore(warnAt)) {
+    if (now.plus(TlsMaterial.RENEW_BEFORE).isAfter(expiry) && !now.isBefore(warnAt)) {
       warnAt = now.plus(WARN_EVERY);
       var line = LOG.atWarn().addKeyValue("files", files).addKeyValue("end", expiry);
       (problem.isEmpty() ? line : line.addKeyValue("problem", problem))

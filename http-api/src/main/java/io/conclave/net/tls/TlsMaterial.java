@@ -6,6 +6,7 @@ import java.security.KeyStore;
 import java.security.PrivateKey;
 import java.security.cert.X509CRL;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -27,6 +28,9 @@ public record TlsMaterial(
     Optional<PrivateKey> key,
     List<X509Certificate> authorities,
     List<X509CRL> revoked) {
+  /** How long before its end a certificate is due for renewal. */
+  public static final Duration RENEW_BEFORE = Duration.ofDays(30);
+
   /**
    * The sessions that a context keeps for resumption. The JDK's default is 20,480 for a day, so
    * reconnections would enlarge the heap for hours. A server keeps none for a client with tickets.

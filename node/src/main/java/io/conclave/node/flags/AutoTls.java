@@ -2,9 +2,9 @@ package io.conclave.node.flags;
 
 import io.conclave.base.Bytes;
 import io.conclave.net.http.MemberUrl;
-import io.conclave.net.tls.LiveTls;
 import io.conclave.net.tls.SelfSigned;
 import io.conclave.net.tls.TlsFiles;
+import io.conclave.net.tls.TlsMaterial;
 import io.conclave.net.tls.UnusableFile;
 import io.conclave.node.log.StartupLog;
 import io.conclave.persistence.disk.DurableFiles;
@@ -67,7 +67,7 @@ public record AutoTls(Path directory, long years) {
     String problem;
     try {
       Instant end = TlsFiles.of(certificate().toString(), key().toString(), "").read().expiry();
-      if (end.isAfter(now.plus(LiveTls.WARN_BEFORE))) {
+      if (end.isAfter(now.plus(TlsMaterial.RENEW_BEFORE))) {
         return true;
       }
       problem = certificate() + " expires at " + end;

@@ -9,8 +9,10 @@ import io.conclave.ctl.process.Failure;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.net.tls.AllowedNames;
 import io.conclave.net.tls.TlsFiles;
+import io.conclave.net.tls.TlsMaterial;
 import io.conclave.net.tls.TlsPolicy;
 import java.io.IOException;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -161,6 +163,8 @@ public class ConnectionFlags {
       description = "print each call and its endpoint to stderr")
   public boolean debug;
 
+  private List<X509Certificate> ownCertificates = List.of();
+
   /** Reads a number as Go does, or a size with its unit. */
   static final class Size implements ITypeConverter<Long> {
     @Override
@@ -184,12 +188,17 @@ public class ConnectionFlags {
 
   /** Reads the certificates. Returns empty if the machine's CAs apply. */
   public final Optional<SSLContext> readTls() throws IOException {
-    return hasTlsContext()
-        ? Optional.of(
-            TlsFiles.of(certificate, key, authority)
-                .read()
-                .context(TlsPolicy.DEFAULT.checking(AllowedNames.ANY, !skipVerify)))
-        : Optional.empty();
+    if (!hasTlsContext()) {
+      return Optional.empty();
+    }
+    TlsMaterial material = TlsFiles.of(certificate, key, authority).read();
+    ownCertificates = material.chain();
+    return Optional.of(material.context(TlsPolicy.DEFAULT.checking(AllowedNames.ANY, !skipVerify)));
+  }
+
+  /** Returns the client's certificate and its issuers, as {@link #readTls} has last read them. */
+  public final List<X509Certificate> ownCertificates() {
+    return ownCertificates;
   }
 
   /** Returns the listed endpoints as they were typed. */

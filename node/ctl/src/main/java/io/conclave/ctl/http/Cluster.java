@@ -19,6 +19,7 @@ import io.conclave.ctl.syntax.Option;
 import io.conclave.diagnosis.Diagnosis;
 import io.conclave.net.http.MemberUrl;
 import java.io.IOException;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -61,7 +62,7 @@ public final class Cluster {
   private static final Pattern WANTS_HTTPS = Pattern.compile("speaks HTTPS|to an HTTPS server");
 
   private final boolean given;
-  private final boolean usesDefaults;
+  private final ConnectionOptions options;
   private final EndpointOrder endpoints;
   private final Transport transport;
   private String serverError = "";
@@ -83,9 +84,8 @@ public final class Cluster {
   }
 
   private Cluster(Arguments arguments, Console console, ErrorFormat errorFormat) throws Failure {
-    var options = new ConnectionOptions(arguments, console);
+    this.options = new ConnectionOptions(arguments, console);
     this.given = arguments.is(Option.NO_SYNC);
-    this.usesDefaults = options.usesDefaults();
     this.endpoints = new EndpointOrder(options.endpoints());
     boolean secured = endpoints.inOrder().stream().anyMatch(endpoint -> endpoint.url().isHttps());
     this.transport = new Transport(options.settings(), errorFormat, secured);
@@ -115,7 +115,7 @@ public final class Cluster {
 
   private Cluster(Cluster other, ConnectionSettings settings) {
     this.given = other.given;
-    this.usesDefaults = other.usesDefaults;
+    this.options = other.options;
     this.endpoints = other.endpoints.copy();
     this.transport = other.transport.with(settings);
   }
@@ -277,7 +277,7 @@ public final class Cluster {
 
   /** Returns whether the endpoints are the default ones. */
   public boolean usesDefaults() {
-    return usesDefaults;
+    return options.usesDefaults();
   }
 
   /** Sends a request to one URL only, and returns the response whatever its status. */
@@ -340,6 +340,13 @@ public final class Cluster {
    */
   public String serverError() {
     return serverError;
+  }
+
+  /** Returns the certificate that this client presents and its issuers, or none without TLS. */
+  public List<X509Certificate> ownCertificates() {
+    return endpoints.inOrder().stream().anyMatch(endpoint -> endpoint.url().isHttps())
+        ? options.ownCertificates()
+        : List.of();
   }
 
   /** Creates a failure with the format and exit status of the current command. */

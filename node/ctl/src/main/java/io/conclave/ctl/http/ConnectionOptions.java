@@ -13,6 +13,7 @@ import io.conclave.go.GoText;
 import io.conclave.go.TypedDuration;
 import io.conclave.net.http.MemberUrl;
 import java.io.IOException;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -103,6 +104,10 @@ public final class ConnectionOptions {
   private Duration duration(Option option, Duration otherwise) throws Failure {
     String text = text(option);
     return text.isEmpty() ? otherwise : TypedDuration.parse(text);
+  }
+
+  List<X509Certificate> ownCertificates() {
+    return flags.ownCertificates();
   }
 
   boolean usesDefaults() {

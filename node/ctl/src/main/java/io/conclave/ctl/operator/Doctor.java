@@ -21,8 +21,11 @@ import io.conclave.node.flags.BuildVersion;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.UnknownHostException;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -102,7 +105,8 @@ public final class Doctor {
     List<String> notes = new ArrayList<>();
     Optional<Diagnosis> verdict = Optional.empty();
     if (listed.isEmpty()) {
-      findings = failed.stream().map(endpoint -> endpoint.finding(CHECK_MEMBER)).toList();
+      failed.stream().map(endpoint -> endpoint.finding(CHECK_MEMBER)).forEach(findings::add);
+      endOfOwnCertificate().ifPresent(findings::add);
     } else {
       Survey survey = settledReports();
       List<MemberReport> members = survey.members();
@@ -117,6 +121,7 @@ public final class Doctor {
           .map(endpoint ->
               endpoint.finding(endpoint.isAdvertised(listed) ? CHECK_MEMBER : NOT_ADVERTISED))
           .forEach(findings::add);
+      endOfOwnCertificate().ifPresent(findings::add);
       diagnosis = diagnosis.with(waitsOfOtherSide(failed, diagnosis), findings);
       findings = diagnosis.findings();
       verdict = Optional.of(diagnosis);
@@ -160,6 +165,19 @@ public final class Doctor {
     verdict.ifPresent(diagnosis -> console.out().println(diagnosis.headline()));
     findings.forEach(finding -> console.out().println(TerminalText.line(finding)));
     notes.forEach(note -> console.out().println("note: " + TerminalText.line(note)));
+  }
+
+  /** Members report only their own certificates, so no alert covers a client's. */
+  private Optional<String> endOfOwnCertificate() {
+    return cluster.ownCertificates().stream()
+        .min(Comparator.comparing(X509Certificate::getNotAfter))
+        .flatMap(first ->
+            Diagnosis.certificateEnd(
+                    Duration.between(Instant.now(), first.getNotAfter().toInstant()))
+                .map(end ->
+                    ("the certificate that doctor uses (%s) %s: renew it, and check those of the"
+                            + " other clients. See \"Renewal\" in docs/operate/tls.md.")
+                        .formatted(first.getSubjectX500Principal().getName(), end)));
   }
 
   /** The member list comes from one side of a dispute, which may not know the other's URLs. */
