@@ -88,6 +88,22 @@ final class BsdToolsTest {
   }
 
   @Test
+  void aSetupIsWrittenChangedAndListed() throws Exception {
+    String output =
+        run(
+            """
+            setup() { $SH "$DEPLOY/bin/conclave-setup" "$@"; }
+            setup create 'a\\tb' --member a=a.test --member 'b=[fd00::2]:3379' --client c
+            setup replace 'a\\tb' a
+            setup revoke 'a\\tb' c
+            setup renew 'a\\tb'
+            setup list 'a\\tb'
+            """);
+    assertTrue(output.contains("Renewed for 365 days: a, b, root."), output);
+    assertTrue(output.matches("(?s).*\nc +client +\\d{4}-\\d\\d-\\d\\d +revoked\n.*"), output);
+  }
+
+  @Test
   void theQuotaOfAConfigurationFileIsFound() throws Exception {
     Files.writeString(home.resolve("config"), "# ä\r\nQuota-Backend-Bytes:\t'4_294_967_296'");
     assertEquals(

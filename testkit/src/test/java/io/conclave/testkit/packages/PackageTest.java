@@ -68,6 +68,8 @@ final class PackageTest {
     assertServes(tree);
     assertEquals("etcdctl version 2.3.8\n", run(home, tree + "/bin/etcdctl", "--version"));
     assertTrue(run(home, tree + "/bin/etcdutl", "version").startsWith("etcdutl version: 3."));
+    run(home, tree + "/bin/conclave-setup", "create", "prod", "--member", "m1=10.0.0.1");
+    assertExist(home, "prod/members/m1/member.env", "prod/clients/root/env");
     assertExist(tree, "bin/etcd", "README.md", "LICENSE", "docs/start/install.md");
     assertExist(tree, "proto/conclavepb/history.proto", "proto/etcdserverpb/header.proto");
     assertExist(tree, "helm/conclave/values.schema.json", "helm/conclave/alerts/alerts.yml");
