@@ -43,6 +43,20 @@ await_copy() {
   await has_copied "$revision"
 }
 
+# shows FILE ADDRESS: the member at this address presents that certificate.
+shows() {
+  [ "$(openssl s_client -connect "$2:2379" </dev/null 2>/dev/null | openssl x509)" = "$(cat "$1")" ]
+}
+
+# refuses PATTERN COMMAND...
+refuses() {
+  pattern=$1
+  shift
+  if "$@" >"$TOP/refusal.log" 2>&1 || ! grep "$pattern" "$TOP/refusal.log"; then
+    fail "$* was not refused with $pattern"
+  fi
+}
+
 # The reader has three machines, a workstation with the package, and a bucket.
 export ETCDCTL_DIAL_TIMEOUT=60s ETCDCTL_COMMAND_TIMEOUT=60s
 mkdir -m 700 workstation .gnupg
@@ -54,12 +68,19 @@ cd workstation
 cp /share/conclave.deb .
 
 step install-the-package-1
-step make-certificates-and-secrets-1
-rm peers/ca.key clients/ca.key
-step start-the-members-1
-step start-the-members-2
+if [ -e "$TOP/steps/make-certificates-and-secrets-1" ]; then
+  # The guide of release 1.7.0 sets the members up by hand.
+  step make-certificates-and-secrets-1
+  rm peers/ca.key clients/ca.key
+  step start-the-members-1
+  step start-the-members-2
+  doctor=start-the-members-3 shop=clients/shop
+else
+  step start-the-members-1
+  doctor=start-the-members-2 shop=prod/clients/shop/shop
+fi
 await_ready
-await step start-the-members-3
+await step $doctor
 printed '^Healthy: 3 of 3'
 
 step give-an-application-a-user-and-a-quota-1
@@ -111,7 +132,7 @@ if grep 'runbook_url:' ./*alerts.yml | grep -v 'https://.*/troubleshooting.md#';
 fi
 
 # A key is deleted by mistake.
-ETCDCTL_CERT=clients/shop.crt ETCDCTL_KEY=clients/shop.key conclavectl del /shop/db
+ETCDCTL_CERT=$shop.crt ETCDCTL_KEY=$shop.key conclavectl del /shop/db
 step keys-were-deleted-or-overwritten-1
 
 # A prefix is full, until its quota is raised.
@@ -138,3 +159,33 @@ printed '^No quorum: 1 of 3'
 ssh root@10.0.0.2 'mv m2.key /etc/conclave/clients/ && systemctl start conclave'
 await fetch http://10.0.0.2:2381/readyz
 ETCDCTL_ENDPOINTS=https://10.0.0.2:2379 conclavectl put /shop/db postgres://db2
+
+# The remaining steps need the set-up of conclave-setup.
+[ -d prod ] || exit 0
+ssh root@10.0.0.3 'systemctl start conclave conclave-archive'
+await_ready
+step renew-the-certificates-1
+for n in 1 2 3; do
+  await shows prod/members/m$n/clients/m$n.crt 10.0.0.$n
+done
+ssh root@10.0.0.3 'sudo -u conclave cat /etc/conclave/archiver/archiver.crt' | cmp - prod/clients/archiver/archiver.crt
+
+# The workstation becomes a fourth member through the printed commands, but not while it looks like a member of its own.
+conclave-setup add prod --member m4=10.0.0.4 >printed
+mkdir -p /var/lib/conclave/default.etcd/member
+refuses 'data of another cluster' conclave-setup install prod/members/m4
+rm -r /var/lib/conclave/default.etcd
+echo ETCD_NAME=own >>/etc/default/conclave
+refuses 'sets ETCD_NAME' conclave-setup install prod/members/m4
+sed -i /^ETCD_NAME=/d /etc/default/conclave
+sh -ec "$(grep '^  ' printed)"
+await fetch http://10.0.0.4:2381/readyz
+await sh -c 'conclavectl doctor | grep "4 of 4 members reachable"'
+
+# A revocation reaches the members, and an older directory cannot undo it.
+cp -R prod/members/m4 older
+conclave-setup revoke prod shop >printed
+sh -ec "$(grep '^  ' printed)"
+await refuses 'alert certificate' fetch --cacert "$ETCDCTL_CACERT" --cert $shop.crt --key $shop.key https://10.0.0.1:2379/version
+refuses 'lacks the revocation' conclave-setup install older
+refuses 'another member' conclave-setup install prod/members/m1

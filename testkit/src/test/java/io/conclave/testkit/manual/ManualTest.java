@@ -45,6 +45,7 @@ final class ManualTest {
           "docs/operate/dump-and-load.md",
           "docs/operate/history.md",
           "docs/operate/monitoring.md",
+          "docs/operate/setup.md",
           "docs/operate/tls.md",
           "docs/reference/v2.md");
 
