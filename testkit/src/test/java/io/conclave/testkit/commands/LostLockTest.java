@@ -11,6 +11,8 @@ import io.conclave.testkit.commands.Etcdctl.Outcome;
 import io.conclave.testkit.commands.Etcdctl.Running;
 import io.conclave.testkit.process.LaunchCommand;
 import io.conclave.testkit.process.Polling;
+import io.conclave.testkit.process.ProcessCluster;
+import io.conclave.waiting.Deadline;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -148,12 +150,22 @@ final class LostLockTest {
   @Test
   void theCommandGetsTheInputAndOtherKeysDoNotBlockIt() throws Exception {
     run("put /data/db 1");
-    Process holder = start(OWN, "3", "a", "/data", "cat");
+    Process holder = start(OWN, "", "a", "/data", "cat");
     try (var input = holder.getOutputStream()) {
       input.write("piped".getBytes(StandardCharsets.UTF_8));
     }
     assertEquals(0, holder.waitFor());
     assertEquals("piped", read("a.out"));
+  }
+
+  @Test
+  void withTheVariableOfV3TheCommandGetsNoInputAndEveryKeyBlocksIt() throws Exception {
+    run("put /whole/db 1");
+    Process holder = start(OWN, "3", "a", "/whole", "cat");
+    Deadline.after(ProcessCluster.PATIENCE).await("the queue", () -> countKeys("/whole/") == 2);
+    assertTrue(holder.isAlive());
+    run("del /whole/db");
+    assertEquals(0, holder.waitFor()); // although its input is still open
   }
 
   @Test

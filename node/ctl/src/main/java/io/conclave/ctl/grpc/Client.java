@@ -15,6 +15,8 @@ import io.conclave.net.grpc.ClusterService;
 import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.KvService;
 import io.conclave.net.grpc.MaintenanceService;
+import io.conclave.net.grpc.Member;
+import io.conclave.net.grpc.MemberListRequest;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.RangeRequest;
 import io.conclave.net.grpc.Rpc;
@@ -204,6 +206,20 @@ public final class Client implements AutoCloseable {
       }
     }
     return false;
+  }
+
+  /**
+   * Appends the client URLs of the members to the endpoints, if they use TLS as the present one
+   * does. Call it before other threads use this client.
+   */
+  public void addPublishedEndpoints() throws CallFailure {
+    List<Member> members = call(ClusterService.MEMBER_LIST, new MemberListRequest()).members();
+    boolean usesTls = addresses.get(current).usesTls();
+    members.stream()
+        .flatMap(member -> member.clientUrls().stream())
+        .filter(
+            url -> url.startsWith(usesTls ? "https://" : "http://") && !endpoints().contains(url))
+        .forEach(url -> addresses.add(Address.parse(url, usesTls)));
   }
 
   /** Returns whether a member responds to gRPC at the first endpoint. */

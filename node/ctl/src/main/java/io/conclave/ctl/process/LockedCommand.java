@@ -11,9 +11,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * The command of {@code conclavectl lock}, in both APIs. It inherits the standard streams. When the
- * lock is lost, or before it can expire, the command and its descendants get SIGTERM and then
- * SIGKILL.
+ * The command of {@code conclavectl lock}, in both APIs. It inherits the output. When the lock is
+ * lost, or before it can expire, the command and its descendants get SIGTERM and then SIGKILL.
  */
 public final class LockedCommand {
   private static final String SETPRIV = "/usr/bin/setpriv";
@@ -23,12 +22,20 @@ public final class LockedCommand {
 
   private final List<String> words;
   private final LockState lock;
+  private final boolean isAsInEtcdctl3;
   private Optional<Process> child = Optional.empty();
 
   /** The processes that a signal was forwarded to. The lock is held while any of them runs. */
   private volatile List<ProcessHandle> signalled = List.of();
 
-  public LockedCommand(List<String> words, LockState lock) {
+  /**
+   * Prepares a command.
+   *
+   * @param isAsInEtcdctl3 whether the command gets no input, and a missing program is an error of
+   *     this process instead of the exit status 127
+   */
+  public LockedCommand(List<String> words, LockState lock, boolean isAsInEtcdctl3) {
+    this.isAsInEtcdctl3 = isAsInEtcdctl3;
     this.words = List.copyOf(words);
     this.lock = lock;
   }
@@ -43,11 +50,15 @@ public final class LockedCommand {
   public int run(Map<String, String> variables) throws IOException, Failure {
     List<String> line = new ArrayList<>();
     // setpriv kills the command if this process is killed. It would hide that a program is missing.
-    if (isProgram(words.getFirst()) && Console.succeeds(SETPRIV, "--pdeathsig", "KILL", "true")) {
+    if ((!isAsInEtcdctl3 || isProgram(words.getFirst()))
+        && Console.succeeds(SETPRIV, "--pdeathsig", "KILL", "true")) {
       line.addAll(List.of(SETPRIV, "--pdeathsig", "KILL"));
     }
     line.addAll(words);
     var builder = ChildProcesses.builder(line).inheritIO();
+    if (isAsInEtcdctl3) {
+      builder.redirectInput(new File("/dev/null"));
+    }
     builder.environment().putAll(variables);
     Process started = start(builder);
     while (!awaitEnd(started)) {

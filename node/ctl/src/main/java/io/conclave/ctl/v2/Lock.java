@@ -13,7 +13,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -60,7 +59,7 @@ public final class Lock {
       throw Failure.usage("lock needs a name and a command: lock NAME COMMAND [ARGUMENT...]");
     }
     this.state = new LockState(Duration.ofSeconds(ttlSeconds), System.nanoTime());
-    this.command = new LockedCommand(commandWords(), state);
+    this.command = new LockedCommand(commandWords(), state, false);
     this.cluster = Watch.connect(arguments, console);
     this.renewing = cluster.forAnotherThread();
   }
@@ -162,15 +161,19 @@ public final class Lock {
   }
 
   private int runCommand(V2LockEntry own) throws Failure {
-    // If there are two queues, that of v3 decides the order of this process and v3 clients.
-    String token = Long.toString(entries.getLast().index());
-    Map<String, String> variables = new HashMap<>();
-    variables.put("CONCLAVE_LOCK_KEY", own.key());
-    variables.put("CONCLAVE_LOCK_INDEX", token);
-    if (console.variable("ETCDCTL_API").isEmpty()) { // for a script that expects etcdctl 3
-      variables.put("ETCD_LOCK_KEY", own.key());
-      variables.put("ETCD_LOCK_REV", token);
-    }
+    // In Conclave, the later key decides the order of this process and v3 clients. In etcd 3, the
+    // two queues have separate counters, which both rise.
+    String token = Long.toString(Math.max(own.index(), entries.getLast().index()));
+    Map<String, String> variables =
+        Map.of(
+            "CONCLAVE_LOCK_KEY",
+            own.key(),
+            "CONCLAVE_LOCK_INDEX",
+            token,
+            "ETCD_LOCK_KEY",
+            own.key(),
+            "ETCD_LOCK_REV",
+            token);
     try {
       return command.run(variables);
     } catch (IOException unable) {

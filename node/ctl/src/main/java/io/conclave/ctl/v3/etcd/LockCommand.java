@@ -1,6 +1,7 @@
 package io.conclave.ctl.v3.etcd;
 
 import io.conclave.base.Bytes;
+import io.conclave.ctl.grpc.CallFailure;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.process.LockState;
 import io.conclave.ctl.process.LockedCommand;
@@ -20,9 +21,9 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * {@code lock}. Under the name {@code conclavectl}, it runs its command as the {@code lock} of v2
- * does, and stops it when the lock is lost. Under etcd's name the command runs on, as with etcdctl.
- * Both fail if the lock was not held to the end.
+ * {@code lock}. Under the name {@code conclavectl}, it stops its command when the lock is lost.
+ * Under etcd's name the command runs on, as with etcdctl. Both fail if the lock was not held to the
+ * end.
  */
 @Command(name = "lock", description = "hold a lock until Ctrl-C, or while a command runs")
 public final class LockCommand extends V3Command {
@@ -39,7 +40,8 @@ public final class LockCommand extends V3Command {
       names = "--ttl",
       paramLabel = "SECONDS",
       description =
-          "time until the lock of a killed holder expires (10; 30 for a command of conclavectl)")
+          "time until the lock of a killed holder expires (10; 30 for a command without"
+              + " ETCDCTL_API)")
   long ttlSeconds = TTL_SECONDS;
 
   @Override
@@ -49,18 +51,26 @@ public final class LockCommand extends V3Command {
           "lock takes a lock name argument and an optional command to execute");
     }
     List<String> command = arguments.subList(1, arguments.size());
-    boolean stopsCommand = console().isOwnName() && !command.isEmpty();
-    if (stopsCommand) {
-      client().reachesMember(); // chooses the JSON gateway behind a proxy for HTTP/1
+    boolean isAsInV2 = !command.isEmpty() && isAsInV2();
+    // The probe chooses the JSON gateway behind a proxy for HTTP/1.
+    boolean isReached = !command.isEmpty() && console().isOwnName() && client().reachesMember();
+    if (isAsInV2 && isReached) {
+      try {
+        client().addPublishedEndpoints();
+      } catch (CallFailure failure) {
+        if (failure.status() == Failure.NO_CONNECTION) {
+          throw failure; // A second login would fail too. Other problems recur with the lease.
+        }
+      }
     }
-    long seconds = stopsCommand && !isGiven("--ttl") ? LockState.TTL_SECONDS : ttlSeconds;
+    long seconds = isAsInV2 && !isGiven("--ttl") ? LockState.TTL_SECONDS : ttlSeconds;
     try (var session =
         new Session(client(), seconds > 0 ? seconds : TTL_SECONDS_IF_ZERO, console())) {
       RangeResponse own =
           session.acquire(
               Words.bytes(arguments.getFirst()),
               Bytes.EMPTY,
-              stopsCommand ? Contenders.LOCK_KEYS : Contenders.ALL_KEYS);
+              isAsInV2 ? Contenders.LOCK_KEYS : Contenders.ALL_KEYS);
       if (!command.isEmpty()) {
         execute(command, session, own);
         return;
@@ -71,6 +81,11 @@ public final class LockCommand extends V3Command {
         throw Exit.ERROR.because("session expired");
       }
     }
+  }
+
+  /** Unless the user asks for etcdctl 3, a line that v2 also accepts runs its command as in v2. */
+  private boolean isAsInV2() {
+    return console().isOwnName() && console().variable("ETCDCTL_API").isEmpty();
   }
 
   private void execute(List<String> command, Session session, RangeResponse own) throws Failure {
@@ -102,7 +117,7 @@ public final class LockCommand extends V3Command {
       throws IOException, Failure {
     ChildCommand.requireText(words);
     console().out().flush();
-    var command = new LockedCommand(words, lock);
+    var command = new LockedCommand(words, lock, !isAsInV2());
     Thread owner = Thread.currentThread();
     List<Runnable> restoreSignals =
         Signals.TERMINATING.keySet().stream()

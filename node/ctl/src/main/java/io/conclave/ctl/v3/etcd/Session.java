@@ -157,17 +157,18 @@ final class Session implements AutoCloseable {
             .key(range.key())
             .rangeEnd(range.end())
             .maxCreateRevision(created - 1)
+            .keysOnly(true)
             .sortTarget(RangeRequest.SortTarget.CREATE)
             .sortOrder(RangeRequest.SortOrder.DESCEND);
     if (contenders == Contenders.ALL_KEYS) {
-      older.limit(1).keysOnly(true); // a server may then omit the lease, which isLockKey needs
+      older.limit(1);
     }
     while (true) {
       RangeResponse found = client.call(KvService.RANGE, older);
       Optional<KeyValue> predecessor =
-          found.kvs().stream()
-              .filter(kv -> contenders == Contenders.ALL_KEYS || isLockKey(kv, prefix))
-              .findFirst();
+          contenders == Contenders.ALL_KEYS
+              ? found.kvs().stream().findFirst()
+              : firstLockKey(found.kvs(), prefix);
       if (predecessor.isEmpty()) {
         return read(key, created).orElseThrow(Session::sessionExpired);
       }
@@ -175,13 +176,21 @@ final class Session implements AutoCloseable {
     }
   }
 
-  /** A key of v2 with a TTL has no lease, but its name identifies it. */
-  private static boolean isLockKey(KeyValue kv, Bytes prefix) {
-    String name = kv.key().slice(prefix.length(), kv.key().length()).utf8();
-    return LockKeys.isEntry(name, kv.lease() != 0);
+  /** A server may omit the leases from a listing without values, so a candidate is read alone. */
+  private Optional<KeyValue> firstLockKey(List<KeyValue> listed, Bytes prefix) throws CallFailure {
+    for (KeyValue kv : listed) {
+      String name = kv.key().slice(prefix.length(), kv.key().length()).utf8();
+      if (LockKeys.isEntry(name, true)
+          && read(kv.key(), kv.createRevision())
+              .filter(whole -> LockKeys.isEntry(name, whole.kvs().getFirst().lease() != 0))
+              .isPresent()) {
+        return Optional.of(kv);
+      }
+    }
+    return Optional.empty();
   }
 
-  /** Reads the own key from a quorum. Returns empty if it has been deleted since its creation. */
+  /** Reads a key from a quorum. Returns empty if it has been deleted since its creation. */
   private Optional<RangeResponse> read(Bytes key, long created) throws CallFailure {
     return Optional.of(client.call(KvService.RANGE, new RangeRequest().key(key)))
         .filter(own -> own.kvs().stream().anyMatch(kv -> kv.createRevision() == created));
