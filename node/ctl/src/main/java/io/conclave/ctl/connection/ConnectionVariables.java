@@ -36,7 +36,9 @@ public record ConnectionVariables(Console console, Optional<String> givenUser) {
     if (givenUser.isPresent() && flag.equals("--password")) {
       return passwordOf(givenUser.get());
     }
-    for (String name : namesOf(flag)) {
+    // A script for etcd 2 names its own files, also in a shell that is set up for v3.
+    boolean olderFirst = console.prefersV2() && !flag.equals("--endpoints");
+    for (String name : olderFirst ? namesOf(flag).reversed() : namesOf(flag)) {
       if (!console.variable(name).isEmpty()) {
         return console.variable(name);
       }
@@ -53,6 +55,8 @@ public record ConnectionVariables(Console console, Optional<String> givenUser) {
       return "";
     }
     String password = console.variable("ETCDCTL_PASSWORD");
-    return password.isEmpty() && isSameUser && login.length == 2 ? login[1] : password;
+    return password.isEmpty() && isSameUser && login.length == 2 && !console.prefersV2()
+        ? login[1]
+        : password;
   }
 }

@@ -146,6 +146,15 @@ public final class ConnectionOptions {
 
   /** Stores a password from the prompt in the arguments, so that a command prompts only once. */
   public Optional<Credentials> credentials() throws Failure {
+    // The commands of etcdctl 2 would take the first line of a piped value for the password.
+    if (flags.promptsForPassword()
+        && arguments.text(Option.USERNAME).isEmpty()
+        && !arguments.command().orElseThrow().isForOperators()
+        && !Console.terminal()) {
+      throw Failure.usage(
+          "ETCDCTL_USER has no password: set ETCDCTL_PASSWORD, or give -u to read it from the"
+              + " input");
+    }
     Optional<Credentials> login = flags.credentials(console);
     if (flags.promptsForPassword()) {
       flags.user += ":" + login.orElseThrow().password();

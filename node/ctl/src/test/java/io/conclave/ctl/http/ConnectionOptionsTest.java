@@ -77,6 +77,17 @@ final class ConnectionOptionsTest {
   }
 
   @Test
+  void aScriptForEtcd2KeepsItsOwnCertificate() {
+    for (String api : List.of("", "2")) {
+      var variables =
+          Map.of("ETCDCTL_API", api, "ETCDCTL_CACERT", "of-v3", "ETCDCTL_CA_FILE", "of-v2");
+      Failure missing = assertThrows(Failure.class, () -> options("ls", variables).settings());
+      CtlOutput.assertContains(
+          String.valueOf(missing.getMessage()), api.isEmpty() ? "of-v3" : "of-v2");
+    }
+  }
+
+  @Test
   void aTokenOverridesTheUserOfAVariableButNotThatOfAFlag() throws Failure {
     var variables = Map.of("ETCDCTL_AUTH_JWT_TOKEN", "token", "ETCDCTL_USER", "app:pw");
     assertEquals("token", options("doctor", variables).settings().options().token());
@@ -86,7 +97,7 @@ final class ConnectionOptionsTest {
 
   @ParameterizedTest
   @CsvSource({
-    "'', ls,               root,     '',       piped",
+    "'', doctor,           root,     '',       piped",
     "'', ls,               root:own, '',       own",
     "'', ls,               root,     variable, variable",
     "'', ls -u root,       root:own, '',       own",
@@ -94,6 +105,7 @@ final class ConnectionOptionsTest {
     "'', ls -u root:given, app,      variable, given",
     "'', ls -u root,       app,      variable, variable",
     "2,  ls -u root,       app,      variable, piped",
+    "2,  ls -u root,       root:own, '',       piped",
     "2,  ls -u root,       root,     variable, variable",
     "2,  ls -u root,       '',       variable, variable"
   })
