@@ -78,6 +78,18 @@ final class AuthScriptsTest {
     assertAnonymousAccess(false);
   }
 
+  @Test
+  void theStepsOfTheManualOpenAllKeysToV3OnPurpose() throws Exception {
+    succeed("2", "auth enable");
+    assertEquals(1, run("3", "get /secret").status());
+    succeed(
+        "",
+        "role grant-permission guest readwrite '' --prefix",
+        "role revoke-permission guest / --prefix");
+    assertEquals(0, run("3", "put /secret anonymous").status());
+    assertEquals(0, run("2", "set /secret anonymous").status());
+  }
+
   private void assertAnonymousAccess(boolean readsPublicKey) throws Exception {
     for (String api : List.of("2", "3")) {
       assertEquals(readsPublicKey, run(api, "get /public/a").status() == 0, api);
