@@ -48,6 +48,7 @@ final class HelpTest {
     "3,  docter,           mean doctor?",
     "2,  histroy /a,       mean history?",
     "'', delete /a,        mean del?",
+    "'', gte /a,           mean get?",
     "'', status,           mean doctor?",
     "'', export /a,        mean dump?",
     "'', help lokc,        mean lock?",

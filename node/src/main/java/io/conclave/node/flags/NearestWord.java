@@ -1,5 +1,6 @@
 package io.conclave.node.flags;
 
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.Optional;
@@ -18,10 +19,23 @@ public final class NearestWord {
     return known.stream()
         .filter(candidate ->
             typed.length() > NEAR + 1 && candidate.startsWith(typed)
+                || isSwapped(typed, candidate)
                 || distance(typed, candidate) <= Math.min(NEAR, typed.length() / 2))
         .min(
             Comparator.<String>comparingInt(candidate -> distance(typed, candidate))
                 .thenComparingInt(candidate -> Math.abs(candidate.length() - typed.length())));
+  }
+
+  /** Returns whether the words differ only in the order of two neighbouring letters. */
+  private static boolean isSwapped(String typed, String word) {
+    int at = Arrays.mismatch(typed.toCharArray(), word.toCharArray());
+    return at >= 0
+        && at + 1 < typed.length()
+        && word.equals(
+            typed.substring(0, at)
+                + typed.charAt(at + 1)
+                + typed.charAt(at)
+                + typed.substring(at + 2));
   }
 
   /** Returns the Levenshtein distance: how many letters must be added, removed or replaced. */
