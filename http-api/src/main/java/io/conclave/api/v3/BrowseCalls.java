@@ -55,6 +55,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
 
 /**
  * The service {@code Browse}, which etcd does not have: keys, values, leases, locks and revisions
@@ -167,17 +168,20 @@ public final class BrowseCalls {
     private BrowseKeysResponse listKeys(BrowseKeysRequest request) throws Refused {
       int limit = limit(request.limit());
       Bytes prefix = request.prefix();
+      Predicate<Entry> isListed =
+          entry -> (entry.holdsTtl() || !request.withTtl()) && isVisible(entry);
       KeyBrowser.Page page =
           request.anywhere()
               ? search(request, limit)
-              : browser.list(
-                  prefix,
-                  request.from(),
-                  limit,
-                  entry -> (entry.holdsTtl() || !request.withTtl()) && isVisible(entry));
+              : browser.list(prefix, request.from(), limit, isListed);
+      var expansion = new Expansion(browser, isListed, limit, BYTES_MAX);
+      KeyBrowser.Page all = request.expand() && !request.anywhere() ? expansion.of(page) : page;
       return new BrowseKeysResponse()
-          .entries(page.entries().stream().map(entry -> message(entry, request.formats())).toList())
-          .next(page.next().orElse(Bytes.EMPTY))
+          .entries(
+              all.entries().stream()
+                  .map(entry -> message(entry, request.formats()).expanded(expansion.covers(entry)))
+                  .toList())
+          .next(all.next().orElse(Bytes.EMPTY))
           .keys(mayReadBelow(prefix) ? browser.count(KeyRange.withPrefix(prefix)) : -1);
     }
 

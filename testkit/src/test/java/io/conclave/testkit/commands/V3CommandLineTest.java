@@ -127,6 +127,21 @@ class V3CommandLineTest {
   }
 
   @Test
+  void aRecursiveLsJoinsSmallAndLargeDirectories() throws Exception {
+    var keys = new StringBuilder();
+    for (int i = 0; i < 1500; i++) {
+      keys.append(
+          "/tree/small/%1$d/a/b: v\n/tree/large/%1$d: v\n/tree/mixed/%2$d/%1$d: v\n"
+              .formatted(i, i % 7));
+    }
+    assertEquals(0, Etcdctl.ours(variables(), keys.toString(), words("load - --yes")).status());
+    run("mkdir /tree/small/700/empty");
+    String line = "ls --recursive --sort -p /tree";
+    assertEquals(run(line, "ETCDCTL_API=2"), run(line));
+    assertTrue(run(line + " --debug").err().lines().count() < 15);
+  }
+
+  @Test
   void lsListsEveryKeyThatTheUserMayReadInSeveralPages() throws Exception {
     try (var store =
         ConclaveCluster.builder()

@@ -114,7 +114,7 @@ public final class LsCommand extends V3Command {
       if (!isRoot) {
         print(entry);
       }
-      if (isRoot || (recursive && entry.dir())) {
+      if ((isRoot || (recursive && entry.dir())) && !entry.expanded()) {
         open.addLast(new Directory(entry.key()));
       }
     }
@@ -161,7 +161,8 @@ public final class LsCommand extends V3Command {
                 new BrowseKeysRequest()
                     .prefix(prefix)
                     .from(nextPage.get())
-                    .limit(ENTRIES_PER_PAGE));
+                    .limit(ENTRIES_PER_PAGE)
+                    .expand(recursive));
         page = response.entries().iterator();
         nextPage = Optional.of(response.next()).filter(name -> !name.isEmpty());
       }
