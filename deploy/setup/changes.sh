@@ -22,6 +22,7 @@ begin_change() {
   # Without options, the script only checks the CA.
   make_certificates "$DIR/ca/clients"
   make_certificates "$DIR/ca/peers"
+  check_issued
 }
 
 # certify DIRECTORY ACTIONS RECORD...: applies "issue", "revoke" or "revoke issue" to the records in both CAs.

@@ -109,6 +109,25 @@ revoked_in() {
   say "$text" | sed -n 's/^ *Serial Number: *//p'
 }
 
+# copy_of AUTHORITY: prints the path of the unpacked record's files in its own directory, without their suffix.
+copy_of() {
+  if [ "$kind" = member ]; then say "$DIR/members/$name/$1/$name"; else say "$DIR/clients/$name/$name"; fi
+}
+
+# check_issued: the CAs must know each certificate that was handed out, or a revocation would miss it.
+check_issued() {
+  for record in $ALL; do
+    unpack "$record"
+    for authority in $authorities; do
+      copy=$(copy_of "$authority").crt
+      ! cmp -s "$copy" "$DIR/ca/$authority/$name.crt" || continue
+      serial=$(openssl x509 -in "$copy" -noout -serial 2>/dev/null) || continue
+      cut -f 4 "$DIR/ca/$authority/revoked.index" | grep -qx "${serial#*=}" ||
+        refuse "$DIR/ca is older than $copy. Put its newest copy back. If that is lost, copy this file to $DIR/ca/$authority."
+    done
+  done
+}
+
 # read_records: sets ALL to all records, ACTIVE to those that are not revoked, and IS_LOCAL if the members are on loopback.
 read_records() {
   [ -f "$DIR/ca/names" ] ||
@@ -128,12 +147,13 @@ read_records() {
     is_active=yes
     for authority in $authorities; do
       file=$DIR/ca/$authority/$name
+      copy=$(copy_of "$authority")
       serial=$(openssl x509 -in "$file.crt" -noout -serial 2>/dev/null) ||
-        refuse "$file.crt is missing or damaged. Put it back. $DIR/${kind}s/$name has a copy."
+        refuse "$file.crt is missing or damaged. Put it back. $copy.crt is a copy."
       if has "${serial#*=}" $revoked; then
         is_active=
-      elif [ ! -s "$file.key" ]; then
-        refuse "$file.key is missing. Put it back. $DIR/${kind}s/$name has a copy."
+      elif [ "$(openssl pkey -in "$file.key" -passin pass: -pubout 2>/dev/null)" != "$(openssl x509 -in "$file.crt" -noout -pubkey)" ]; then
+        refuse "$file.key is missing, or is not the key of $name.crt. Put it back. $copy.key is a copy."
       fi
     done
     [ -z "$is_active" ] || ACTIVE="$ACTIVE $record"

@@ -181,6 +181,8 @@ final class SetupTest {
           rm prod/ca/peers/revoked.crl             | revoked.crl is missing
           rm -r prod/ca/peers                      | peers/ca.crt is missing
           rm prod/ca/peers/m2.key                  | m2.key is missing
+          cp prod/ca/clients/m2.key prod/ca/peers  | is not the key of m2.crt
+          cp -Rp prod/ca c; conclave-setup renew prod shop; rm -r prod/ca; mv c prod/ca | is older than
           rm prod/ca/root-password                 | root-password is missing
           rm -r prod/ca                            | lacks ca/names
           echo x >>prod/ca/names                   | names is damaged
