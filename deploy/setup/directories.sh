@@ -107,7 +107,7 @@ END
 # client_variables DIRECTORY
 client_variables() {
   cat <<END
-# Source this file to act as the user $name. conclave-setup writes it again at each change.
+# Source this file, as in ". ./env", to act as the user $name. conclave-setup writes it again at each change.
 # bash and zsh find the directory themselves. For another shell, correct the next line when you move the directory.
 conclave_client=$(quoted "$1")
 if [ -n "\${BASH_SOURCE-}\${ZSH_VERSION-}" ]; then

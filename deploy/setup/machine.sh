@@ -11,13 +11,13 @@ read_member() {
   done
 }
 
-# start_directory DIRECTORY: becomes the member.
+# start_directory DIRECTORY: becomes the member. As under systemd, the user's own variables take precedence.
 start_directory() {
   read_member "$1"
   own=$(cd "$1" && pwd)
   while IFS='=' read -r variable value; do
     case $value in "$INSTALLED"/*) value=$own${value#"$INSTALLED"} ;; esac
-    case $variable in ETCD_*) export "$variable=$value" ;; esac
+    case $variable in ETCD_*) printenv "$variable" >/dev/null || export "$variable=$value" ;; esac
   done <"$own/member.env"
   export ETCD_DATA_DIR="${ETCD_DATA_DIR:-$own/data}"
   exec "$CONCLAVE_DEPLOY/bin/conclave"
@@ -94,8 +94,10 @@ run_members() {
   # The first launcher may have to build, and the others need not wait for it in silence.
   "$CONCLAVE_DEPLOY/bin/conclave" --version >/dev/null
 
-  # Members must not share a data directory.
+  # Members must not share a data directory, or any variable that the set-up gives each of them.
   unset ETCD_DATA_DIR ETCD_WAL_DIR
+  # shellcheck disable=SC2046
+  unset $(sed -n 's/^\(ETCD_[A-Z_]*\)=.*/\1/p' "$home"/members/*/member.env)
   CLUSTER_HOME=$home/logs
   mkdir -p "$CLUSTER_HOME"
   # shellcheck disable=SC2329 # members.sh calls it.
