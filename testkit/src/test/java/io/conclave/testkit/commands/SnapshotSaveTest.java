@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.ctl.process.Console;
 import io.conclave.json.JsonMappers;
 import io.conclave.junit.ConclaveCluster;
 import io.conclave.junit.Member;
@@ -16,6 +17,8 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -63,6 +66,10 @@ final class SnapshotSaveTest {
         assertTrue(output.contains("add --allow-stale"), output);
         assertTrue(dump(file).contains("acknowledged"));
         assertFalse(Files.exists(Path.of(file + ".part")));
+
+        List<String> words =
+            List.of("--endpoints=" + cutOff.clientEndpoint(), "snapshot", "save", file + ".etcd");
+        assertEquals(0, Etcdctl.ours(Console.Name.ETCD_3, Map.of(), "", words).status());
 
         save(0, file + " --allow-stale", cutOff);
         assertFalse(dump(file).contains("acknowledged"));

@@ -180,9 +180,10 @@ final class SnapshotSources implements AutoCloseable {
     lines.add(
         allowsStale
             ? "Error: no member has responded, so no snapshot was saved"
-            : "Error: no member has confirmed a quorum, so no snapshot was saved; to accept data"
-                + " that may lack acknowledged writes, add "
-                + ALLOW_STALE);
+            : "Error: no member has confirmed a quorum, so no snapshot was saved; if the members"
+                  + " run but have lost their quorum, add "
+                + ALLOW_STALE
+                + " to accept data that may lack acknowledged writes");
     // etcdctl has a status of its own for a failed login.
     if (failures.values().stream().anyMatch(one -> one.status() == Failure.NO_CONNECTION)) {
       lines.add(
