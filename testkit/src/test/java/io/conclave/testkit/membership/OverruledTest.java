@@ -84,8 +84,11 @@ class OverruledTest {
       ctl(0, other, "put /app/new majority");
       cluster.start(survivor, AUTO_JOIN);
       cluster.awaitFact("the report", () -> other.log().contains("overruled give-up"));
+      // A member publishes that state up to half a second after it has logged it.
+      cluster.awaitFact("the finding", () -> ctl(5, other, "doctor").contains("overruled give-up"));
       ctl(0, other, "member remove " + ctl(0, other, "overruled list").split(" ", 3)[1]);
-      assertTrue(ctl(5, other, "doctor").contains("overruled give-up"));
+      String diagnosis = ctl(5, other, "doctor");
+      assertTrue(diagnosis.contains("overruled give-up"), diagnosis);
     }
   }
 

@@ -181,7 +181,7 @@ final class SnapshotSources implements AutoCloseable {
         allowsStale
             ? "Error: no member has responded, so no snapshot was saved"
             : "Error: no member has confirmed a quorum, so no snapshot was saved; if the members"
-                  + " run but have lost their quorum, add "
+                + " run but have lost their quorum, add "
                 + ALLOW_STALE
                 + " to accept data that may lack acknowledged writes");
     // etcdctl has a status of its own for a failed login.
