@@ -68,8 +68,13 @@ final class SnapshotSaveTest {
         assertFalse(Files.exists(Path.of(file + ".part")));
 
         List<String> words =
-            List.of("--endpoints=" + cutOff.clientEndpoint(), "snapshot", "save", file + ".etcd");
-        assertEquals(0, Etcdctl.ours(Console.Name.ETCD_3, Map.of(), "", words).status());
+            List.of(
+                "--endpoints=" + cutOff.clientEndpoint(),
+                "--command-timeout=2s",
+                "snapshot",
+                "save",
+                file + ".etcd");
+        assertEquals(5, Etcdctl.ours(Console.Name.ETCD_3, Map.of(), "", words).status());
 
         save(0, file + " --allow-stale", cutOff);
         assertFalse(dump(file).contains("acknowledged"));

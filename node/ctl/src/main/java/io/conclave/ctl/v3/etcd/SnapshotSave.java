@@ -67,14 +67,9 @@ final class SnapshotSave extends AdminCommand {
     printLines("Snapshot saved at " + name);
   }
 
-  /** The runbooks for etcd save the survivor of a lost quorum, and cannot know our flag. */
-  private SnapshotSources sources() throws Failure {
-    return new SnapshotSources(client(), allowsStale || !console().isOwnName(), console());
-  }
-
   /** A member may stop, or find a damaged value, so each of the others gets its turn. */
   private void save(FileChannel file) throws IOException, Failure {
-    try (var sources = sources()) {
+    try (var sources = new SnapshotSources(client(), allowsStale, console())) {
       List<Source> members = sources.find();
       for (Source member : members.subList(0, members.size() - 1)) {
         try {
@@ -95,7 +90,7 @@ final class SnapshotSave extends AdminCommand {
       throw Exit.BAD_ARGUMENTS.because(
           "a snapshot is not text: send the output to a file or a pipe");
     }
-    try (var sources = sources()) {
+    try (var sources = new SnapshotSources(client(), allowsStale, console())) {
       download(sources.find().getFirst(), Channels.newChannel(console().out()));
     } catch (IOException failed) {
       throw Exit.INTERRUPTED.because(
