@@ -17,7 +17,7 @@ import java.util.List;
  *     begins with {@code +}; {@code REFUSAL} for those in a line that begins with {@code !}
  */
 record Use(String line, Expected expected) {
-  /** What the newer build must do. */
+  /** The outcome that the newer build must have. */
   enum Expected {
     /** It prints the same as the release, if the use succeeds with the release. */
     AS_BEFORE,

@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * What this process knows about its key in the queue of a lock: when the key was last renewed, and
+ * The state of this process's key in the queue of a lock: when the key was last renewed, and
  * whether it is gone. Thread-safe.
  */
 public final class LockState {

@@ -24,7 +24,7 @@ public final class Completion {
       "--endpoints|--endpoint|--peers|-C|--cacert|--ca-file|--cert|--cert-file|--key|--key-file"
           + "|--user|--username|-u|--password";
 
-  /** What an argument or the value of a flag names. */
+  /** The kind of an argument, or of the value of a flag. */
   private enum Kind {
     NOTHING,
     OTHER,
@@ -42,7 +42,7 @@ public final class Completion {
 
   private record Flag(String help, Kind value) {}
 
-  /** What may follow the words of a command or group. */
+  /** The subcommands, flags and argument that may follow the words of a command or group. */
   private static final class Offers {
     final Map<String, String> subcommands = new TreeMap<>();
     final Map<String, Flag> flags = new TreeMap<>();
