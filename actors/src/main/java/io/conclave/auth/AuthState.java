@@ -158,20 +158,14 @@ public record AuthState(
 
   /**
    * Returns whether anonymous clients have a permission that enabling authentication through v2
-   * gives them unasked. v3 refuses such clients. No record says who has made the role, but an
-   * operator has granted reading on purpose if the role {@code root} is stored, because a set-up
-   * that used v3 gets no default role.
+   * gives them unasked. v3 refuses such clients. No record says who has granted it, so that holds
+   * in every case.
    *
    * <p>Only the member that serves a call asks this, because all releases must apply a command
    * alike.
    */
   public boolean hasDefaultGuest() {
-    return isEnabled
-        && anonymousRole()
-            .filter(guest ->
-                guest.hasDefaultPattern(true)
-                    || (guest.hasDefaultPattern(false) && !rolesByName.containsKey(Role.ROOT)))
-            .isPresent();
+    return isEnabled && anonymousRole().filter(Role::hasDefaultPattern).isPresent();
   }
 
   public Optional<User> user(Bytes name) {

@@ -97,9 +97,10 @@ public record Role(Bytes name, Permissions permissions, Permissions grant, Permi
         .anyMatch(Scope::isRange);
   }
 
-  /** Whether the role reads, or writes, with the pattern of {@link Permissions#EVERYTHING}. */
-  boolean hasDefaultPattern(boolean write) {
-    return patterns(write).containsAll(Permissions.ALL_KEYS.list());
+  /** Whether the role reads or writes with the pattern of {@link Permissions#EVERYTHING}. */
+  boolean hasDefaultPattern() {
+    return patterns(false).containsAll(Permissions.ALL_KEYS.list())
+        || patterns(true).containsAll(Permissions.ALL_KEYS.list());
   }
 
   private List<Bytes> patterns(boolean write) {

@@ -82,15 +82,12 @@ final class AuthStateTest {
   }
 
   @Test
-  void aGuestThatReadsAllKeysOfAClosedStoreIsNotTheDefaultOne() {
-    Bytes all = Bytes.utf8("/*");
+  void addingTheRoleRootDoesNotOpenV3ToTheDefaultGuest() {
     addRootUser();
-    change(v3(new AuthChange.Enable()));
-    change(newRole(Role.GUEST));
-    change(new AuthChange.Permit(Role.GUEST, all, true, false));
+    change(new AuthChange.Switch(true));
+    change(new AuthChange.Permit(Role.GUEST, Bytes.utf8("/*"), true, false));
+    change(v3(newRole(Role.ROOT)));
     assertTrue(auth.anonymousRole().isPresent());
-    assertFalse(auth.hasDefaultGuest());
-    change(new AuthChange.Permit(Role.GUEST, all, true, true));
     assertTrue(auth.hasDefaultGuest());
   }
 
