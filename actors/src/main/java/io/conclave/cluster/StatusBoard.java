@@ -2,6 +2,7 @@ package io.conclave.cluster;
 
 import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.member.Publications;
+import io.conclave.member.peer.Release;
 import io.conclave.raft.core.MemberId;
 import java.time.Duration;
 import java.util.Map;
@@ -10,6 +11,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Holds the newest status of each member for readers in this process. It needs neither a quorum nor
@@ -19,6 +22,8 @@ import java.util.function.Supplier;
  * actor writes; any thread may read.
  */
 public final class StatusBoard {
+  private static final Logger LOG = LoggerFactory.getLogger(StatusBoard.class);
+
   private final Publications raft;
   private final Supplier<MemberStatus> own;
   private final LongSupplier nanoTime;
@@ -96,9 +101,18 @@ public final class StatusBoard {
       }
       Long before = seenStamps.put(member, entry.stamp());
       if (before != null && before != entry.stamp() && raft.reachable().get().contains(member)) {
-        StatusCodec.decode(entry.status())
-            .ifPresent(status -> arrivals.put(member, new Arrival(status, nanoTime.getAsLong())));
+        StatusCodec.decode(entry.status()).ifPresent(status -> arrived(member, status));
       }
+    }
+  }
+
+  /** A peer that is too old is only reported, or one such process could stop the majority. */
+  private void arrived(MemberId member, MemberStatus status) {
+    Arrival before = arrivals.put(member, new Arrival(status, nanoTime.getAsLong()));
+    var release = new Release(status.version());
+    if (release.isTooOldForPeer()
+        && (before == null || !before.status().version().equals(status.version()))) {
+      LOG.atError().addKeyValue("peer", member).log(release.reportTooOld("a peer"));
     }
   }
 }

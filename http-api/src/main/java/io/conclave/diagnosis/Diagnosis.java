@@ -4,6 +4,7 @@ import io.conclave.cluster.MemberStatus;
 import io.conclave.cluster.MemberStatus.Figure;
 import io.conclave.cluster.MemberStatus.Role;
 import io.conclave.cluster.StatusGap;
+import io.conclave.member.peer.Release;
 import io.conclave.member.recovery.Wait;
 import io.conclave.net.tls.TlsMaterial;
 import io.conclave.raft.core.MemberId;
@@ -417,6 +418,17 @@ public record Diagnosis(
     return max > 0 ? (double) status.get(used).orElse(0) / max : 0;
   }
 
+  private static List<String> tooOld(List<MemberReport> members) {
+    // Members of 1.7.0 lack this figure, and support older peers.
+    if (members.stream().allMatch(member -> member.current(Figure.LATEST_FORMAT).isEmpty())) {
+      return List.of();
+    }
+    return members.stream()
+        .filter(member -> member.runs() && new Release(member.version()).isTooOldForPeer())
+        .map(member -> new Release(member.version()).reportTooOld(member.title()) + ".")
+        .toList();
+  }
+
   private static void compare(
       List<MemberReport> members, Transfers transfers, List<String> findings) {
     Set<String> versions =
@@ -425,7 +437,9 @@ public record Diagnosis(
             .map(MemberStatus::version)
             .filter(version -> !version.isEmpty())
             .collect(Collectors.toCollection(TreeSet::new));
-    if (versions.size() > 1) {
+    List<String> tooOld = tooOld(members);
+    findings.addAll(tooOld);
+    if (versions.size() > 1 && tooOld.isEmpty()) {
       findings.add(
           "the members run different versions (%s): upgrade the older ones, one after the other."
               .formatted(String.join(", ", versions)));

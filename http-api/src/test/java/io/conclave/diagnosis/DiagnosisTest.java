@@ -55,6 +55,17 @@ final class DiagnosisTest {
   }
 
   @Test
+  void aMemberThatIsTooOldIsReportedOnlyBesideThisRelease() {
+    MemberReport old = running(3, new MemberStatus(Role.FOLLOWER, "1.6.0", Map.of(), Map.of()), 0);
+    var previous = new MemberStatus(Role.LEADER, "1.7.0", Map.of(), Map.of());
+    var current =
+        new MemberStatus(Role.LEADER, "2.0.0", Map.of(Figure.LATEST_FORMAT, 15L), Map.of());
+    String report = old.title() + " runs Conclave 1.6.0, but this release needs peers of 1.7.0";
+    assertTrue(Diagnosis.of(List.of(running(1, current, 0), old)).toString().contains(report));
+    assertFalse(Diagnosis.of(List.of(running(1, previous, 0), old)).toString().contains(report));
+  }
+
+  @Test
   void oneOfThreeIsDown() {
     Diagnosis diagnosis = Diagnosis.of(with(well(2), withoutStatus("c", "infra3", false, REFUSED)));
     assertEquals(State.AT_RISK, diagnosis.state());

@@ -13,6 +13,7 @@ import io.conclave.node.bootstrap.ArteryAddress;
 import io.conclave.node.bootstrap.Bootstrap;
 import io.conclave.node.bootstrap.Discovery.ClusterIsFull;
 import io.conclave.node.bootstrap.Founders;
+import io.conclave.node.bootstrap.OldPeers;
 import io.conclave.node.bootstrap.OriginSearch;
 import io.conclave.node.bootstrap.RestartChecks;
 import io.conclave.node.bootstrap.Restoring;
@@ -56,11 +57,15 @@ final class MemberStart {
       throws ClusterIsFull, StartRefused {
     requireInodes(settings.dataDirectory());
     requireInodes(settings.journalDirectory().orElse(settings.dataDirectory()));
+    OldPeers.refuseStored(settings);
     DataDirectory.prepare(DataDirectory.layoutOf(settings), log::info);
     DataDirectory.Content content = DataDirectory.contentOf(settings);
     refuse(values, content);
     settings.peerTls().prepare(settings.listenPeerUrls(), log);
     settings.clientTls().prepare(settings.allClientUrls(), settings.listenMetricsUrls(), log);
+    if (content != DataDirectory.Content.MEMBER) {
+      OldPeers.refuseInitial(settings, values.clusterToJoin());
+    }
     if (settings.accessLog().isPresent()) {
       settings.accessLog().get().check(log);
     }

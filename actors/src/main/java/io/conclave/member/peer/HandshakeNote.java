@@ -6,7 +6,8 @@ import io.conclave.member.recovery.Takeover;
 import io.conclave.raft.core.MemberId;
 
 /**
- * A statement of a member about its own data directory, which its peers need for their decisions.
+ * A statement of a member about itself and its data directory, which its peers need for their
+ * decisions.
  */
 public sealed interface HandshakeNote {
   /**
@@ -40,6 +41,9 @@ public sealed interface HandshakeNote {
    *     quorum against its removal, or reports a conflict that is undecided
    */
   record Rivalry(Standing sender, Standing addressee, boolean isMutual) implements HandshakeNote {}
+
+  /** The sender trusts the receiver from now on, and runs this release. 1.7.0 ignores it. */
+  record Runs(Release release) implements HandshakeNote {}
 
   /** The sender's directory has had these starts. */
   record Starts(Lineage lineage) implements HandshakeNote {}

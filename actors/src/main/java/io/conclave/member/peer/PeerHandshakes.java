@@ -118,6 +118,9 @@ public final class PeerHandshakes {
      */
     BiConsumer<PeerLane, PeerEnvelope> connect(MemberId member, Boot boot, String address);
 
+    /** Reports the release that {@code peer} has named. */
+    default void runs(MemberId peer, Release release) {}
+
     /** Reports that this member refused a greeting from {@code peer}. */
     void refused(MemberId peer, IdentityRefusal why, String text);
 
@@ -284,6 +287,7 @@ public final class PeerHandshakes {
     MemberId peer = sender.member();
     boolean isTrusted = isPinned(peer, sender.boot());
     switch (note) {
+      case HandshakeNote.Runs(Release release) -> effects.runs(peer, release);
       case HandshakeNote.Starts(Lineage lineage) -> identity.descends(sender, lineage);
       case HandshakeNote.Overruled(MemberId objector)
           when objector.equals(self) && !effects.isMoving() -> {

@@ -41,6 +41,7 @@ public final class PeerTransport implements PeerHandshakes.Effects {
   private final Executor files;
   private final Consumer<Boolean> onPinsSaved;
   private final Consumer<SelfRefused> onSelfRefused;
+  private final Release release = Release.running();
   private final Set<String> warned = new HashSet<>();
 
   /**
@@ -133,6 +134,7 @@ public final class PeerTransport implements PeerHandshakes.Effects {
         .addKeyValue("address", PeerAddress.forDisplay(address))
         .addKeyValue("boot", boot.counter())
         .log("completed the handshake with a peer");
+    send(address, boot, new PeerMessage.Note(new HandshakeNote.Runs(release)));
     ActorRefResolver resolver = ActorRefResolver.get(system);
     Map<PeerLane, ActorRef<PeerEnvelope>> targets = new EnumMap<>(PeerLane.class);
     for (PeerLane lane : PeerLane.values()) {
@@ -184,6 +186,16 @@ public final class PeerTransport implements PeerHandshakes.Effects {
       failing = true;
     }
     return !failing;
+  }
+
+  @Override
+  public void runs(MemberId peer, Release theirs) {
+    if (theirs.isBefore(release) || release.isBefore(theirs)) {
+      LOG.atInfo()
+          .addKeyValue("peer", peer)
+          .addKeyValue("release", theirs.name())
+          .log("a peer runs another release of Conclave");
+    }
   }
 
   @Override

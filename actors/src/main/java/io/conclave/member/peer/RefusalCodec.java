@@ -58,6 +58,7 @@ final class RefusalCodec {
           case HandshakeNote.Follows(Takeover takeover) -> "follows " + base64(takeover::write);
           case HandshakeNote.Rivalry(Standing own, Standing theirs, boolean isMutual) ->
               "rivalry %s %s %s".formatted(base64(own::write), base64(theirs::write), isMutual);
+          case HandshakeNote.Runs(Release release) -> "runs " + release.name();
           case HandshakeNote.Starts(Lineage lineage) -> "starts " + base64(lineage.encode());
           case HandshakeNote.Holds(Conflict own) ->
               "holds " + base64(Conflict.encode(List.of(own)));
@@ -150,6 +151,7 @@ final class RefusalCodec {
             case "follows" ->
                 new HandshakeNote.Follows(Takeover.read(new BinaryReader(bytes(argument))));
             case "rivalry" -> rivalry(argument.split(" ", -1));
+            case "runs" -> new HandshakeNote.Runs(new Release(argument));
             case "starts" -> new HandshakeNote.Starts(Lineage.decode(bytes(argument)));
             case "holds" -> new HandshakeNote.Holds(conflict(argument));
             case "knows" -> new HandshakeNote.Knows(conflict(argument));

@@ -146,6 +146,7 @@ final class PeerEnvelopeCodecTest {
     messages.put("note-holds", new PeerMessage.Note(new HandshakeNote.Holds(open)));
     var settled = new Conflict(ONE, -3, "10.0.0.1:2380", mark, true);
     messages.put("note-knows", new PeerMessage.Note(new HandshakeNote.Knows(settled)));
+    messages.put("note-runs", new PeerMessage.Note(new HandshakeNote.Runs(new Release("2.0.0"))));
     Map<String, PeerEnvelope> samples = new LinkedHashMap<>();
     Origin origin = new Origin(0x00ff00ff00ff00ffL, ONE, DATA_DIR, BOOT, 1L << 40);
     messages.forEach((name, message) ->

@@ -26,11 +26,12 @@ public final class Founders {
    * Returns the settings with the discovered founders, or unchanged if discovery is not configured.
    *
    * @throws ClusterIsFull if enough other members have already registered
-   * @throws StartRefused if the founders cannot be discovered
+   * @throws StartRefused if the founders cannot be discovered, or one of them is too old
    */
   public static NodeSettings find(FlagValues values, NodeSettings settings, StartupLog log)
       throws ClusterIsFull, StartRefused {
     String url = values.text(Flag.DISCOVERY);
+    NodeSettings found;
     if (!url.isEmpty()) {
       String members =
           discovery(values, log)
@@ -39,10 +40,14 @@ public final class Founders {
                   settings.name(),
                   settings.advertisePeerUrls(),
                   DataFile.DISCOVERY.in(settings.dataDirectory()));
-      return settings.founding(settings.name(), members, Discovery.token(url));
+      found = settings.founding(settings.name(), members, Discovery.token(url));
+    } else if (!values.text(Flag.DISCOVERY_SRV).isEmpty()) {
+      found = fromDns(settings, records(values));
+    } else {
+      return settings;
     }
-    String domain = values.text(Flag.DISCOVERY_SRV);
-    return domain.isEmpty() ? settings : fromDns(settings, records(values));
+    OldPeers.refuseInitial(found, List.of());
+    return found;
   }
 
   /**

@@ -68,7 +68,7 @@ public final class Joining {
   static void refuseSecondFounding(NodeSettings settings, Bootstrap own) throws StartRefused {
     // No warnings: it is normal that the other founders are not running yet.
     Joining joining = new Joining(settings, BOOTSTRAP_TIMEOUT, ignored -> {});
-    Optional<RemoteCluster> running = joining.client.members(joining.othersUrls());
+    Optional<RemoteCluster> running = joining.client.members(othersUrls(settings));
     if (running.isPresent()
         && (running.get().clusterId() != own.clusterId()
             || running.get().member(own.self()).isEmpty())) {
@@ -103,7 +103,7 @@ public final class Joining {
   static void refuseOtherData(NodeSettings settings, Bootstrap own, StartupLog log)
       throws StartRefused {
     Joining joining = new Joining(settings, BOOTSTRAP_TIMEOUT, ignored -> {});
-    for (MemberUrl url : joining.othersUrls()) {
+    for (MemberUrl url : othersUrls(settings)) {
       Optional<RemoteCluster> other =
           joining.client.members(List.of(url)).filter(one -> one.member(own.self()).isEmpty());
       String problem =
@@ -121,7 +121,7 @@ public final class Joining {
   private Bootstrap join() throws StartRefused {
     RemoteCluster running =
         client
-            .members(othersUrls())
+            .members(othersUrls(settings))
             .orElseThrow(() ->
                 StartRefused.because(
                     "cannot fetch cluster info from peer urls: could not retrieve cluster"
@@ -140,7 +140,7 @@ public final class Joining {
   }
 
   /** All URLs of the other members, sorted. */
-  private List<MemberUrl> othersUrls() {
+  static List<MemberUrl> othersUrls(NodeSettings settings) {
     return settings.initialCluster().members().entrySet().stream()
         .filter(member -> !member.getKey().equals(settings.name()))
         .flatMap(member -> member.getValue().stream())

@@ -174,12 +174,9 @@ public final class RestartChecks {
 
   /** Fetches the member list from one of the other members of this cluster. */
   private Optional<RemoteCluster> fetchFromOthers(PeerUrls known) {
-    List<MemberUrl> urls =
-        known.byMember().keySet().stream()
-            .filter(member -> !member.equals(identity.member()))
-            .flatMap(member -> known.of(member).stream())
-            .toList();
-    return client.members(urls).filter(cluster -> cluster.clusterId() == identity.clusterId());
+    return client
+        .members(known.ofOthers(identity.member()))
+        .filter(cluster -> cluster.clusterId() == identity.clusterId());
   }
 
   /**

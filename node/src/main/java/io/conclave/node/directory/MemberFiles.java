@@ -66,6 +66,12 @@ public final class MemberFiles {
     return identity;
   }
 
+  /** Returns the identity in a {@code member} directory if it has formed or joined a cluster. */
+  public static Optional<Identity> formedIdentity(Path member) throws StartRefused {
+    Optional<Identity> identity = readIdentity(member);
+    return hasFormedOrJoined(identity) ? identity : Optional.empty();
+  }
+
   static boolean hasFormedOrJoined(Optional<Identity> identity) {
     return identity.filter(known -> known.formed() || known.joined()).isPresent();
   }

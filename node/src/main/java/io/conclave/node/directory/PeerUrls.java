@@ -58,6 +58,14 @@ public record PeerUrls(SortedMap<MemberId, List<String>> byMember) {
     return MemberUrl.parseStored(byMember.getOrDefault(member, List.of()));
   }
 
+  /** Returns the valid peer URLs of all members but {@code self}. */
+  public List<MemberUrl> ofOthers(MemberId self) {
+    return byMember.keySet().stream()
+        .filter(member -> !member.equals(self))
+        .flatMap(member -> of(member).stream())
+        .toList();
+  }
+
   /** Returns a member other than {@code self} that has one of {@code urls}. */
   public Optional<MemberId> otherOwner(MemberId self, List<MemberUrl> urls) {
     return byMember.keySet().stream()

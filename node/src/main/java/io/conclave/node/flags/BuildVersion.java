@@ -3,11 +3,11 @@ package io.conclave.node.flags;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.conclave.api.EtcdVersion;
+import io.conclave.member.peer.Release;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.Locale;
-import java.util.Optional;
 
 /** The version of this build, and the etcd version that it reports. */
 public final class BuildVersion {
@@ -18,8 +18,7 @@ public final class BuildVersion {
 
   /** Our own version, {@code development} if the classes don't come from a jar. */
   public static String conclave() {
-    return Optional.ofNullable(BuildVersion.class.getPackage().getImplementationVersion())
-        .orElse("development");
+    return Release.running().name();
   }
 
   /** Returns the Git commit that the build recorded, or {@code unknown} if it recorded none. */
