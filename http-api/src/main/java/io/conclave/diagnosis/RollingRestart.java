@@ -57,8 +57,7 @@ public final class RollingRestart {
     if (status.get(Figure.CERTIFICATE_SECONDS).orElse(0) < 0) {
       return Optional.of("would not start with its expired certificate");
     }
-    boolean isStarting =
-        status.get(Figure.HOLDS_VERSION).isPresent() && status.get(Figure.NEW_FORMATS).isEmpty();
+    boolean isStarting = status.get(Figure.NEW_FORMATS).isEmpty();
     return isStarting || Diagnosis.lag(member, members).orElse(Long.MAX_VALUE) > Diagnosis.LAG_MAX
         ? Optional.of("is not known to have caught up")
         : Optional.empty();

@@ -5,9 +5,9 @@ import io.conclave.ctl.connection.Json;
 import io.conclave.diagnosis.Diagnosis;
 import io.conclave.diagnosis.MemberReport;
 import io.conclave.diagnosis.RollingRestart;
+import io.conclave.member.peer.Release;
 import io.conclave.net.http.MemberUrl;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiFunction;
@@ -18,15 +18,15 @@ import java.util.stream.Stream;
 /** Checks those conditions of docs/upgrade.md that the members' reports show. */
 final class UpgradeCheck {
   /**
-   * A step for the members that are older than the release {@code since}.
+   * A step for the members of the previous release.
    *
    * @param advice a sentence with a placeholder for the names of the affected members
    */
-  private record Step(String since, Predicate<MemberReport> affects, String advice) {
+  private record Step(Predicate<MemberReport> affects, String advice) {
     Optional<String> note(List<MemberReport> outdated) {
       String names =
           outdated.stream()
-              .filter(member -> isOlder(member.version(), since) && affects.test(member))
+              .filter(affects)
               .map(MemberReport::title)
               .sorted()
               .collect(Collectors.joining(", "));
@@ -34,8 +34,12 @@ final class UpgradeCheck {
     }
   }
 
-  /** Later than every release, for the steps of each upgrade. */
-  private static final String ALWAYS = "999999999.0.0";
+  private static final Step TOO_OLD =
+      new Step(
+          member -> new Release(member.version()).isTooOldForPeer(),
+          "a member of this release does not start beside %s: upgrade all members to "
+              + Release.OLDEST_PEER.name()
+              + " first, or stop them all and start each with this release (docs/upgrade.md).");
 
   private final String target;
   private final List<Json> listed;
@@ -57,6 +61,10 @@ final class UpgradeCheck {
    * holds its version.
    */
   List<String> notes(List<MemberReport> members) {
+    Optional<String> tooOld = TOO_OLD.note(members);
+    if (tooOld.isPresent()) {
+      return List.of(tooOld.get());
+    }
     List<MemberReport> outdated = members.stream().filter(this::isOutdated).toList();
     if (outdated.isEmpty() && members.stream().noneMatch(UpgradeCheck::isHeld)) {
       return List.of();
@@ -78,7 +86,7 @@ final class UpgradeCheck {
    * on.
    */
   private boolean isOutdated(MemberReport member) {
-    return isOlder(member.version(), target)
+    return new Release(member.version()).isBefore(new Release(target))
         || (member.version().equals("1.7.0")
             && member.contact().responded()
             && member.lastKnown(Figure.LATEST_FORMAT).isEmpty());
@@ -87,65 +95,38 @@ final class UpgradeCheck {
   private List<Step> steps() {
     return List.of(
         new Step(
-            ALWAYS,
             member -> true,
             "to upgrade to "
                 + target
                 + ", restart %s with that version, one member at a time (docs/upgrade.md)."),
         new Step(
-            "2.0.0",
             member -> true,
             "to keep the way back, restart %s with ETCD_HOLD_VERSION=true as well"
                 + " (docs/upgrade.md)."),
         new Step(
-            "2.0.0",
             member -> ignoresCa(member, Figure.CLIENT_CA_UNENFORCED),
             "the upgrade enforces the trusted CA of %s for clients, and refuses those without a"
                 + " certificate: give them certificates, remove --trusted-ca-file, or set"
                 + " --conventions etcd2."),
         new Step(
-            "2.0.0",
             member -> hasTlsPeerUrl(member) && ignoresCa(member, Figure.PEER_CA_UNENFORCED),
             "the upgrade enforces the trusted CA of %s for peers: check that all members and"
                 + " proxies have certificates that allow clientAuth, or set --conventions etcd2."),
         new Step(
-            "2.0.0",
             member -> hasTlsPeerUrl(member) && getsNewTlsRules(member),
             "after the upgrade, a peer that needs a certificate at %s is refused unless that"
                 + " certificate names the address from which it connects: check each"
                 + " subjectAltName, or set --peer-skip-client-san-verification"
                 + " (docs/operate/tls.md)."),
         new Step(
-            "2.0.0",
             this::seemsToBeOnLoopback,
             "clients reach %s without TLS only on loopback, where the upgrade refuses HTTP requests"
                 + " for foreign host names: if a proxy or an alias gives clients another name, list"
                 + " all their names and addresses in --host-whitelist."),
         new Step(
-            "2.0.0",
             this::hasClientsOfV2,
             "clients use v2 at %s, and after the upgrade a client's compaction also ends v2's"
-                + " earlier events: check that watchers read their keys again after error 401."),
-        new Step(
-            "1.2.0",
-            member -> true,
-            "the old version on %s may keep running on an empty or stale data directory: check the"
-                + " volumes after a reboot, and stop such a member yourself."),
-        new Step(
-            "1.2.0",
-            member -> isAtLeast(etcdVersion(member), "3.7.0"),
-            "the upgrade gives %s more of the responses of etcd 3.7: check your clients against"
-                + " \"From 1.1.0\" in docs/reference/older-upgrades.md."),
-        new Step(
-            "1.1.0",
-            member -> true,
-            "a hold keeps no way back to the version on %s, and the upgrade may refuse some"
-                + " clients: first go through \"From 1.0.0\" in docs/reference/older-upgrades.md."),
-        new Step(
-            "1.1.0",
-            UpgradeCheck::lacksRoomForSnapshots,
-            "after the upgrade, %s would refuse puts, because the disk reserve grows by twice the"
-                + " size of the keys in memory: free some disk space first."));
+                + " earlier events: check that watchers read their keys again after error 401."));
   }
 
   private boolean ignoresCa(MemberReport member, Figure unenforced) {
@@ -183,17 +164,7 @@ final class UpgradeCheck {
   private boolean hasClientsOfV2(MemberReport member) {
     return fetch.apply(member, "/v2/stats/store").at("watchers").number() > 0
         || (fetch.apply(member, Diagnosis.PATH).at("v2Directories").isTrue()
-            && isOlder(etcdVersion(member), "3.7.0"));
-  }
-
-  private String etcdVersion(MemberReport member) {
-    return fetch.apply(member, "/version").at("etcdserver").text();
-  }
-
-  private static boolean lacksRoomForSnapshots(MemberReport member) {
-    return member.current(Figure.DISK_FREE).orElse(Long.MAX_VALUE)
-        < member.current(Figure.DISK_RESERVE).orElse(0)
-            + 2 * member.current(Figure.KEY_BYTES).orElse(0);
+            && !fetch.apply(member, "/version").at("etcdserver").text().startsWith("3.7."));
   }
 
   private static boolean isHeld(MemberReport member) {
@@ -202,24 +173,5 @@ final class UpgradeCheck {
 
   private static boolean isSet(MemberReport member, Figure figure) {
     return member.current(figure).orElse(0) > 0;
-  }
-
-  /** Compares versions such as 1.10.0 without their suffixes. Other texts have no order. */
-  private static boolean isOlder(String version, String other) {
-    return isVersion(version)
-        && isVersion(other)
-        && Arrays.compare(numbers(version), numbers(other)) < 0;
-  }
-
-  private static boolean isAtLeast(String version, String other) {
-    return isVersion(version) && !isOlder(version, other);
-  }
-
-  private static boolean isVersion(String text) {
-    return text.matches("\\d{1,9}\\.\\d{1,9}\\.\\d{1,9}(-.*)?");
-  }
-
-  private static int[] numbers(String version) {
-    return Stream.of(version.split("[.-]", -1)).limit(3).mapToInt(Integer::parseInt).toArray();
   }
 }

@@ -22,19 +22,18 @@ final class UpgradeCheckTest {
   private static final String CLUSTER =
       """
       {"members": [
-        {"id": "a", "role": "leader", "version": "1.1.0",
-         "status": {"role": "leader", "appliedIndex": 9, "peerLag": {"b": 1000}}},
-        {"id": "b", "role": "follower", "version": "1.1.0", "isLearner": false,
+        {"id": "a", "role": "leader", "version": "1.7.0",
+         "status": {"role": "leader", "appliedIndex": 9, "newFormats": 0, "peerLag": {"b": 1000}}},
+        {"id": "b", "role": "follower", "version": "1.7.0", "isLearner": false,
          "peerURLs": ["https://b:2380"], "clientURLs": ["http://localhost:2379"],
          "status": {"appliedIndex": 9, "diskFree": 84, "diskReserve": 64, "keyBytes": 10,
-                    "syncs": 1, "certificateSeconds": 77}},
-        {"id": "c", "role": "follower", "version": "1.2.0",
+                    "syncs": 1, "certificateSeconds": 77, "newFormats": 0}},
+        {"id": "c", "role": "follower", "version": "2.0.0",
          "status": {"appliedIndex": 9, "holdsVersion": 1, "newFormats": 0}}]}
       """;
 
   private Contact contactOfC = RESPONDED;
-  private String target = "1.2.0";
-  private String etcdVersion = "3.5.33";
+  private String target = "2.0.0";
 
   private List<String> notes(String text) throws IOException {
     Json cluster = Json.parse(Bytes.utf8(text));
@@ -43,7 +42,7 @@ final class UpgradeCheckTest {
             new Reports.Reply("a", "a", RESPONDED, cluster),
             new Reports.Reply("b", "b", RESPONDED, cluster),
             new Reports.Reply("c", "c", contactOfC, cluster));
-    Json version = Json.parse(Bytes.utf8("{\"etcdserver\": \"" + etcdVersion + "\"}"));
+    Json version = Json.parse(Bytes.utf8("{\"etcdserver\": \"3.5.33\"}"));
     return new UpgradeCheck(
             target,
             cluster.at("members").items(),
@@ -57,16 +56,22 @@ final class UpgradeCheckTest {
 
   @Test
   void aMixedClusterLearnsWhichMembersRemain() throws IOException {
-    assertTrue(says(CLUSTER, "to upgrade to 1.2.0, restart a, b with"));
+    assertTrue(says(CLUSTER, "to upgrade to 2.0.0, restart a, b with"));
     assertTrue(says(CLUSTER, "restart a, b with ETCD_HOLD_VERSION=true"));
-    assertFalse(says(CLUSTER, "From 1.0.0"));
     assertEquals(SAFE, notes(CLUSTER).getLast());
+  }
+
+  @Test
+  void aReleaseBeforeThePreviousOneIsNotSentIntoARollingUpgrade() throws IOException {
+    String old = CLUSTER.replace("1.7.0", "1.6.0").replace("2.0.0", "1.7.0");
+    assertTrue(says(old, "does not start beside a, b: upgrade all members to 1.7.0 first"));
+    assertEquals(1, notes(old).size());
   }
 
   @Test
   void aBuildIsToldFromTheReleaseWhoseNumberItHas() throws IOException {
     target = "1.7.0";
-    String release = CLUSTER.replaceAll("1\\.[12]\\.0", "1.7.0");
+    String release = CLUSTER.replaceAll("2\\.0\\.0", "1.7.0");
     assertTrue(says(release, "restart a, b, c with ETCD_HOLD_VERSION=true"));
     assertFalse(says(release, "all members run"));
     String build = release.replace("\"appliedIndex\"", "\"latestFormat\": 15, \"appliedIndex\"");
@@ -96,35 +101,34 @@ final class UpgradeCheckTest {
   void aChangedDefaultNamesOnlyTheMembersThatItCanAffect(
       String reason, String before, String after, String advice, boolean isGiven)
       throws IOException {
-    target = "2.0.0";
     String facts =
         """
         {"conventions": "etcd 2's conventions and TLS rules, because %s", "watchers": 0, "members"\
         """
             .formatted(reason);
-    String release = CLUSTER.replaceAll("1\\.[12]\\.0", "1.7.0").replace("{\"members\"", facts);
+    String release = CLUSTER.replaceAll("2\\.0\\.0", "1.7.0").replace("{\"members\"", facts);
     assertEquals(isGiven, says(release.replace(before, after), advice));
   }
 
   @Test
   void theHoldIsTheLastStep() throws IOException {
-    List<String> notes = notes(CLUSTER.replace("1.1.0", "1.2.0"));
-    assertTrue(notes.getFirst().startsWith("all members run 1.2.0"));
+    List<String> notes = notes(CLUSTER.replace("1.7.0", "2.0.0"));
+    assertTrue(notes.getFirst().startsWith("all members run 2.0.0"));
     assertEquals(SAFE, notes.get(1));
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"1.2.0", "1.10.0", "1.2.0-SNAPSHOT", "development", ""})
+  @ValueSource(strings = {"2.0.0", "10.0.0", "2.0.0-SNAPSHOT", "development", ""})
   void withoutAnOlderOrHeldMemberThereIsNoNote(String version) throws IOException {
     assertEquals(
         List.of(),
-        notes(CLUSTER.replace("1.1.0", version).replace("Version\": 1", "Version\": 0")));
+        notes(CLUSTER.replace("1.7.0", version).replace("Version\": 1", "Version\": 0")));
   }
 
   @ParameterizedTest
   @CsvSource({
     "1000, 1001, b is not known to have caught up",
-    "newFormats, other, c is not known to have caught up",
+    "'1, \"newFormats', '1, \"other', c is not known to have caught up",
     "84, 63, b has a full disk",
     "syncs, journalStalls, b has a hung disk",
     "syncs, differs, b has the alarm CORRUPT",
@@ -148,21 +152,6 @@ final class UpgradeCheckTest {
   @Test
   void aLearnerDoesNotKeepTheQuorum() throws IOException {
     assertTrue(says(CLUSTER.replace("false", "true"), "fewer than three voters"));
-  }
-
-  @Test
-  void onlyMembersThatReportEtcd37ChangeTheirResponses() throws IOException {
-    assertFalse(says(CLUSTER, "etcd 3.7"));
-    etcdVersion = "3.7.0";
-    assertTrue(says(CLUSTER, "gives a, b more of the responses of etcd 3.7"));
-  }
-
-  @Test
-  void aStepFrom100NeedsThatVersionAndItsCondition() throws IOException {
-    String old = CLUSTER.replace("1.1.0", "1.0.0");
-    assertTrue(says(old.replace("84", "83"), "b would refuse puts"));
-    assertFalse(says(old, "b would refuse puts"));
-    assertFalse(says(CLUSTER.replace("84", "83"), "b would refuse puts"));
   }
 
   @Test
