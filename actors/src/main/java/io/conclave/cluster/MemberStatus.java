@@ -123,7 +123,7 @@ public record MemberStatus(
      * absent until the member has caught up.
      */
     NEW_FORMATS("newFormats"),
-    /** The command version of that earlier release. Members up to 1.3.0 do not report it. */
+    /** The command version of that earlier release. */
     PREVIOUS_FORMAT("previousFormat"),
     /** The latest command version that the member reads. Members up to 1.7.0 do not report it. */
     LATEST_FORMAT("latestFormat"),

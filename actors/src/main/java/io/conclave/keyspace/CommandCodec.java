@@ -45,8 +45,10 @@ public final class CommandCodec {
   /** The {@link #VERSION} of the previous release, 1.7.0; see {@link VersionPolicy}. */
   public static final int PREVIOUS_RELEASE_VERSION = 14;
 
-  /** The {@link #VERSION} of 1.1.0 and 1.2.0, the oldest releases to which a cluster can return. */
-  public static final int ROLLBACK_VERSION = 10;
+  /**
+   * The version in the outline of a snapshot file. It is part of that format, and never changes.
+   */
+  public static final int OUTLINE_VERSION = 10;
 
   private static final int SET = 1;
   private static final int CREATE = 2;

@@ -218,7 +218,7 @@ public final class TreeCodec {
 
   private static void writeHeader(KeySpace tree, boolean isWhole, Blocks blocks, int version) {
     blocks.records.writeByte(HEADER).writeByte(version);
-    int versionMax = isWhole ? Integer.MAX_VALUE : CommandCodec.ROLLBACK_VERSION;
+    int versionMax = isWhole ? Integer.MAX_VALUE : CommandCodec.OUTLINE_VERSION;
     StoredParts.write(blocks.records, tree.storedHeader().limitedTo(versionMax));
   }
 

@@ -19,8 +19,8 @@ public final class TreeOutline {
    * {@link TreeCodec.Reader} reads it as a key space with empty values. Keys whose indexes equal
    * their revisions, and that have no TTL, are left out. Only the values of v2 events are read.
    *
-   * <p>The outline has the format of {@link CommandCodec#ROLLBACK_VERSION}, so that earlier
-   * releases can restore a snapshot file.
+   * <p>The outline has the format of {@link CommandCodec#OUTLINE_VERSION}, so the files of all
+   * releases have the same form.
    */
   public static void write(KeySpace whole, Consumer<Bytes> chunks) {
     KeySpace tree = whole.exported();

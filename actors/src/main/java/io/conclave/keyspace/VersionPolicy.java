@@ -10,26 +10,20 @@ import java.util.OptionalInt;
  *
  * @param latest the latest command version that this program reads
  * @param previous the latest command version that the previous release reads
- * @param oldest the version that a held member publishes. A cluster's version never falls, so this
- *     keeps it where it is, also in an upgrade that skips a release
- * @param isHeld whether the member keeps the cluster's version from rising above {@code oldest}
+ * @param isHeld whether the member keeps the cluster's version from rising above {@code previous}
  */
-public record VersionPolicy(int latest, int previous, int oldest, boolean isHeld) {
+public record VersionPolicy(int latest, int previous, boolean isHeld) {
   /** The policy of this build without {@code --hold-version}. */
   public static final VersionPolicy DEFAULT = of(false);
 
   /** Returns the policy of this build, with or without {@code --hold-version}. */
   public static VersionPolicy of(boolean isHeld) {
-    return new VersionPolicy(
-        CommandCodec.VERSION,
-        CommandCodec.PREVIOUS_RELEASE_VERSION,
-        CommandCodec.ROLLBACK_VERSION,
-        isHeld);
+    return new VersionPolicy(CommandCodec.VERSION, CommandCodec.PREVIOUS_RELEASE_VERSION, isHeld);
   }
 
   /** Returns the version up to which the member lets its cluster rise. */
   public int published() {
-    return isHeld ? oldest : latest;
+    return isHeld ? previous : latest;
   }
 
   /**
@@ -53,12 +47,12 @@ public record VersionPolicy(int latest, int previous, int oldest, boolean isHeld
    * without a hold, because any other founder may be held.
    */
   public boolean isFounding(KeySpace tree) {
-    return tree.isFounding(latest) || tree.isFounding(oldest) || tree.storage().isJumpDue();
+    return tree.isFounding(latest) || tree.isFounding(previous) || tree.storage().isJumpDue();
   }
 
   /** Returns the version to which this member, as the leader, must raise a new cluster now. */
   public OptionalInt dueRaise(KeySpace tree) {
-    int wanted = tree.isFounding(published()) ? published() : oldest;
+    int wanted = tree.isFounding(published()) ? published() : previous;
     return tree.wantsVersion(wanted) ? OptionalInt.of(wanted) : OptionalInt.empty();
   }
 

@@ -1,8 +1,5 @@
 package io.conclave.member;
 
-import static java.util.function.Predicate.not;
-
-import io.conclave.keyspace.state.Jump;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.recovery.ForcedStart;
 import io.conclave.raft.core.BootstrapEntry;
@@ -88,7 +85,7 @@ sealed interface RecoveryOutcome {
     if (plan.event().isPresent()) {
       logForcedCluster(membership, run.tree(), self);
     }
-    logConsequences(plan, setup.founding().forcing(), membership.isStandby(self));
+    logConsequences(plan, membership.isStandby(self));
     if (plan.event().isEmpty()) {
       return run;
     }
@@ -112,18 +109,17 @@ sealed interface RecoveryOutcome {
         .log("forced a new cluster with this member as its only member");
   }
 
-  private static void logConsequences(
-      ForcedStart.Plan plan, ForcedStart.Options options, boolean wasStandby) {
+  private static void logConsequences(ForcedStart.Plan plan, boolean wasStandby) {
     var log = LoggerFactory.getLogger(RecoveryOutcome.class);
     if (plan.distance() > 0) {
       log.atWarn()
           .addKeyValue("distance", plan.distance())
           .log("the revision jumps beyond those of the lost members, so their clients list again");
-    } else if (plan.mayRepeat() || options.jump().filter(not(Jump.NONE::equals)).isPresent()) {
+    } else if (plan.mayRepeat()) {
       log.warn(
-          "the revision does not jump, because of {}. If clients have seen writes that this member"
-              + " lacks, their watches silently miss changes: restart all clients",
-          options.jump().equals(Optional.of(Jump.NONE)) ? "--bump-revision=0" : "--hold-version");
+          "the revision does not jump, because of --bump-revision=0. If clients have seen writes"
+              + " that this member lacks, their watches silently miss changes: restart all"
+              + " clients");
     }
     if (!plan.expected().isEmpty()) {
       log.atWarn()

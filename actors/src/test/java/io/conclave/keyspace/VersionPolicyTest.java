@@ -17,11 +17,11 @@ import org.junit.jupiter.api.Test;
 
 /** Runs the policy of a release whose command version is above that of the previous one. */
 final class VersionPolicyTest {
-  private static final int OLD = CommandCodec.ROLLBACK_VERSION;
+  private static final int OLD = CommandCodec.PREVIOUS_RELEASE_VERSION;
   private static final int NEW = OLD + 1;
-  private static final VersionPolicy RELEASED = new VersionPolicy(OLD, OLD - 1, OLD - 1, false);
-  private static final VersionPolicy HELD = new VersionPolicy(NEW, OLD, OLD, true);
-  private static final VersionPolicy FREE = new VersionPolicy(NEW, OLD, OLD, false);
+  private static final VersionPolicy RELEASED = new VersionPolicy(OLD, OLD, false);
+  private static final VersionPolicy HELD = new VersionPolicy(NEW, OLD, true);
+  private static final VersionPolicy FREE = new VersionPolicy(NEW, OLD, false);
   private static final Membership THREE =
       Membership.of(
           IntStream.rangeClosed(1, 3)
@@ -82,19 +82,19 @@ final class VersionPolicyTest {
   }
 
   @Test
-  void theOutlineOfASnapshotFileHasThePreviousVersion() {
+  void theOutlineOfASnapshotFileHasAFixedVersion() {
     var reader = new TreeCodec.Reader();
     TreeOutline.write(start(empty(), FREE, FREE, FREE), reader::accept);
-    assertEquals(OLD, reader.finish().commandVersion());
+    assertEquals(10, reader.finish().commandVersion());
   }
 
   @Test
-  void aHoldKeepsTheVersionOfEitherEarlierRelease() {
-    var held = new VersionPolicy(NEW + 1, NEW, OLD, true);
-    for (VersionPolicy before : List.of(RELEASED, HELD, FREE)) {
-      KeySpace tree = start(start(empty(), before, before, before), held, held, held);
-      assertEquals(before.published(), tree.commandVersion());
-      assertFalse(held.isHeldTooLate(tree));
-    }
+  void aClusterThatThePreviousReleaseFoundedWithAHoldRisesOnlyToThatRelease() {
+    var founder = new VersionPolicy(OLD, 10, true); // A held member of 1.7.0 publishes 10.
+    KeySpace founded = start(empty(), founder, founder, founder);
+    assertEquals(10, start(founded, HELD, HELD, founder).commandVersion());
+    KeySpace upgraded = start(founded, HELD, HELD, HELD);
+    assertEquals(OLD, upgraded.commandVersion());
+    assertFalse(HELD.isHeldTooLate(upgraded));
   }
 }

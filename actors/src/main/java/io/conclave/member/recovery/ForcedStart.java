@@ -120,10 +120,7 @@ public final class ForcedStart {
             ? state.snapshot().orElseThrow().stamp()
             : state.entries().getLast().stamp();
     boolean hasOtherVoters = !before.voters().equals(List.of(self));
-    Jump jump =
-        versions.isHeld() && !cluster.supports(CommandVersion.SKIP_INDEXES)
-            ? Jump.NONE
-            : options.jump().orElse(hasOtherVoters ? Jump.TO_CLOCK : Jump.NONE);
+    Jump jump = options.jump().orElse(hasOtherVoters ? Jump.TO_CLOCK : Jump.NONE);
     long distance =
         switch (jump) {
           // This index lacks the writes since the snapshot, so the jump ends that much higher.
@@ -160,7 +157,7 @@ public final class ForcedStart {
                   ? Membership.Member.named(id, other.name(), other.peerUrls())
                   : Membership.Member.standby(id, other.peerUrls())));
       // Its release is unknown until it has started and published for itself.
-      steps.add(new Command.Publish(id, other.name(), other.clientUrls(), versions.oldest()));
+      steps.add(new Command.Publish(id, other.name(), other.clientUrls(), versions.previous()));
     }
     return new Plan(
         steps.after(

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.base.Bytes;
 import io.conclave.fake.FakeDiskValue;
-import io.conclave.keyspace.CommandCodec;
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.HistoryLimits;
 import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.key.KeyRange;
@@ -26,7 +26,7 @@ final class ChangeIndexTest {
   private final long first;
 
   ChangeIndexTest() {
-    apply(new Command.RaiseVersion(CommandCodec.ROLLBACK_VERSION));
+    apply(new Command.RaiseVersion(CommandVersion.INFERRED_MARKS.number));
     first = tree.revision() + 1;
   }
 

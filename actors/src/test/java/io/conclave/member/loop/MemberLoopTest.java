@@ -98,10 +98,7 @@ final class MemberLoopTest {
 
   @Test
   void aHeldMemberBecomesReadyAtThePreviousVersion() {
-    loop =
-        start(
-            new VersionPolicy(
-                CommandCodec.VERSION, CommandCodec.VERSION - 1, CommandCodec.VERSION - 1, true));
+    loop = start(new VersionPolicy(CommandCodec.VERSION, CommandCodec.VERSION - 1, true));
     passUntilReady();
     assertEquals(CommandCodec.VERSION - 1, loop.applied().tree().commandVersion());
   }

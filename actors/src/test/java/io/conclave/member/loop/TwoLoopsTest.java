@@ -57,7 +57,7 @@ final class TwoLoopsTest {
 
   /** It publishes the previous version whatever its cluster has, but here it does not exit. */
   private static final VersionPolicy PREVIOUS_RELEASE =
-      new VersionPolicy(PREVIOUS, Integer.MAX_VALUE, PREVIOUS, false);
+      new VersionPolicy(PREVIOUS, PREVIOUS, false);
 
   private final Queue<Runnable> pending = new ArrayDeque<>();
   private long nanos;

@@ -12,6 +12,7 @@ import io.conclave.keyspace.CommandCodec;
 import io.conclave.keyspace.TreeCodec;
 import io.conclave.keyspace.VersionPolicy;
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.history.ChangeIndex;
 import io.conclave.keyspace.key.KeyRange;
@@ -134,7 +135,7 @@ final class ForcedStartTest {
 
   @Test
   void clientsThatNameASkippedRevisionAreToldSoAlsoAfterASnapshot() {
-    found(3, 0, CommandCodec.ROLLBACK_VERSION);
+    found(3, 0, CommandVersion.INFERRED_MARKS.number);
     long last = tree().revision();
     long distance = force(FIRST, false, ForcedStart.Options.DEFAULT).distance();
     assertTrue(last + distance >= CLOCK && last + distance <= CLOCK + last);
@@ -220,10 +221,10 @@ final class ForcedStartTest {
   }
 
   @Test
-  void aHoldOfAnOlderFormatPreventsTheJump() {
-    found(3, 0, CommandCodec.ROLLBACK_VERSION);
-    assertTrue(force(FIRST, true, ForcedStart.Options.DEFAULT).mayRepeat());
-    assertEquals(CommandCodec.ROLLBACK_VERSION, tree().commandVersion());
+  void aHeldMemberJumpsWithTheFormatOfThePreviousRelease() {
+    found(3, 0, CommandVersion.INFERRED_MARKS.number);
+    assertTrue(force(FIRST, true, ForcedStart.Options.DEFAULT).distance() > 0);
+    assertEquals(CommandCodec.PREVIOUS_RELEASE_VERSION, tree().commandVersion());
   }
 
   @ParameterizedTest
@@ -238,7 +239,7 @@ final class ForcedStartTest {
   }
 
   @Test
-  void aHoldThatCameTooLateDoesNot() {
+  void aHoldThatCameTooLateAllowsTheJump() {
     found(3, 0, CommandCodec.VERSION);
     assertTrue(force(FIRST, true, ForcedStart.Options.DEFAULT).distance() > 0);
   }
@@ -293,7 +294,7 @@ final class ForcedStartTest {
   /** The lost leader may have acknowledged the entry before it recorded the commit. */
   @Test
   void theEntriesThatAForcedLearnerLacksWereNotReplacedByAnElection() {
-    found(3, 1, CommandCodec.ROLLBACK_VERSION);
+    found(3, 1, CommandVersion.INFERRED_MARKS.number);
     var later = new Ancestry.Mark(2, STAMP.wallOffset(), log.size() + 1L, log.size());
     force(FOURTH, true, ForcedStart.Options.DEFAULT);
     assertFalse(new Ancestry(List.of(), state()).includes(later));

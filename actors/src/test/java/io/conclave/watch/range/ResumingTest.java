@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.base.Bytes;
 import io.conclave.fake.FakeDiskValue;
-import io.conclave.keyspace.CommandCodec;
 import io.conclave.keyspace.command.Command;
+import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.HistoryLimits;
 import io.conclave.keyspace.command.KeyChange;
 import io.conclave.keyspace.command.KeyOperation;
@@ -37,7 +37,7 @@ final class ResumingTest {
   private int reads;
 
   ResumingTest() {
-    apply(new Command.RaiseVersion(CommandCodec.ROLLBACK_VERSION));
+    apply(new Command.RaiseVersion(CommandVersion.INFERRED_MARKS.number));
   }
 
   private void apply(Command command) {
