@@ -77,7 +77,7 @@ public record MemberStatus(
     TERM("term"),
     COMMIT_INDEX("commitIndex"),
     APPLIED_INDEX("appliedIndex"),
-    // The position of the last entry in the log. Members up to 1.5.0 do not report it.
+    // The position of the last entry in the log.
     LAST_LOG_TERM("lastLogTerm"),
     LAST_LOG_INDEX("lastLogIndex"),
     DISK_FREE("diskFree"),

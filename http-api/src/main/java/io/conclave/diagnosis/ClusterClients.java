@@ -45,12 +45,7 @@ public record ClusterClients(List<Row> rows, List<String> gaps) {
   }
 
   private static String reason(MemberReport member) {
-    if (!member.runs()) {
-      return "it is down";
-    }
-    return member.current().isPresent()
-        ? "it runs an older version (" + member.version() + ")"
-        : "no current status of it has arrived";
+    return member.runs() ? "no current status of it has arrived" : "it is down";
   }
 
   static <T> Stream<T> ranked(List<T> items, Function<T, ClientUse> client) {

@@ -32,7 +32,7 @@ final class Survivors {
 
   private static Optional<String> choice(List<MemberReport> running) {
     // A member that has restarted without a quorum may get no status from its peers.
-    String unknown = titles(running, one -> one.current(Figure.COMMIT_INDEX).isEmpty());
+    String unknown = titles(running, one -> one.current(Figure.LAST_LOG_INDEX).isEmpty());
     if (!unknown.isEmpty()) {
       return Optional.of(
           ("the newest log is unknown without the status of %s: before a forced start, run"
@@ -43,7 +43,7 @@ final class Survivors {
     return running.stream()
         .filter(one -> !Diagnosis.hasOtherData(one))
         .max(
-            byLog(running)
+            byLog()
                 .thenComparing(MemberReport::votes)
                 .thenComparing(one -> DiskState.of(one) == DiskState.HEALTHY)
                 .thenComparing(MemberReport::title, Comparator.reverseOrder()))
@@ -67,12 +67,10 @@ final class Survivors {
 
   /**
    * Orders logs as an election does. A forced start keeps the whole log, and the last acknowledged
-   * writes lie beyond a follower's commit index. Members up to 1.5.0 report only that index.
+   * writes lie beyond a follower's commit index.
    */
-  private static Comparator<MemberReport> byLog(List<MemberReport> members) {
-    return members.stream().allMatch(one -> one.current(Figure.LAST_LOG_INDEX).isPresent())
-        ? by(Figure.LAST_LOG_TERM).thenComparing(by(Figure.LAST_LOG_INDEX))
-        : by(Figure.COMMIT_INDEX);
+  private static Comparator<MemberReport> byLog() {
+    return by(Figure.LAST_LOG_TERM).thenComparing(by(Figure.LAST_LOG_INDEX));
   }
 
   private static Comparator<MemberReport> by(Figure figure) {

@@ -56,7 +56,7 @@ final class ClientFindingsTest {
     assertEquals(
         List.of(
             "a has reported the largest 1000 of its 2001 clients.",
-            "the clients of b are unknown, because it runs an older version (1.2.0)."),
+            "the clients of b are unknown, because no current status of it has arrived."),
         all.gaps());
   }
 

@@ -40,7 +40,6 @@ final class SurvivorsTest {
           six voters                        | V- V- V- V:8:2:8 V:8:2:9 V:8:2:9      | e
           a switch that promoted one        | V- V- V- V:9:2:9 L:9:2:9 L:8:2:8      | d
           a newer member that is down       | V-:9:2:9 V- V:8:2:8                   | c
-          members that report no last entry | V- V- V- V:7:2:9 V:8                  | e
           a full disk among equal logs      | V- V- V- V:9:2:9:full V:9:2:9         | e
           a full disk with the newest log   | V- V- V- V:9:2:9:full V:8:2:8         | d
           the only learner                  | V- V- V- L:9:2:9                      | the learner d

@@ -224,8 +224,7 @@ public final class CallStream<Q extends Message, R extends Message> implements A
         code = status.equals(Integer.toString(known.number())) ? known : code;
       }
       boolean isUnknown = code == Code.UNIMPLEMENTED && call.path().startsWith("conclavepb.");
-      String hint =
-          isUnknown ? "; etcd and older releases of Conclave do not have this command" : "";
+      String hint = isUnknown ? "; etcd does not have this command" : "";
       throw new CallFailure(code, percentDecoded(headers.getOrDefault("grpc-message", "")) + hint);
     }
   }

@@ -1,19 +1,16 @@
 package io.conclave.ctl.history;
 
 import io.conclave.base.Bytes;
-import io.conclave.net.grpc.Compare;
 import io.conclave.net.grpc.RangeRequest;
 import io.conclave.net.grpc.RequestOp;
 import io.conclave.net.grpc.TxnRequest;
 import java.util.Collections;
-import java.util.List;
-import java.util.function.IntFunction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Finds the limits of etcd and of Conclave 1.0.0, which do not report them. The probes are
- * transactions without writes, so they do not reach the log.
+ * Finds the limits of etcd, which does not report them. The probes are transactions without writes,
+ * so they do not reach the log.
  */
 final class EtcdLimits {
   private static final int BYTES_DEFAULT = 3 << 19;
@@ -37,27 +34,16 @@ final class EtcdLimits {
 
   /** Returns the limits as far as they matter for a transaction of the wanted size. */
   static TxnLimits probe(Store store, TxnLimits wanted) throws StoreFailure {
-    int operations =
-        largestAccepted(
-            store,
-            Math.min(wanted.operations(), TxnLimits.LARGEST.operations()),
-            count -> reads(count, 1));
-    if (store.isEtcd()) {
-      return new TxnLimits(
-          operations, wanted.bytes() <= SMALL_BYTES ? SMALL_BYTES : bytes(store) - HEADER_BYTES);
-    }
-    // Conclave has the same allowance, but does not name its limit.
-    int bytes = Math.min(wanted.bytes(), TxnLimits.LARGEST.bytes());
     return new TxnLimits(
-        operations, largestAccepted(store, bytes, size -> comparison(size + GRPC_ALLOWANCE)));
+        operations(store, Math.min(wanted.operations(), TxnLimits.LARGEST.operations())),
+        wanted.bytes() <= SMALL_BYTES ? SMALL_BYTES : bytes(store) - HEADER_BYTES);
   }
 
-  private static int largestAccepted(Store store, int wanted, IntFunction<TxnRequest> ofSize)
-      throws StoreFailure {
+  private static int operations(Store store, int wanted) throws StoreFailure {
     int accepted = 1;
     int refused = wanted + 1;
     for (int next = wanted; accepted < next; next = (accepted + refused) / 2) {
-      if (fits(store, ofSize.apply(next))) {
+      if (fits(store, reads(next, 1))) {
         accepted = next;
       } else {
         refused = next;
@@ -90,15 +76,6 @@ final class EtcdLimits {
       int named = limit.find() ? Integer.parseInt(limit.group(1)) - GRPC_ALLOWANCE : 0;
       return named > HEADER_BYTES ? named : BYTES_DEFAULT;
     }
-  }
-
-  private static TxnRequest comparison(int valueBytes) {
-    Compare compare =
-        new Compare()
-            .key("\0")
-            .target(Compare.CompareTarget.VALUE)
-            .value(Bytes.adopt(new byte[valueBytes]));
-    return new TxnRequest().compare(List.of(compare));
   }
 
   private static TxnRequest reads(int count, int keyBytes) {

@@ -100,7 +100,7 @@ public final class MemberSwitch extends AdminCommand {
     } catch (CallFailure failure) {
       throw failure.code() == Code.UNIMPLEMENTED
           ? Exit.ERROR.because(
-              "member switch needs version 1.5.0 or later on all members: upgrade them")
+              "member switch needs Conclave on all members, and this server lacks it")
           : failure;
     }
   }

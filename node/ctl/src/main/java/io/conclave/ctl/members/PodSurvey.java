@@ -85,7 +85,7 @@ final class PodSurvey {
 
   /**
    * Returns the median of the pods' counts, because a pod that is cut off or has just started has
-   * its own. Members up to 1.3.0 report none.
+   * its own.
    */
   static OptionalInt spareVoters(List<String> metrics) {
     int[] counts =

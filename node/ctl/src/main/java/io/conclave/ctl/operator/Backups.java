@@ -56,10 +56,7 @@ public final class Backups {
   private static final Pattern BACKUP_NAME =
       Pattern.compile(Pattern.quote(PREFIX) + "\\d{8}T\\d{6}Z" + Pattern.quote(SUFFIX));
 
-  /**
-   * The time for each read. It is long because a member up to 1.5.0 copies the whole backup to its
-   * disk before it sends the first byte.
-   */
+  /** The time for each read. It is long, because a late backup is better than a failed one. */
   private static final Duration READ_TIMEOUT = Duration.ofMinutes(10);
 
   private static final int BUFFER_BYTES = 256 << 10;

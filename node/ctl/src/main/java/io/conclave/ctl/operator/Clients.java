@@ -3,7 +3,6 @@ package io.conclave.ctl.operator;
 import io.conclave.base.Bytes;
 import io.conclave.cluster.ClientUse;
 import io.conclave.cluster.ClientUse.Column;
-import io.conclave.cluster.MemberStatus;
 import io.conclave.ctl.history.TerminalText;
 import io.conclave.ctl.http.Cluster;
 import io.conclave.ctl.http.Cluster.ErrorFormat;
@@ -46,11 +45,6 @@ public final class Clients {
       throw cluster.failure(TerminalText.line(survey.clientsRefusal().get()));
     }
     ClusterClients clients = ClusterClients.of(survey.members());
-    if (survey.members().stream()
-        .allMatch(member -> member.current().flatMap(MemberStatus::clients).isEmpty())) {
-      throw cluster.failure(
-          "no member lists its clients, which needs a version of Conclave after 1.2.0");
-    }
     if (format.equals("json")) {
       console.out().println(JsonReport.of(clients::writeTo));
     } else {

@@ -46,7 +46,7 @@ public final class Overruled {
       throw cluster.failure(
           switch (response.status()) {
             case 401 -> "permission denied: give --user root and its password";
-            case 404 -> "this needs a member with a version of Conclave after 1.3.0";
+            case 404 -> "this command needs Conclave, and this server lacks it";
             default -> TerminalText.line(response.status() + " " + response.body().utf8().strip());
           });
     }

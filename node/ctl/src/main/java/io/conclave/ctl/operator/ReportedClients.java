@@ -22,7 +22,7 @@ final class ReportedClients {
    */
   static Json fetch(String url, Json open, Cluster cluster, Consumer<String> refused) {
     if (!open.fields().containsKey(Diagnosis.PREFIX_FINDINGS)) {
-      return open; // Members up to 1.2.0 lack both this field and the route.
+      return open; // The server is an etcd that has yet to move.
     }
     try {
       Response response = cluster.sendPatientlyTo(url, Request.get(Diagnosis.ROOT_PATH));

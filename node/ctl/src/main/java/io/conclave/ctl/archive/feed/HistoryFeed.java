@@ -8,8 +8,7 @@ import io.conclave.net.grpc.ChangeListRequest;
 import io.conclave.net.grpc.ChangeListResponse;
 import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.HistoryService;
-import io.conclave.net.grpc.KvService;
-import io.conclave.net.grpc.RangeRequest;
+import io.conclave.net.grpc.Status.Code;
 import java.io.IOException;
 import java.util.Optional;
 
@@ -44,21 +43,14 @@ final class HistoryFeed implements Feed {
     }
     ChangeListResponse response =
         page.orElseThrow(() -> TimelineEnded.compacted(recorder.cursor()));
+    if (response.attributesFrom() == 0) { // Such a member silently omits keys from its history.
+      throw new CallFailure(
+          Code.FAILED_PRECONDITION, "the member runs Conclave 1.1.0 or older: upgrade it");
+    }
     probe.ifPresent(recorder::expect);
     long first = recorder.cursor() + 1;
     long complete = recorder.cursor();
     if (response.headerOrEmpty().revision() > complete) {
-      if (response.attributesFrom() == 0) {
-        // The history of 1.1.0 silently omits the keys that the user may not read, whereas a range
-        // fails.
-        client.call(
-            KvService.RANGE,
-            new RangeRequest()
-                .key(Source.ZERO)
-                .rangeEnd(Source.ZERO)
-                .countOnly(true)
-                .serializable(true));
-      }
       for (Change change : response.changes()) {
         recorder.add(change);
       }

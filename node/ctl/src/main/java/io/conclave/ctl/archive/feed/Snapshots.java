@@ -72,11 +72,11 @@ final class Snapshots implements AutoCloseable {
    * Notes that Conclave has sent the revisions from {@code first} to {@code last}, if there are
    * any.
    *
-   * @param attributesFrom the revision from which the member has the changes of attributes, or 0
+   * @param attributesFrom the revision from which the member has the changes of attributes
    */
   void received(long first, long last, long attributesFrom) {
-    sourceHasAttributes = attributesFrom > 0;
-    long lacking = sourceHasAttributes ? Math.min(last, attributesFrom - 1) : last;
+    sourceHasAttributes = true;
+    long lacking = Math.min(last, attributesFrom - 1);
     if (lacking >= first) {
       incompleteUntil = lacking;
     }

@@ -42,7 +42,7 @@ abstract class LeaseSweep extends V3Command {
     } catch (CallFailure failure) {
       throw failure.code() == Code.UNIMPLEMENTED
           ? Exit.BAD_FEATURE.because(
-              name() + " needs a Conclave later than 1.2.0: use 'lease revoke' with this server")
+              name() + " needs Conclave: use 'lease revoke' with this server")
           : failure;
     }
   }
