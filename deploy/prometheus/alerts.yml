@@ -104,14 +104,11 @@ groups:
           summary: "{{ $labels.instance }} has had no contact with member {{ $labels.peer }} for five minutes"
           runbook_url: "file:///usr/share/doc/conclave/docs/troubleshooting.md#a-member-is-unreachable"
       - alert: ConclaveAtRisk
-        # Members up to 1.3.0 lack conclave_spare_voters, and those before it do not report which peers are learners.
+        # The second condition leaves out a single voter, which never has one to spare.
         expr: >-
-          (
-            sum by (instance) (etcd_peer_active unless conclave_peer_is_learner == 1)
-            < 1 + floor((1 + count by (instance) (etcd_peer_active unless conclave_peer_is_learner == 1)) / 2)
-            or min by (instance) (conclave_spare_voters) <= 0
-            and on (instance) (etcd_peer_active unless conclave_peer_is_learner == 1)
-          ) unless on (instance) etcd_server_is_learner == 1
+          min by (instance) (conclave_spare_voters) <= 0
+          and on (instance) (etcd_peer_active unless conclave_peer_is_learner == 1)
+          unless on (instance) etcd_server_is_learner == 1
         for: 5m
         labels:
           severity: critical

@@ -266,12 +266,9 @@ public final class RaftSupervisor extends AbstractMatchingBehavior<RaftSuperviso
   }
 
   private void leave() {
-    // Start scripts that were written for 1.0.0 look for the first sentence, and those for etcd 3
-    // for the second.
+    // Start scripts that were written for etcd 3 look for these words.
     exitOnce(
-        ExitCode.REMOVED,
-        "This member has been removed from its cluster."
-            + " Stopping: the member has been permanently removed from the cluster.");
+        ExitCode.REMOVED, "Stopping: the member has been permanently removed from the cluster.");
   }
 
   private Behavior<Command> onStop(ActorRef<Stopped> replyTo) {

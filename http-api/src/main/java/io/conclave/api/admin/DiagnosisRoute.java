@@ -18,8 +18,6 @@ import io.conclave.diagnosis.FullPrefixes;
 import io.conclave.diagnosis.Margin;
 import io.conclave.diagnosis.MemberReport;
 import io.conclave.diagnosis.SpareDisks;
-import io.conclave.keyspace.command.Lookup;
-import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.MemberView;
@@ -154,9 +152,6 @@ public final class DiagnosisRoute {
     json.writeBooleanProperty("v2Directories", tree.hasDirectoryOfV2(TOP_LEVEL_KEYS_MAX));
     json.writeStringProperty("self", view.self().toString());
     json.writeNumberProperty("term", view.term());
-    // Earlier releases report this field, so scripts may read it.
-    json.writeBooleanProperty(
-        "hiddenLocks", tree.get(KeyPath.of("/_locks"), false, true, 0) instanceof Lookup.Found);
     json.writeArrayPropertyStart("members");
     for (int i = 0; i < members.size(); i++) {
       json.writeStartObject();
