@@ -123,7 +123,6 @@ spec:
                 fieldRef: {fieldPath: metadata.namespace}
             - name: DOMAIN
               value: conclave-members.$(NAMESPACE).svc
-            # Unlike the flag, the variable lets the image of release 1.1.0 start after a rollback.
             - {name: ETCD_AUTO_JOIN, value: "true"}
             # With this optional ConfigMap, the members found no new cluster even if all volumes are lost:
             #   kubectl create configmap conclave --from-literal=cluster-state=existing

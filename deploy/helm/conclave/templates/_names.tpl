@@ -2,7 +2,7 @@
 {{ .Values.fullnameOverride | default (ternary .Release.Name (print .Release.Name "-conclave") (contains "conclave" .Release.Name)) }}
 {{- end }}
 
-{{/* A selector cannot change, and that of release 1.1.0 has only this label. So its value tells installations apart. */}}
+{{/* A selector cannot change, and that of existing installations has only this label. So its value tells installations apart. */}}
 {{- define "conclave.label" -}}
 app.kubernetes.io/name: {{ include "conclave.name" . }}
 {{- end }}

@@ -103,7 +103,6 @@ spec:
               valueFrom:
                 fieldRef: {fieldPath: metadata.name}
             {{- include "conclave.domainVariables" . | nindent 12 }}
-            # Unlike the flag, the variable lets the image of release 1.1.0 start after a rollback.
             - {name: ETCD_AUTO_JOIN, value: "true"}
             {{- if ne (include "conclave.dataDirectory" .) "/data/member.etcd" }}
             - {name: ETCD_DATA_DIR, value: {{ include "conclave.dataDirectory" . }}}

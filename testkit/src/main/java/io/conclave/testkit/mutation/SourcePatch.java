@@ -45,7 +45,7 @@ public record SourcePatch(
     return patches;
   }
 
-  private static SourcePatch read(Path file) throws IOException {
+  public static SourcePatch read(Path file) throws IOException {
     String fileName = file.getFileName().toString();
     String name = fileName.substring(0, fileName.length() - ENDING.length());
     return parse(name, Files.readAllLines(file));

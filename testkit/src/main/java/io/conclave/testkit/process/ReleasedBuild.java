@@ -14,12 +14,6 @@ import java.util.concurrent.TimeUnit;
 public final class ReleasedBuild {
   public static final String VERSION = "1.7.0";
 
-  // Some tests need the faults or the formats of a certain release.
-  public static final String COMMIT_1_3_0 = "0f6bf0831912f1e1b4658e904604382588e2b8c2";
-  public static final String COMMIT_1_4_0 = "a0642cc43757ffd666eb5864d76fe379790e69a6";
-  public static final String COMMIT_1_5_0 = "9f250962b5eddad4e6daaf8e92a297fe1b7764fb";
-  public static final String COMMIT_1_6_0 = "5e55c72ad31f4045bbb672ee54b520c210f8e39c";
-
   /** The commit of the previous release. A clone need not have tags. */
   private static final String COMMIT = "ac2f0fd7c2c57aeb98fed3202046e6dc5bf1cd4f";
 
@@ -33,23 +27,22 @@ public final class ReleasedBuild {
    */
   public static Path launcher() throws IOException, InterruptedException {
     String installed = System.getProperty("conclave.released", "");
-    return installed.isBlank() ? launcherOf(COMMIT) : Path.of(installed);
+    return installed.isBlank() ? cachedLauncher() : Path.of(installed);
   }
 
-  /** Returns the launcher of a commit's cached build, which all checkouts of this user share. */
-  public static synchronized Path launcherOf(String commit)
-      throws IOException, InterruptedException {
+  /** Returns the launcher of the cached build, which all checkouts of this user share. */
+  private static synchronized Path cachedLauncher() throws IOException, InterruptedException {
     String configured = System.getenv().getOrDefault("XDG_CACHE_HOME", "");
     String home = System.getenv().getOrDefault("HOME", System.getProperty("user.home"));
     Path caches = configured.isEmpty() ? Path.of(home, ".cache") : Path.of(configured);
-    Path cache = caches.toAbsolutePath().resolve("conclave-ci/release-" + commit);
+    Path cache = caches.toAbsolutePath().resolve("conclave-ci/release-" + COMMIT);
     Path tree = Files.createDirectories(cache.resolve("tree"));
     Path complete = tree.resolve("is-built");
     try (var lock = FileChannel.open(cache.resolve("lock"), CREATE, WRITE)) {
       lock.lock();
       if (Files.notExists(complete)) {
         DurableFiles.deleteTree(tree);
-        build(commit, Files.createDirectory(tree));
+        build(Files.createDirectory(tree));
         Files.createFile(complete);
       }
     }
@@ -58,11 +51,6 @@ public final class ReleasedBuild {
 
   /** Writes the source tree of the release into an existing directory. */
   public static void unpack(Path directory) throws IOException, InterruptedException {
-    unpack(COMMIT, directory);
-  }
-
-  private static void unpack(String commit, Path directory)
-      throws IOException, InterruptedException {
     String root = LaunchCommand.projectRoot().toString();
     String sources = directory.resolve("sources.tar").toString();
     run(
@@ -74,13 +62,12 @@ public final class ReleasedBuild {
         "archive",
         "-o",
         sources,
-        commit);
+        COMMIT);
     run(directory, "The sources of the release could not be unpacked.", "tar", "xf", sources);
   }
 
-  private static void build(String commit, Path directory)
-      throws IOException, InterruptedException {
-    unpack(commit, directory);
+  private static void build(Path directory) throws IOException, InterruptedException {
+    unpack(directory);
     String maven =
         "mvn -B -ntp -Dmaven.test.skip -Dconclave.licenses.skip -pl node,node/ctl -am package";
     run(directory, "The build of the release failed.", maven.split(" ", -1));

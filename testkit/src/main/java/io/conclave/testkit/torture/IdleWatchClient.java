@@ -18,8 +18,7 @@ import tools.jackson.databind.JsonNode;
 /**
  * Watches a key that is never written, at one member. Such a watch is never behind, so a compaction
  * must not cancel it. The exception is a member that installs a snapshot, because it skips
- * revisions. A member of the previous release is excused too, because releases up to 1.2.0 cancel
- * the watch when they catch up after ten seconds.
+ * revisions.
  */
 final class IdleWatchClient implements Runnable {
   private static final Duration POLL = Duration.ofMillis(500);
@@ -28,7 +27,6 @@ final class IdleWatchClient implements Runnable {
 
   private final URI member;
   private final LongSupplier snapshotsInstalled;
-  private final boolean runsPrevious;
   private final Pace pace;
   private final Queue<Cancellation> cancellations = new ConcurrentLinkedQueue<>();
 
@@ -37,10 +35,9 @@ final class IdleWatchClient implements Runnable {
    */
   private record Cancellation(long snapshotsBefore, JsonNode response) {}
 
-  IdleWatchClient(URI member, LongSupplier snapshotsInstalled, boolean runsPrevious, Pace pace) {
+  IdleWatchClient(URI member, LongSupplier snapshotsInstalled, Pace pace) {
     this.member = member;
     this.snapshotsInstalled = snapshotsInstalled;
-    this.runsPrevious = runsPrevious;
     this.pace = pace;
   }
 
@@ -70,7 +67,7 @@ final class IdleWatchClient implements Runnable {
         !line.path("result").has("events")
             && (!canceled || line.path("result").has("compact_revision")),
         "a watch of a key that is never written received " + line);
-    if (canceled && !runsPrevious) {
+    if (canceled) {
       cancellations.add(new Cancellation(snapshotsBefore, line.path("result")));
     }
     return !canceled;

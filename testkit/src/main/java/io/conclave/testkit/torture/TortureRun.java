@@ -18,7 +18,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
-import java.util.stream.IntStream;
 
 /**
  * One torture run: starts a cluster, runs the {@link Workload}s while injecting one fault after
@@ -112,12 +111,6 @@ final class TortureRun {
       throws IOException, InterruptedException {
     Pace pace = new Pace((double) plan.rate() / CLIENTS);
     var urls = cluster.clientUrls().stream().map(route).toList();
-    // In release 1.5.0, a canceled call still removes the entry of its retry.
-    List<URI> current =
-        IntStream.range(0, urls.size())
-            .filter(member -> !plan.runsPrevious(member))
-            .mapToObj(urls::get)
-            .toList();
     V3Ledger ledger = new V3Ledger();
     List<Workload> workloads =
         List.of(
@@ -127,15 +120,9 @@ final class TortureRun {
             Registers.v3(urls, RESPONSE_TIMEOUT, pace, plan.seed(), ledger),
             new Leases(
                 urls, RESPONSE_TIMEOUT, pace, plan.seed(), ledger, () -> elapsed().toMillis()),
-            new Locks(current, RESPONSE_TIMEOUT, pace, plan.seed(), () -> elapsed().toMillis()),
+            new Locks(urls, RESPONSE_TIMEOUT, pace, plan.seed(), () -> elapsed().toMillis()),
             new V3Watches(
-                urls,
-                RESPONSE_TIMEOUT,
-                pace,
-                plan.seed(),
-                ledger,
-                cluster::snapshotsInstalled,
-                plan::runsPrevious));
+                urls, RESPONSE_TIMEOUT, pace, plan.seed(), ledger, cluster::snapshotsInstalled));
     FaultInjector injector = new FaultInjector(cluster, plan.seed());
     Recovery recovery = new Recovery(cluster, RECOVERY_LIMIT);
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {

@@ -15,7 +15,6 @@ import java.util.Queue;
 import java.util.Random;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.IntPredicate;
 import java.util.function.IntToLongFunction;
 import java.util.stream.Stream;
 
@@ -41,7 +40,6 @@ final class V3Watches implements Workload {
 
   /**
    * @param snapshotsInstalled how many snapshots of a leader the member of this number installed
-   * @param runsPrevious whether the member of this number runs the previous release
    */
   V3Watches(
       List<URI> members,
@@ -49,8 +47,7 @@ final class V3Watches implements Workload {
       Pace pace,
       long seed,
       V3Ledger ledger,
-      IntToLongFunction snapshotsInstalled,
-      IntPredicate runsPrevious) {
+      IntToLongFunction snapshotsInstalled) {
     this.members = List.copyOf(members);
     this.timeout = timeout;
     this.pace = pace;
@@ -60,10 +57,7 @@ final class V3Watches implements Workload {
       int member = number;
       idle.add(
           new IdleWatchClient(
-              members.get(member),
-              () -> snapshotsInstalled.applyAsLong(member),
-              runsPrevious.test(member),
-              pace));
+              members.get(member), () -> snapshotsInstalled.applyAsLong(member), pace));
     }
   }
 

@@ -5,9 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.programs.Needs;
 import io.conclave.programs.Program;
+import io.conclave.testkit.mutation.MutantCore;
+import io.conclave.testkit.mutation.SourcePatch;
 import io.conclave.testkit.process.LaunchCommand;
 import io.conclave.testkit.process.RealEtcd;
-import io.conclave.testkit.process.ReleasedBuild;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -53,14 +54,10 @@ final class FaultTableTest {
   @Test
   @Tag("nightly")
   @Timeout(value = 2, unit = TimeUnit.HOURS)
-  void theCheckFindsTheFalseVerdictsOfRelease130() throws Exception {
+  void theCheckFindsPlantedFalseVerdicts() throws Exception {
     var table = new FaultTable(List.of("mtu-leader", "cut-followers"), 3, 1, true);
-    String found =
-        untrue(
-                table,
-                LaunchCommand.member(
-                    ReleasedBuild.launcherOf(ReleasedBuild.COMMIT_1_3_0), List.of()))
-            .toString();
+    var blind = SourcePatch.read(Path.of("src/test/resources/faults/blind-to-links.patch"));
+    String found = untrue(table, MutantCore.member(blind, home.resolve("classes"))).toString();
     assertTrue(found.contains("although no write commits"), found);
     assertTrue(found.contains("no write commits without"), found);
   }

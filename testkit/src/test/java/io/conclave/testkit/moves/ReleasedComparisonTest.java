@@ -166,27 +166,29 @@ final class ReleasedComparisonTest {
     assertUnbroken(uses);
   }
 
+  /** The planted launcher fails with a small heap, and prints too much with a closed input. */
   @Test
-  @Tag("nightly")
-  @Timeout(value = 1, unit = TimeUnit.HOURS)
-  void theComparisonFindsWhatRelease140Broke() throws Exception {
-    var builds =
-        new TwoBuilds(
-            ReleasedBuild.launcherOf(ReleasedBuild.COMMIT_1_3_0),
-            ReleasedBuild.launcherOf(ReleasedBuild.COMMIT_1_4_0),
-            addresses,
-            home);
-    List<String> breaks = builds.breaks(Use.read("launchers.txt"));
-    breaks.forEach(System.out::println);
-    for (String known :
-        List.of(
-            "JAVA_OPTS=-Xmx12m; conclavectl get",
-            "JAVA_TOOL_OPTIONS=-XX:MinHeapFreeRatio=50; conclavectl get",
-            "serves $PROCESS_1 conclave <&-",
-            "notifies as_service_with_private_pids")) {
-      assertTrue(
-          breaks.stream().anyMatch(one -> one.startsWith("Broken") && one.contains(known)), known);
-    }
+  void theComparisonFindsPlantedBugs() throws Exception {
+    Path planted = Files.createDirectory(home.resolve("planted")).resolve("conclavectl");
+    Files.writeString(
+        planted,
+        """
+        #!/bin/sh
+        [ "${JAVA_OPTS-}" != -Xmx12m ] || exit 1
+        (exec 3<&0) 2>/dev/null || echo "The input is closed."
+        exec '%s' "$@"
+        """
+            .formatted(LaunchCommand.conclavectl()));
+    assertTrue(planted.toFile().setExecutable(true));
+    List<Use> uses =
+        Use.read("launchers.txt").stream()
+            .filter(use -> use.line().matches(".*(API=3|-Xmx12m); conclavectl get /a( <&-)?"))
+            .toList();
+    var builds = new TwoBuilds(current(), planted.resolveSibling("conclave"), addresses, home);
+    List<String> breaks = builds.breaks(uses);
+    assertEquals(2, breaks.size(), breaks::toString);
+    assertTrue(breaks.getFirst().contains("conclavectl get /a <&-"), breaks::toString);
+    assertTrue(breaks.getLast().contains(" JAVA_OPTS=-Xmx12m; conclavectl"), breaks::toString);
   }
 
   private static void assertUnbroken(List<Use> uses) throws Exception {

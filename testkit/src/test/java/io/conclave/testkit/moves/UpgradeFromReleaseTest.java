@@ -84,38 +84,7 @@ final class UpgradeFromReleaseTest {
 
   @Test
   void bothWaysBackKeepEveryAcknowledgedWrite() throws Exception {
-    upgradeAndGoBack(
-        ReleasedBuild.launcher(), CommandCodec.VERSION > CommandCodec.PREVIOUS_RELEASE_VERSION);
-  }
-
-  @Test
-  @Tag("nightly")
-  void bothWaysBackAlsoLeadToRelease130() throws Exception {
-    upgradeAndGoBack(ReleasedBuild.launcherOf(ReleasedBuild.COMMIT_1_3_0), true);
-  }
-
-  @Test
-  @Tag("nightly")
-  void bothWaysBackAlsoLeadToRelease140() throws Exception {
-    upgradeAndGoBack(ReleasedBuild.launcherOf(ReleasedBuild.COMMIT_1_4_0), true);
-  }
-
-  @Test
-  @Tag("nightly")
-  void bothWaysBackAlsoLeadToRelease150() throws Exception {
-    upgradeAndGoBack(ReleasedBuild.launcherOf(ReleasedBuild.COMMIT_1_5_0), true);
-  }
-
-  @Test
-  @Tag("nightly")
-  void bothWaysBackAlsoLeadToRelease160() throws Exception {
-    upgradeAndGoBack(ReleasedBuild.launcherOf(ReleasedBuild.COMMIT_1_6_0), true);
-  }
-
-  /**
-   * @param hasOlderFormats whether the release cannot read the formats of this build
-   */
-  private void upgradeAndGoBack(Path release, boolean hasOlderFormats) throws Exception {
+    Path release = ReleasedBuild.launcher();
     certificates = Certificates.generate(home.resolve("certificates"));
     certificates.use();
     LaunchCommand released = LaunchCommand.member(release, List.of()).secured(certificates);
@@ -155,7 +124,7 @@ final class UpgradeFromReleaseTest {
 
     // Without the hold, the cluster has switched to the formats of this build.
     restart(0, released, Map.of());
-    if (hasOlderFormats) {
+    if (CommandCodec.VERSION > CommandCodec.PREVIOUS_RELEASE_VERSION) {
       Polling.await(
           () -> "the refusal" + members.getFirst().logTail(), () -> !members.getFirst().isAlive());
       restart(0, current, Map.of());

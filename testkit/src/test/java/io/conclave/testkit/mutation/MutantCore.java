@@ -1,12 +1,15 @@
 package io.conclave.testkit.mutation;
 
 import io.conclave.persistence.disk.DurableFiles;
+import io.conclave.testkit.process.LaunchCommand;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 
-/** Plants a bug in the Raft core of member processes. */
+/** Plants a bug in member processes. */
 public final class MutantCore {
   private static final Path ROOT = Path.of("..");
 
@@ -23,11 +26,25 @@ public final class MutantCore {
         Files.copy(file, target.resolve(file.getFileName()));
       }
     }
-    for (var changed : Mutant.changedClasses(patch, ROOT).entrySet()) {
-      Files.write(
-          directory.resolve(changed.getKey().replace('.', '/') + ".class"),
-          changed.getValue().toByteArray());
-    }
+    write(patch, directory);
     return "-Xbootclasspath/a:" + directory;
+  }
+
+  /** Returns the command of a member whose class path begins with the patched classes. */
+  public static LaunchCommand member(SourcePatch patch, Path directory) throws IOException {
+    write(patch, directory);
+    List<String> words = new ArrayList<>(LaunchCommand.member().words());
+    words.removeIf(word -> word.startsWith("-XX:AOTCache=")); // The cache has the sound classes.
+    int classPath = words.indexOf("-classpath") + 1;
+    words.set(classPath, directory + File.pathSeparator + words.get(classPath));
+    return new LaunchCommand(words);
+  }
+
+  private static void write(SourcePatch patch, Path directory) throws IOException {
+    for (var changed : Mutant.changedClasses(patch, ROOT).entrySet()) {
+      Path file = directory.resolve(changed.getKey().replace('.', '/') + ".class");
+      Files.createDirectories(file.getParent());
+      Files.write(file, changed.getValue().toByteArray());
+    }
   }
 }

@@ -10,7 +10,6 @@ import io.conclave.programs.Needs;
 import io.conclave.programs.Program;
 import io.conclave.repairs.ExpectsRepair;
 import io.conclave.testkit.process.FreePorts;
-import io.conclave.testkit.process.ReleasedBuild;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -29,8 +28,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Installs the chart with Helm in a {@link ControlPlane}, and runs its pods as {@link LocalPods}.
@@ -244,33 +241,6 @@ final class HelmChartTest {
     assertTrue(member(0).log().contains("/readyz is ready."));
     api.kubectl("delete pod/conclave-copy-1");
     assertTrue(member(1).log().contains("member.etcd has a member."));
-  }
-
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  @Tag("nightly")
-  void theStatefulSetOf110UpgradesWithItsVolumes(boolean byHelm) throws Exception {
-    assertTrue(Files.isExecutable(ReleasedBuild.launcher()));
-    Files.copy(
-        Path.of("src/test/resources/chart/statefulset-1.1.0.yaml"), home.resolve("old.yaml"));
-    api.kubectl("apply -f old.yaml");
-    awaitRollout();
-    api.kubectl("create configmap conclave --from-literal=cluster-state=existing");
-    write();
-    String members = member(0).ctl("member list");
-    if (byHelm) {
-      String mode = api.helm("version --short").startsWith("v3") ? "" : " --server-side=false";
-      api.helm("install conclave deploy/helm/conclave --take-ownership" + mode);
-    } else {
-      api.kubectl("apply -f deploy/containers/statefulset.yaml");
-    }
-    awaitRollout();
-    assertEquals(members, member(0).ctl("member list"));
-    wipe(1);
-    assertCluster(3);
-    if (byHelm) {
-      resize(1);
-    }
   }
 
   private void install(String... values) throws Exception {

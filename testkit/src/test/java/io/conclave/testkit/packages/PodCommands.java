@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.conclave.repairs.RepairCheck;
 import io.conclave.testkit.process.LaunchCommand;
-import io.conclave.testkit.process.ReleasedBuild;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -46,11 +45,7 @@ record PodCommands(ControlPlane api, JsonNode pod, String address, Path home) {
         }
       }
     }
-    boolean isReleased =
-        container.get("image").asString().endsWith(":released")
-            && words.getFirst().equals("conclave");
-    Path program =
-        isReleased ? ReleasedBuild.launcher() : ControlPlane.deploy("bin/" + words.getFirst());
+    Path program = ControlPlane.deploy("bin/" + words.getFirst());
     var builder = new ProcessBuilder(program.toString()).directory(home.toFile());
     Map<String, String> variables = variables(container);
     words.stream()

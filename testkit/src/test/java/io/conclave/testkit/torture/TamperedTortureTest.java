@@ -123,7 +123,7 @@ final class TamperedTortureTest {
             case WRONG_SERIALIZABLE_V3_READ, LOST_V3_EVENT ->
                 List.of(
                     Registers.v3(urls, timeout, pace, 1, ledger),
-                    new V3Watches(urls, timeout, pace, 1, ledger, member -> 0, member -> false));
+                    new V3Watches(urls, timeout, pace, 1, ledger, member -> 0));
           };
       try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
         try {

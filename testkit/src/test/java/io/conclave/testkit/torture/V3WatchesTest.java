@@ -148,7 +148,7 @@ final class V3WatchesTest {
   @Test
   void onlyASnapshotExcusesTheCancellationOfAnIdleWatch() {
     AtomicLong snapshots = new AtomicLong(1);
-    var idle = new IdleWatchClient(MEMBER, snapshots::get, false, new Pace(1));
+    var idle = new IdleWatchClient(MEMBER, snapshots::get, new Pace(1));
     assertTrue(idle.receive(line("'created':true"), 1));
     assertEquals(List.of(), idle.violations());
     assertFalse(idle.receive(COMPACTED_AT_20, 1));
@@ -158,10 +158,8 @@ final class V3WatchesTest {
   }
 
   @Test
-  void thePreviousReleaseMayCancelAnIdleWatchOnlyAsCompacted() {
-    var idle = new IdleWatchClient(MEMBER, () -> 0, true, new Pace(1));
-    assertFalse(idle.receive(COMPACTED_AT_20, 0));
-    assertEquals(List.of(), idle.violations());
+  void anIdleWatchMayBeCanceledOnlyAsCompacted() {
+    var idle = new IdleWatchClient(MEMBER, () -> 0, new Pace(1));
     assertThrows(WrongResponse.class, () -> idle.receive(line("'canceled':true"), 0));
   }
 
