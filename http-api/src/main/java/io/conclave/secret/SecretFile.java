@@ -1,24 +1,15 @@
 package io.conclave.secret;
 
 import io.conclave.base.Bytes;
+import io.conclave.text.TextFile;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /** The content of a file with a password, a passphrase or a key. No message quotes the content. */
 public final class SecretFile {
-  /** The mark of UTF-32LE begins with that of UTF-16LE, so it is tried first. */
-  private static final List<Charset> ENCODINGS =
-      Stream.of("UTF-8", "UTF-32LE", "UTF-32BE", "UTF-16LE", "UTF-16BE")
-          .map(Charset::forName)
-          .toList();
-
   private static final Pattern INVISIBLE = Pattern.compile("^\\p{Z}|\\p{Z}$|[\\p{Cc}\\p{Cf}]");
 
   private final Bytes stored;
@@ -46,9 +37,7 @@ public final class SecretFile {
     }
   }
 
-  /**
-   * Returns all bytes. Releases up to 1.2.0, and gpg, take a byte order mark as part of a secret.
-   */
+  /** Returns all bytes, because gpg takes a byte order mark as part of a secret. */
   public Bytes stored() {
     return stored;
   }
@@ -58,7 +47,7 @@ public final class SecretFile {
    * converted to UTF-8. Any other content may be binary, and keeps its bytes.
    */
   public Bytes text() {
-    Bytes text = decoded();
+    Bytes text = TextFile.decode(stored).map(Bytes::utf8).orElse(stored);
     int end = text.length();
     while (end > 0 && (text.at(end - 1) == '\n' || text.at(end - 1) == '\r')) {
       end--;
@@ -71,20 +60,5 @@ public final class SecretFile {
    */
   public boolean hasInvisibleCharacters() {
     return INVISIBLE.matcher(text().utf8()).find();
-  }
-
-  private Bytes decoded() {
-    for (Charset encoding : ENCODINGS) {
-      Bytes mark = Bytes.adopt("\uFEFF".getBytes(encoding));
-      if (stored.startsWith(mark)) {
-        try {
-          Bytes rest = stored.slice(mark.length(), stored.length());
-          return Bytes.utf8(encoding.newDecoder().decode(rest.asBuffer()).toString());
-        } catch (CharacterCodingException binary) {
-          return stored;
-        }
-      }
-    }
-    return stored;
   }
 }

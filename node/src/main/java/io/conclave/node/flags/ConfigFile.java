@@ -1,11 +1,12 @@
 package io.conclave.node.flags;
 
+import io.conclave.base.Bytes;
 import io.conclave.json.JsonFactories;
 import io.conclave.node.log.StartupLog;
+import io.conclave.text.TextFile;
 import java.io.IOException;
 import java.io.InputStream;
 import java.math.BigDecimal;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -98,10 +99,10 @@ final class ConfigFile {
           "%s is larger than %d bytes, so it is not a configuration file: check --config-file"
               .formatted(path, BYTES_MAX));
     }
-    // UTF-16, as PowerShell writes it, begins with the bytes FF FE or FE FF.
-    boolean isUtf16 = bytes.length >= 2 && (bytes[0] ^ bytes[1]) == 1 && (bytes[0] | 1) == -1;
-    return new String(bytes, isUtf16 ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8)
-        .replaceFirst("^\uFEFF", "");
+    return TextFile.decode(Bytes.adopt(bytes))
+        .orElseThrow(() ->
+            StartRefused.invalid(
+                path + " is not valid UTF-8: save it as UTF-8, including its comments"));
   }
 
   /** JSON is YAML too, but may be indented with tabs, which the YAML parser refuses. */

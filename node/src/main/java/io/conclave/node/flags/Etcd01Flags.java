@@ -2,9 +2,11 @@ package io.conclave.node.flags;
 
 import static java.util.Map.entry;
 
+import io.conclave.base.Bytes;
 import io.conclave.go.GoText;
 import io.conclave.net.http.HostPort;
 import io.conclave.net.http.MemberUrl;
+import io.conclave.text.TextFile;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -12,7 +14,6 @@ import java.net.DatagramSocket;
 import java.net.Inet4Address;
 import java.net.InetSocketAddress;
 import java.net.SocketException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -291,7 +292,8 @@ record Etcd01Flags(Map<Flag, String> flags, List<MemberUrl> cluster, boolean ane
       if (read.length > FILE_BYTES_MAX) {
         throw StartRefused.because("%s has more than %d bytes", file, FILE_BYTES_MAX);
       }
-      return new String(read, StandardCharsets.UTF_8);
+      return TextFile.decode(Bytes.adopt(read))
+          .orElseThrow(() -> StartRefused.because("%s is not valid UTF-8: save it as UTF-8", file));
     } catch (IOException e) {
       throw StartRefused.because("cannot read -CF: %s", StartRefused.problemOf(e));
     }

@@ -88,8 +88,14 @@ final class ConfigFileTest {
     String windows = "\uFEFF" + CLEAN.replace("\n", "\r\n");
     assertEquals(clean, read(windows));
     assertEquals(clean, read(windows.getBytes(UTF_16LE)));
-    assertEquals(clean, read(("# Z\u00fcrich\n" + CLEAN).getBytes(ISO_8859_1)));
     assertEquals(clean, read(CLEAN.strip()));
+  }
+
+  @Test
+  void invalidBytesAreRefused() {
+    byte[] latin1 = "data-dir: /Z\u00fcrich\n".getBytes(ISO_8859_1);
+    String problem = assertThrows(StartRefused.class, () -> read(latin1)).getMessage();
+    assertTrue(problem.contains("is not valid UTF-8"), problem);
   }
 
   @Test

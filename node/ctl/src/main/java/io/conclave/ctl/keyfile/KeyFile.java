@@ -1,6 +1,7 @@
 package io.conclave.ctl.keyfile;
 
 import io.conclave.base.Bytes;
+import io.conclave.text.TextFile;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
@@ -8,7 +9,6 @@ import java.nio.charset.CharacterCodingException;
 import java.util.Base64;
 import java.util.Optional;
 import java.util.Set;
-import org.snakeyaml.engine.v2.api.YamlUnicodeReader;
 
 /**
  * Reads a mapping from keys to values in YAML or JSON, or the output of {@code etcdctl get -w
@@ -54,7 +54,7 @@ public final class KeyFile {
    * @throws MalformedKeyFile for the first mistake
    */
   public static void read(InputStream in, Visitor visitor) throws IOException {
-    var text = new BufferedReader(new YamlUnicodeReader(in), 1 << 16);
+    var text = new BufferedReader(TextFile.reader(in), 1 << 16);
     if (isJson(text)) {
       JsonKeys.read(new SourceLines(text, Integer.MAX_VALUE), visitor);
     } else {
