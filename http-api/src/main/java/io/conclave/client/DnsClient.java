@@ -6,8 +6,10 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.PortUnreachableException;
 import java.net.SocketTimeoutException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.NoSuchElementException;
 import java.util.concurrent.TimeoutException;
 import org.xbill.DNS.DClass;
 import org.xbill.DNS.Flags;
@@ -16,6 +18,7 @@ import org.xbill.DNS.Name;
 import org.xbill.DNS.PTRRecord;
 import org.xbill.DNS.Rcode;
 import org.xbill.DNS.Record;
+import org.xbill.DNS.ResolverConfig;
 import org.xbill.DNS.ReverseMap;
 import org.xbill.DNS.SRVRecord;
 import org.xbill.DNS.Section;
@@ -37,10 +40,43 @@ final class DnsClient {
   /** The end of dnsjava's message for a response that consists of a header only. */
   private static final String NO_QUESTION = "question section missing";
 
-  private final ResolvConf settings;
+  /** The timeout of one query to one server. It is the default of resolv.conf(5). */
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
+
+  /** The number of rounds through all servers. It is the default of resolv.conf(5). */
+  private static final int ATTEMPTS = 2;
+
+  private final Settings settings;
 
   /** The name servers, starting with the one that responded last. */
   private final List<InetSocketAddress> servers;
+
+  /**
+   * @param search the domains that are appended to a relative name
+   * @param dotsMin a name with at least this many dots is tried as it is first, any other name last
+   */
+  record Settings(
+      List<InetSocketAddress> servers,
+      List<String> search,
+      int dotsMin,
+      Duration timeout,
+      int attempts) {
+    /**
+     * Returns the full names that {@code name} may stand for, in the order in which to try them.
+     */
+    List<String> candidates(String name) {
+      if (name.endsWith(".")) {
+        return List.of(name);
+      }
+      List<String> candidates = new ArrayList<>();
+      for (String domain : search) {
+        candidates.add(name + "." + domain);
+      }
+      boolean isLong = name.chars().filter(c -> c == '.').count() >= dotsMin;
+      candidates.add(isLong ? 0 : candidates.size(), name);
+      return candidates;
+    }
+  }
 
   /** The host and port of one SRV record. */
   record Target(String host, int port) {}
@@ -54,9 +90,25 @@ final class DnsClient {
     }
   }
 
-  DnsClient(ResolvConf settings) {
+  DnsClient(Settings settings) {
     this.settings = settings;
     this.servers = new ArrayList<>(settings.servers());
+  }
+
+  /**
+   * Returns a client with the servers and the search list that this machine has now. Only one
+   * thread may read them at a time, because dnsjava shares its parsers.
+   */
+  static synchronized DnsClient ofMachine() throws IOException {
+    try {
+      ResolverConfig machine = new ResolverConfig();
+      List<String> search = machine.searchPath().stream().map(name -> name.toString(true)).toList();
+      return new DnsClient(
+          new Settings(machine.servers(), search, machine.ndots(), TIMEOUT, ATTEMPTS));
+    } catch (NoSuchElementException incomplete) {
+      throw new IOException(
+          "/etc/resolv.conf has a line 'nameserver' without an address: delete it", incomplete);
+    }
   }
 
   /**

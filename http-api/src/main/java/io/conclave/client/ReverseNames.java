@@ -22,7 +22,7 @@ public final class ReverseNames {
     names.remove(address.getHostAddress()); // the JDK's result for an address without a name
     if (!address.isLoopbackAddress()) {
       try {
-        names.addAll(new DnsClient(ResolvConf.ofMachine()).namesOf(address));
+        names.addAll(DnsClient.ofMachine().namesOf(address));
       } catch (IOException unanswered) {
         LOG.debug("a reverse lookup failed", unanswered);
       }

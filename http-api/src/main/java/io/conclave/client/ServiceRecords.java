@@ -23,8 +23,7 @@ public final class ServiceRecords {
     String service = "_etcd-" + side;
     String rest = (name.isEmpty() ? "" : "-" + name) + "._tcp." + domain;
     List<List<DnsClient.Target>> found =
-        new DnsClient(ResolvConf.ofMachine())
-            .find(List.of(service + "-ssl" + rest, service + rest));
+        DnsClient.ofMachine().find(List.of(service + "-ssl" + rest, service + rest));
     List<MemberUrl> urls = new ArrayList<>();
     found.getFirst().forEach(target -> urls.add(url("https", target)));
     found.getLast().forEach(target -> urls.add(url("http", target)));

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.client.DnsClient.Settings;
 import io.conclave.client.DnsClient.Target;
 import io.conclave.loopback.FreePort;
 import java.io.DataInputStream;
@@ -117,8 +118,7 @@ final class DnsClientTest {
         List.of(
             (InetSocketAddress) silent.getLocalSocketAddress(),
             (InetSocketAddress) other.address());
-    DnsClient client =
-        new DnsClient(new ResolvConf(both, List.of(), 1, Duration.ofMillis(500), 100));
+    DnsClient client = new DnsClient(new Settings(both, List.of(), 1, Duration.ofMillis(500), 100));
     assertEquals(THREE, find(client, SERVICE));
     assertEquals(THREE, find(client, SERVICE));
     // The client asks both in turn until one responds in time. The second lookup begins with the
@@ -169,33 +169,11 @@ final class DnsClientTest {
   }
 
   @Test
-  void theFileIsReadAsTheSystemReadsIt() throws Exception {
-    List<String> lines =
-        List.of(
-            "# nameserver 10.0.0.9",
-            "domain a.test",
-            "nameserver dns.test",
-            "nameserver 10.0.0.1",
-            "nameserver\t::1 ",
-            "search b.test c.test",
-            "options ndots:2 timeout:99 attempts:x rotate",
-            "");
-    ResolvConf read = ResolvConf.parse(lines, "");
-    assertEquals(
-        new ResolvConf(
-            List.of(new InetSocketAddress("10.0.0.1", 53), new InetSocketAddress("::1", 53)),
-            List.of("b.test", "c.test"),
-            2,
-            Duration.ofSeconds(30),
-            2),
-        read);
+  void aNameWithEnoughDotsIsTriedBeforeTheSearchList() {
+    var read = new Settings(List.of(), List.of("b.test", "c.test"), 2, Duration.ZERO, 1);
     assertEquals(List.of("x.b.test", "x.c.test", "x"), read.candidates("x"));
     assertEquals(List.of("x.y.z", "x.y.z.b.test", "x.y.z.c.test"), read.candidates("x.y.z"));
     assertEquals(List.of("x."), read.candidates("x."));
-    assertEquals(
-        List.of(new InetSocketAddress("10.0.0.7", 5353), new InetSocketAddress("10.0.0.8", 53)),
-        ResolvConf.parse(lines, "dns://10.0.0.7:5353 dns://10.0.0.8/").servers());
-    assertEquals(1, ResolvConf.parse(List.of(), "").servers().size());
   }
 
   private static List<Target> find(DnsClient client, String service) throws IOException {
@@ -213,7 +191,7 @@ final class DnsClientTest {
   private static DnsClient client(
       List<? extends java.net.SocketAddress> servers, List<String> search) {
     List<InetSocketAddress> all = servers.stream().map(InetSocketAddress.class::cast).toList();
-    return new DnsClient(new ResolvConf(all, search, 1, Duration.ofMinutes(1), 2));
+    return new DnsClient(new Settings(all, search, 1, Duration.ofMinutes(1), 2));
   }
 
   /** Knows {@link #THREE}; tells them in datagrams as far as it is set, and whole over TCP. */

@@ -182,7 +182,7 @@ final class DiscoveryTest {
   void foundersFindEachOtherThroughDns() throws Exception {
     Path server = Program.DNSMASQ.path();
     int port = FreePort.take();
-    List<String> jvm = List.of("-Djava.naming.provider.url=dns://127.0.0.1:" + port);
+    List<String> jvm = List.of("-Ddns.server=127.0.0.1:" + port);
     try (MemberProcess one = prepare("one", jvm);
         MemberProcess two = prepare("two", jvm)) {
       Process dns =
