@@ -23,6 +23,10 @@ public final class CLibrary {
   /** {@code SIG_DFL}, which is a null pointer. */
   private static final long DEFAULT_ACTION = 0;
 
+  // The values of Linux.
+  private static final int F_SETFL = 4;
+  private static final int O_APPEND = 0x400;
+
   /** Keeps the linked functions by name, because linking takes far longer than a call. */
   private static final Map<String, MethodHandle> LINKED = new ConcurrentHashMap<>();
 
@@ -62,6 +66,16 @@ public final class CLibrary {
    */
   public static void closeRange(int first, int last, int flags) {
     call(Integer.class, "close_range", first, last, flags);
+  }
+
+  /**
+   * Makes each write to a descriptor go to the end of its file, and wait while its pipe is full.
+   * Does nothing except on Linux with native access.
+   */
+  public static void appendAndBlock(int descriptor) {
+    if ("Linux".equals(System.getProperty("os.name")) && isAllowed()) {
+      call(Integer.class, "fcntl", descriptor, F_SETFL, O_APPEND); // This also clears O_NONBLOCK.
+    }
   }
 
   public static int madvise(long address, long length, int advice) {
