@@ -84,13 +84,13 @@ public final class Main {
         }
       }
     } catch (StartRefused refused) {
-      log.refusal(Sandbox.ofThisProcess().explain(refused.getMessage()));
+      log.refusal(Sandbox.explain(refused.getMessage()));
       refused.hints().forEach(log::refusal);
       System.exit(Service.isThisProcess() ? refused.exitCodeOfService() : refused.exitCode());
     } catch (RuntimeException unexpected) {
       var trace = new StringWriter();
       unexpected.printStackTrace(new PrintWriter(trace));
-      log.refusal(Sandbox.ofThisProcess().explain("the start has failed: " + unexpected));
+      log.refusal(Sandbox.explain("the start has failed: " + unexpected));
       LogOutputs.printToStderr('E', trace.toString());
       System.exit(StartRefused.REFUSED);
     }
@@ -137,7 +137,10 @@ public final class Main {
     Path absolute = directory.toAbsolutePath();
     if (Sandbox.ofThisProcess().isDeletedAtStop(directory)) {
       throw StartRefused.invalid(
-          "the data in " + absolute + " would be deleted when the service stops");
+          "the data in "
+              + absolute
+              + " would be deleted when the service stops"
+              + Sandbox.REMEDY_FOR_DELETION);
     }
     // Java has replaced the bytes that it could not decode, so the path names another directory.
     if (absolute.toString().contains("\uFFFD") && Files.notExists(directory)) {
@@ -331,7 +334,7 @@ public final class Main {
     }
 
     private void reportAndEnd(ExitCode code, String cause) {
-      String reason = Sandbox.ofThisProcess().explain(cause);
+      String reason = Sandbox.explain(cause);
       Level level = code == ExitCode.REMOVED ? Level.INFO : Level.ERROR;
       LOG.atLevel(level).addKeyValue("exitCode", code.number()).log(reason);
       if (code == ExitCode.REMOVED) {
@@ -353,7 +356,7 @@ public final class Main {
 
     @Override
     public void refuse(String cause) {
-      String reason = Sandbox.ofThisProcess().explain(cause);
+      String reason = Sandbox.explain(cause);
       LOG.error(reason);
       StartupLog.copyToStderr(reason);
       end(StartRefused.REFUSED);

@@ -7,23 +7,35 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Predicate;
-import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The directories that a service's unit hides or makes read-only. The system's errors for them are
- * misleading, because the operator's shell finds the same files in order. systemd restricts a
+ * The directories that a service's unit hides, makes read-only or deletes. systemd restricts a
  * service with mounts, so this class reads the table of mounts.
  */
 public final class Sandbox {
-  private static final Pattern ABSOLUTE_PATH = Pattern.compile("(?<![^\\s\"'(=])/[^\\s\"':,;)]+");
+  /** Follows the message about a path that {@link #isDeletedAtStop}. */
+  public static final String REMEDY_FOR_DELETION =
+      ". The systemd unit gives the service a temporary directory there (PrivateTmp or"
+          + " TemporaryFileSystem): use the service's directory below /var/lib, or change the unit"
+          + " with 'systemctl edit'";
+
+  private static final String HINT =
+      "If the path works in your shell, the systemd unit restricts it (ProtectHome, PrivateTmp or"
+          + " ProtectSystem): use the service's directory below /var/lib, or change the unit with"
+          + " 'systemctl edit'";
+
+  /** The errors that a restricted path causes. They mislead, because a shell can use that path. */
+  private static final Pattern FILE_ERROR =
+      Pattern.compile(
+          "(?i)no ?such ?file|permission denied|AccessDeniedException|read-only file system|not a"
+              + " readable file");
+
   private static final List<String> TEMPORARY = List.of("/tmp", "/var/tmp");
   private static final List<String> DISCONNECTED_ROOTS = List.of("/tmp", "/var-tmp");
-  private static final List<String> HOMES = List.of("/home", "/root", "/run/user");
   private static final int LINKS_MAX = 40;
 
   private final List<MountEntry> mounts;
@@ -86,15 +98,6 @@ public final class Sandbox {
     return TEMPORARY.contains(mount.point()) && (isDisconnected || isNew);
   }
 
-  private static boolean isHome(MountEntry mount) {
-    return HOMES.contains(mount.point());
-  }
-
-  private static boolean isInaccessible(MountEntry mount) {
-    return mount.root().contains("/systemd/inaccessible/")
-        || (isHome(mount) && mount.isReadOnly() && mount.type().equals("tmpfs"));
-  }
-
   /** Returns whether the path lies in a directory that systemd deletes when the service stops. */
   public boolean isDeletedAtStop(Path path) {
     return mountOf(withoutLinks(path))
@@ -102,22 +105,14 @@ public final class Sandbox {
         .isPresent();
   }
 
-  /** Adds the cause and the remedy to an error message, if it names a restricted path. */
-  public String explain(String message) {
-    if (mounts.isEmpty()) {
-      return message;
-    }
-    boolean failedToWrite = message.toLowerCase(Locale.ROOT).contains("read-only file system");
-    return ABSOLUTE_PATH
-        .matcher(message)
-        .results()
-        .map(MatchResult::group)
-        .flatMap(Sandbox::asPath)
-        .map(Sandbox::withoutLinks)
-        .flatMap(path -> mountOf(path).flatMap(mount -> cause(mount, failedToWrite)).stream())
-        .findFirst()
-        .map(cause -> message + (message.endsWith(".") ? " " : ". ") + cause)
-        .orElse(message);
+  /** Adds a hint about the unit to a service's error message, if a path may have caused it. */
+  public static String explain(String message) {
+    return Service.isThisProcess() ? withHint(message) : message;
+  }
+
+  static String withHint(String message) {
+    boolean isAboutPath = message.contains("/") && FILE_ERROR.matcher(message).find();
+    return isAboutPath ? message + (message.endsWith(".") ? " " : ". ") + HINT : message;
   }
 
   private static Stream<Path> asPath(String text) {
@@ -126,35 +121,6 @@ public final class Sandbox {
     } catch (InvalidPathException otherText) {
       return Stream.empty();
     }
-  }
-
-  private Optional<String> cause(MountEntry mount, boolean failedToWrite) {
-    String cause;
-    String setting;
-    if (isPrivateTmp(mount)) {
-      cause = "gives the service an empty %s of its own (PrivateTmp)";
-      setting = "set PrivateTmp=no";
-    } else if (isOwnTmpfs(mount)) {
-      cause = "gives the service an empty %s of its own (TemporaryFileSystem)";
-      setting = "add a directory of the host to BindPaths";
-    } else if (isInaccessible(mount) && isHome(mount)) {
-      cause = "hides %s from the service (ProtectHome)";
-      setting = "set ProtectHome=no";
-    } else if (isInaccessible(mount)) {
-      cause = "hides %s from the service (InaccessiblePaths)";
-      setting = "take it out of InaccessiblePaths";
-    } else if (failedToWrite && mount.isReadOnly() && !mount.isDiskReadOnly()) {
-      cause =
-          "makes this path read-only for the service ("
-              + (isHome(mount) ? "ProtectHome, " : "")
-              + "ProtectSystem or ReadOnlyPaths)";
-      setting = "create the directory and add it to ReadWritePaths";
-    } else {
-      return Optional.empty();
-    }
-    return Optional.of(
-        "The systemd unit %s: use another path, such as one in the service's directory below /var/lib, or %s with 'systemctl edit'"
-            .formatted(cause.replace("%s", mount.point()), setting));
   }
 
   /** Returns the mount that holds a path. Of several at one point, the last covers the others. */

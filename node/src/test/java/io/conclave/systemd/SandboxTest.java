@@ -19,14 +19,8 @@ final class SandboxTest {
       sandbox(
           """
           1 0 8:1 / / rw,relatime shared:1 - ext4 /dev/sda1 rw
-          2 1 8:1 /usr /usr ro,relatime shared:2 master:1 - ext4 /dev/sda1 rw
-          3 2 8:1 /usr/local/open /usr/local/open rw,relatime - ext4 /dev/sda1 rw
-          4 1 0:20 /systemd/inaccessible/dir /home ro,nosuid - tmpfs tmpfs rw,mode=755
-          5 1 0:21 / /root ro,nosuid - tmpfs tmpfs ro,mode=755
           6 1 0:22 / /scratch rw - tmpfs tmpfs rw
           7 6 0:22 /systemd-private-1f-conclave.service-x/tmp /scratch rw - tmpfs tmpfs rw
-          8 1 0:20 /systemd/inaccessible/dir /srv/secret ro - tmpfs tmpfs rw
-          9 1 8:2 / /mnt/broken ro,relatime - ext4 /dev/sdb1 ro,errors=remount-ro
           10 1 8:3 /systemd-private-1f-x/tmp /mnt/a\\040b rw - ext4 /dev/sdc1 rw
           """,
           "");
@@ -55,37 +49,30 @@ final class SandboxTest {
       String mount, boolean seesManager, boolean isDeleted) {
     Sandbox unit = sandbox(HOST + "3 1 " + mount + " rw - tmpfs tmpfs rw", seesManager ? HOST : "");
     assertEquals(isDeleted, unit.isDeletedAtStop(Path.of("/var/tmp/data")));
-    assertEquals(isDeleted, unit.explain("/var/tmp/data").contains("The systemd unit"));
-  }
-
-  @ParameterizedTest
-  @CsvSource(
-      delimiter = '|',
-      value = {
-        "--restore-from /scratch/s.db: no such file or directory | PrivateTmp=no",
-        "open /home/a/key.pem: permission denied | ProtectHome=no",
-        "cannot read \"/root/etcd.yaml\" | ProtectHome=no",
-        "/etc/a.crt and /srv/secret/a.key are unusable | InaccessiblePaths",
-        "mkdir /usr/local/data: Read-only file system | ReadWritePaths",
-        "/var/../home/a/log (Permission denied) | ProtectHome=no",
-      })
-  void anErrorAboutARestrictedPathGetsItsRemedy(String message, String remedy) {
-    String explained = UNIT.explain(message);
-    assertTrue(explained.startsWith(message + ". The systemd unit "), explained);
-    assertTrue(explained.contains(remedy), explained);
   }
 
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "open /usr/local/a.key: no such file or directory",
-        "/usr/local/open/data: Read-only file system",
-        "/mnt/broken/data: Read-only file system",
-        "/homework/data: permission denied",
+        "--restore-from /tmp/s.db: no such file or directory",
+        "/home/a/log (Permission denied)",
+        "mkdir /usr/local/data: Read-only file system",
+        "the start has failed: java.nio.file.AccessDeniedException: /root/a",
+      })
+  void anErrorThatTheUnitMayHaveCausedGetsTheHint(String message) {
+    String explained = Sandbox.withHint(message);
+    assertTrue(explained.startsWith(message + ". If the path works in your shell"), explained);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "/var/lib/conclave/data: No space left on device",
+        "Error: etcdserver: permission denied",
         "http://10.0.0.1/home/a does not respond",
       })
   void theUnitIsNotBlamedForOtherErrors(String message) {
-    assertEquals(message, UNIT.explain(message));
+    assertEquals(message, Sandbox.withHint(message));
   }
 
   @ParameterizedTest
@@ -98,9 +85,8 @@ final class SandboxTest {
 
   @Test
   void aLinkIsFollowedToItsHiddenTarget(@TempDir Path directory) throws IOException {
-    Path link = Files.createSymbolicLink(directory.resolve("certs"), Path.of("/srv/secret/certs"));
-    String explained = UNIT.explain("open " + link.resolve("a.key") + ": permission denied");
-    assertTrue(explained.contains("hides /srv/secret "), explained);
+    Path link = Files.createSymbolicLink(directory.resolve("data"), Path.of("/scratch/data"));
+    assertTrue(UNIT.isDeletedAtStop(link.resolve("member")));
   }
 
   @Test

@@ -146,7 +146,7 @@ public final class Conclavectl {
     } catch (Failure failure) {
       console.out().flush();
       if (!failure.getMessage().isEmpty()) {
-        String message = Sandbox.ofThisProcess().explain(failure.getMessage());
+        String message = Sandbox.explain(failure.getMessage());
         console.err().println(StandardStream.ERR.format(Priority.ERROR, message));
       }
       return failure.status();

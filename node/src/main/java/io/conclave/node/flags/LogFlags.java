@@ -26,7 +26,6 @@ public final class LogFlags {
   /** Directs the log of this process, including the lines that {@code log} has held back. */
   public static void apply(FlagValues values, StartupLog log) {
     LogFormat.use(format(values));
-    Sandbox sandbox = Sandbox.ofThisProcess();
     LogOutputs outputs =
         LogOutputs.open(
             values.list(Flag.LOG_OUTPUTS),
@@ -34,7 +33,7 @@ public final class LogFlags {
             log,
             failed ->
                 log.warnAtAnyLevel(
-                    sandbox.explain(
+                    Sandbox.explain(
                         "--log-outputs: stderr is used, because the log file cannot be opened: "
                             + StartRefused.problemOf(failed))));
     if (values.isOn(Flag.ENABLE_LOG_ROTATION)
@@ -53,10 +52,9 @@ public final class LogFlags {
   }
 
   static void warnIfDeletedAtStop(String flag, Path file, StartupLog log) {
-    Sandbox sandbox = Sandbox.ofThisProcess();
-    if (sandbox.isDeletedAtStop(file)) {
+    if (Sandbox.ofThisProcess().isDeletedAtStop(file)) {
       String problem = flag + ": " + file + " is deleted when the service stops";
-      log.errorAlsoOnStderr(sandbox.explain(problem));
+      log.errorAlsoOnStderr(problem + Sandbox.REMEDY_FOR_DELETION);
     }
   }
 

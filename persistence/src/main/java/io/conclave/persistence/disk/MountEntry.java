@@ -52,9 +52,4 @@ public record MountEntry(
         fields.get(fields.indexOf("-") + 1),
         List.of(fields.getLast().split(",")));
   }
-
-  /** Whether the file system itself is read-only, as after an error of its disk. */
-  public boolean isDiskReadOnly() {
-    return options.contains("ro");
-  }
 }

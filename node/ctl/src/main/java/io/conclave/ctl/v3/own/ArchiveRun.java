@@ -152,7 +152,7 @@ final class ArchiveRun extends AdminCommand {
 
     @Override
     public void problem(String line) {
-      print(Priority.ERROR, Sandbox.ofThisProcess().explain(line));
+      print(Priority.ERROR, Sandbox.explain(line));
     }
 
     private void print(Priority priority, String line) {
