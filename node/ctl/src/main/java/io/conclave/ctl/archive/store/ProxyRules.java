@@ -7,7 +7,6 @@ import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
-import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
@@ -35,18 +34,15 @@ record ProxyRules(Map<String, String> variables, Properties properties) {
     int port = target.getPort() < 0 ? defaultPort : target.getPort();
     String exceptions = properties.getProperty("http.nonProxyHosts", variable("no_proxy"));
     try {
-      // Release 1.2.0 applied http.proxyHost to HTTPS too.
-      for (String prefix : List.of(scheme + ".proxy", "http.proxy")) {
-        String proxy = properties.getProperty(prefix + "Host", "");
-        if (!proxy.isEmpty() && !lists(exceptions, host, port)) {
-          int proxyPort =
-              Integer.parseInt(properties.getProperty(prefix + "Port", "" + defaultPort));
-          return Optional.of(
-              new Route(
-                  InetSocketAddress.createUnresolved(proxy, proxyPort),
-                  properties.getProperty(prefix + "User", ""),
-                  properties.getProperty(prefix + "Password", "")));
-        }
+      String prefix = scheme + ".proxy";
+      String proxy = properties.getProperty(prefix + "Host", "");
+      if (!proxy.isEmpty() && !lists(exceptions, host, port)) {
+        int proxyPort = Integer.parseInt(properties.getProperty(prefix + "Port", "" + defaultPort));
+        return Optional.of(
+            new Route(
+                InetSocketAddress.createUnresolved(proxy, proxyPort),
+                properties.getProperty(prefix + "User", ""),
+                properties.getProperty(prefix + "Password", "")));
       }
       String url = variable(scheme + "_proxy");
       boolean direct =

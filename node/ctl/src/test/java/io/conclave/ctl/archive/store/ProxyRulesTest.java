@@ -61,7 +61,8 @@ final class ProxyRulesTest {
   @Test
   void javasPropertiesTakePrecedence() throws IOException {
     properties.putAll(Map.of("http.proxyHost", "plain", "http.proxyPort", "2"));
-    assertEquals("plain:2", except("", "s3"));
+    assertEquals("plain:2", route("http://s3", Map.of("HTTP_PROXY", "p:1")));
+    assertEquals("p:1", except("", "s3"));
     properties.setProperty("https.proxyHost", "secure");
     assertEquals("secure:443", except("", "s3"));
     properties.setProperty("http.nonProxyHosts", "a|s*");
