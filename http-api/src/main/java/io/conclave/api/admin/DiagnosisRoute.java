@@ -4,6 +4,7 @@ import io.conclave.api.LocalReports;
 import io.conclave.api.MemberGateways;
 import io.conclave.auth.AnonymousAccess;
 import io.conclave.auth.AuthState;
+import io.conclave.base.Bytes;
 import io.conclave.base.Headway;
 import io.conclave.cluster.ClientSummary;
 import io.conclave.cluster.KnownStatus;
@@ -18,6 +19,7 @@ import io.conclave.diagnosis.FullPrefixes;
 import io.conclave.diagnosis.Margin;
 import io.conclave.diagnosis.MemberReport;
 import io.conclave.diagnosis.SpareDisks;
+import io.conclave.json.JsonDocument;
 import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.MemberView;
@@ -36,7 +38,6 @@ import java.util.concurrent.CompletionStage;
 import org.apache.pekko.http.javadsl.model.HttpHeader;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
-import org.apache.pekko.util.ByteString;
 import tools.jackson.core.JsonGenerator;
 
 /**
@@ -83,12 +84,12 @@ public final class DiagnosisRoute {
   }
 
   public CompletionStage<HttpResponse> respond() {
-    return forAnybody.json().thenApply(json -> Responses.of(200, Responses.JSON, json));
+    return forAnybody.json().thenApply(json -> Responses.json(json, List.of()));
   }
 
   /** The caller must have checked that the request comes from root. */
   public CompletionStage<HttpResponse> respondToRoot() {
-    return forRoot.json().thenApply(json -> Responses.of(200, Responses.JSON, json, NO_STORE));
+    return forRoot.json().thenApply(json -> Responses.json(json, NO_STORE));
   }
 
   /**
@@ -97,7 +98,7 @@ public final class DiagnosisRoute {
    */
   private final class Document {
     private final boolean isForRoot;
-    private CompletableFuture<ByteString> newest = new CompletableFuture<>();
+    private CompletableFuture<Bytes> newest = new CompletableFuture<>();
     private AuthState authOfNewest = AuthState.NONE;
     private long validUntil = System.nanoTime();
 
@@ -105,7 +106,7 @@ public final class DiagnosisRoute {
       this.isForRoot = isForRoot;
     }
 
-    synchronized CompletionStage<ByteString> json() {
+    synchronized CompletionStage<Bytes> json() {
       AuthState auth = gateways.published().tree().get().auth();
       if (System.nanoTime() - validUntil >= 0 || auth != authOfNewest) {
         authOfNewest = auth;

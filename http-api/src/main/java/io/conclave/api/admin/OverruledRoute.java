@@ -1,6 +1,7 @@
 package io.conclave.api.admin;
 
 import io.conclave.api.MemberGateways;
+import io.conclave.json.JsonDocument;
 import io.conclave.member.peer.PeerAddress;
 import io.conclave.member.recovery.Conflict;
 import io.conclave.net.http.Responses;
@@ -33,9 +34,7 @@ public final class OverruledRoute {
   }
 
   private static HttpResponse response(List<Conflict> conflicts) {
-    return Responses.of(
-        200,
-        Responses.JSON,
+    return Responses.json(
         JsonDocument.of(json -> {
           json.writeArrayPropertyStart("overruled");
           for (Conflict conflict : conflicts) {
@@ -47,6 +46,7 @@ public final class OverruledRoute {
             json.writeEndObject();
           }
           json.writeEndArray();
-        }));
+        }),
+        List.of());
   }
 }

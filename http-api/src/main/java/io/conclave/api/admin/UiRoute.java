@@ -8,6 +8,7 @@ import io.conclave.api.v3.V3Access;
 import io.conclave.api.v3.gateway.GatewayRoute;
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.base.Bytes;
+import io.conclave.json.JsonDocument;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.metrics.Metrics;
 import io.conclave.metrics.RecentRates;
@@ -36,7 +37,6 @@ import org.apache.pekko.http.javadsl.model.HttpHeader;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
-import org.apache.pekko.util.ByteString;
 
 /**
  * Serves the data of the page at {@code /ui}. A member refuses every POST of a web page (ADR 10),
@@ -232,8 +232,8 @@ public final class UiRoute {
         }));
   }
 
-  private static HttpResponse respond(ByteString json) {
-    return Responses.of(200, Responses.JSON, json, List.of(NO_STORE));
+  private static HttpResponse respond(Bytes json) {
+    return Responses.json(json, List.of(NO_STORE));
   }
 
   private static CompletionStage<HttpResponse> refusal(int status, String message) {

@@ -1,5 +1,6 @@
 package io.conclave.net.http;
 
+import io.conclave.base.Bytes;
 import io.conclave.log.Causes;
 import io.conclave.net.wire.Response;
 import io.conclave.net.wire.StreamedBody;
@@ -54,6 +55,11 @@ public final class Responses {
 
   public static HttpResponse of(int status, ContentType type, String body) {
     return of(status, type, ByteString.fromString(body));
+  }
+
+  /** Returns a successful response with a document in JSON. */
+  public static HttpResponse json(Bytes document, Iterable<HttpHeader> headers) {
+    return of(200, JSON, ByteString.fromArrayUnsafe(document.unsafeArray()), headers);
   }
 
   /** Returns a response without a body or a Content-Type. */

@@ -10,6 +10,7 @@ import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.syntax.Arguments;
 import io.conclave.diagnosis.ClusterClients;
+import io.conclave.json.JsonDocument;
 import io.conclave.net.clients.ClientId;
 import java.util.ArrayList;
 import java.util.List;
@@ -46,7 +47,7 @@ public final class Clients {
     }
     ClusterClients clients = ClusterClients.of(survey.members());
     if (format.equals("json")) {
-      console.out().println(JsonReport.of(clients::writeTo));
+      console.out().println(JsonDocument.forTerminal(clients::writeTo));
     } else {
       lines(clients.rows(), Integer.MAX_VALUE).forEach(console.out()::println);
       clients.gaps().forEach(gap -> console.out().println("note: " + TerminalText.line(gap)));

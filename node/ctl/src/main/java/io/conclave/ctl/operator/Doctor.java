@@ -16,6 +16,7 @@ import io.conclave.diagnosis.MemberReport;
 import io.conclave.diagnosis.NetworkFindings;
 import io.conclave.diagnosis.Rollback;
 import io.conclave.diagnosis.StorageFindings;
+import io.conclave.json.JsonDocument;
 import io.conclave.member.recovery.Wait;
 import io.conclave.node.flags.BuildVersion;
 import java.io.IOException;
@@ -153,12 +154,12 @@ public final class Doctor {
       console
           .out()
           .println(
-              JsonReport.of(json -> {
+              JsonDocument.forTerminal(json -> {
                 json.writeStringProperty(
                     "state", verdict.map(Diagnosis::stateName).orElse("unknown"));
                 json.writeStringProperty("headline", verdict.map(Diagnosis::headline).orElse(""));
-                JsonReport.writeStrings(json, "findings", findings);
-                JsonReport.writeStrings(json, "notes", notes);
+                JsonDocument.writeStrings(json, "findings", findings);
+                JsonDocument.writeStrings(json, "notes", notes);
               }));
       return;
     }
