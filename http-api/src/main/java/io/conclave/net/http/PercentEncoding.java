@@ -1,7 +1,11 @@
 package io.conclave.net.http;
 
+import static java.util.HexFormat.fromHexDigit;
+import static java.util.HexFormat.isHexDigit;
+
 import io.conclave.base.Bytes;
 import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.Optional;
 
 /** Percent-encoding (RFC 3986) of raw bytes, whatever they mean in UTF-8. */
@@ -9,7 +13,7 @@ public final class PercentEncoding {
   /** The characters, besides letters and digits, that Go leaves unescaped in paths. */
   public static final String LITERAL_IN_PATHS = "-_.~/$&+,:;=@";
 
-  private static final String HEX = "0123456789ABCDEF";
+  private static final HexFormat HEX = HexFormat.of().withUpperCase();
 
   private PercentEncoding() {}
 
@@ -23,7 +27,7 @@ public final class PercentEncoding {
       if (plain || literal.indexOf(b) >= 0) {
         encoded.append((char) b);
       } else {
-        encoded.append('%').append(HEX.charAt((b & 0xf0) >> 4)).append(HEX.charAt(b & 0xf));
+        HEX.toHexDigits(encoded.append('%'), b);
       }
     }
     return encoded.toString();
@@ -47,7 +51,7 @@ public final class PercentEncoding {
         if (!isEscape(text, i, to)) {
           return Optional.empty();
         }
-        b = (byte) (hex(text.at(i + 1)) << 4 | hex(text.at(i + 2)));
+        b = (byte) (fromHexDigit(text.at(i + 1)) << 4 | fromHexDigit(text.at(i + 2)));
         i += 2;
       } else if (b == '+' && plusIsSpace) {
         b = ' ';
@@ -83,17 +87,6 @@ public final class PercentEncoding {
   }
 
   private static boolean isEscape(Bytes text, int at, int to) {
-    return at + 2 < to && hex(text.at(at + 1)) >= 0 && hex(text.at(at + 2)) >= 0;
-  }
-
-  /**
-   * Returns the value of a hex digit, or -1. Unlike {@link Character#digit}, accepts only ASCII.
-   */
-  private static int hex(byte digit) {
-    if (digit >= '0' && digit <= '9') {
-      return digit - '0';
-    }
-    int lower = digit | 0x20;
-    return lower >= 'a' && lower <= 'f' ? lower - 'a' + 10 : -1;
+    return at + 2 < to && isHexDigit(text.at(at + 1)) && isHexDigit(text.at(at + 2));
   }
 }
