@@ -20,7 +20,7 @@ public final class FullDisks {
     long full =
         running.stream()
             .filter(id -> !id.equals(statuses.self()))
-            .filter(id -> PeerAlarms.of(id, raft, statuses).diskFull())
+            .filter(id -> raft.alarmsOf(id).diskFull())
             .count();
     return full > 0 && running.size() - full < membership.quorum();
   }

@@ -107,6 +107,11 @@ public record Publications(
         new CompletableFuture<>());
   }
 
+  /** Returns the alarms that {@code peer} has reported lately, or none. */
+  public AlarmReport alarmsOf(MemberId peer) {
+    return peerAlarms.get().getOrDefault(peer, AlarmReport.NONE);
+  }
+
   /** Returns why this member cannot advance although it has a leader. */
   public Optional<String> standstill() {
     MemberView now = view.get();

@@ -155,8 +155,7 @@ public sealed interface PeerMessage {
   record CompactionNeed(boolean asks, long revision) implements PeerMessage {}
 
   /**
-   * The alarms of the sender. Releases up to 1.1.0 cannot decode it, so it is sent only on {@link
-   * PeerStreams}, where they drop it without a warning.
+   * The alarms of the sender.
    *
    * @param diskFull whether the disk has less free space than its reserve
    * @param noSpace whether the alarm NOSPACE is raised, for the disk, the quota or the heap

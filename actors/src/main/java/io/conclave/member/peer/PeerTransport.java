@@ -156,10 +156,9 @@ public final class PeerTransport implements PeerHandshakes.Effects {
     };
   }
 
-  /** Artery logs a warning for each message that the receiver's release cannot decode. */
+  /** Artery queues messages, and a late fitness report would pass for a current one. */
   private static boolean suitsArtery(PeerEnvelope envelope) {
-    return !(envelope.message() instanceof PeerMessage.AlarmReport
-        || envelope.message() instanceof PeerMessage.FitnessReport);
+    return !(envelope.message() instanceof PeerMessage.FitnessReport);
   }
 
   @Override

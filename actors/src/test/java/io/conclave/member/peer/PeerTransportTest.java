@@ -77,6 +77,18 @@ final class PeerTransportTest {
   }
 
   @Test
+  void arteryCarriesAlarmsWhileNoStreamIsConnected() throws Exception {
+    Member one = start(1, CLUSTER);
+    Member two = start(2, CLUSTER);
+    introduce(one, two);
+    PeerLink toTwo = one.met();
+    var full = new PeerMessage.AlarmReport(true, true, false);
+    var envelope =
+        (PeerEnvelope) PeerSystem.await(two.received, () -> toTwo.send(PeerLane.MEMBER, full));
+    assertEquals(full, envelope.message());
+  }
+
+  @Test
   @Tag("gate")
   void nobodyIsBelievedWhileTheDiskIsFullAndEverybodyAfterwards() throws Exception {
     Member one = start(1, CLUSTER);

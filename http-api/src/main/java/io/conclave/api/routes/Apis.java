@@ -218,8 +218,7 @@ public final class Apis {
             settings.v3Api().progressInterval(),
             version);
     watchCalls.registerMetrics(metrics.v3);
-    var maintenance =
-        new MaintenanceCalls(gateways, gateway, v3Access, oldTrees, header, statuses, version);
+    var maintenance = new MaintenanceCalls(gateways, gateway, v3Access, oldTrees, header, version);
     maintenance.registerMetrics(metrics);
     BooleanSupplier awaitsAuth = () -> authGate.filter(AuthGate::isClosed).isPresent();
     this.monitoringProbes =

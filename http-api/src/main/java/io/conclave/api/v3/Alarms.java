@@ -2,8 +2,6 @@ package io.conclave.api.v3;
 
 import io.conclave.api.MemberGateways;
 import io.conclave.api.v3.response.ReplyHeader;
-import io.conclave.cluster.PeerAlarms;
-import io.conclave.cluster.StatusBoard;
 import io.conclave.member.peer.PeerMessage.AlarmReport;
 import io.conclave.net.grpc.AlarmMember;
 import io.conclave.net.grpc.AlarmRequest;
@@ -21,15 +19,13 @@ import java.util.function.Supplier;
 
 /**
  * Implements the v3 call {@code Alarm}. An alarm is not stored, as it is in etcd, but follows the
- * state of a member and ends with its cause. The alarms of other members come from {@link
- * PeerAlarms}.
+ * state of a member and ends with its cause. Other members report theirs in an {@link AlarmReport}.
  */
 final class Alarms {
 
   private final MemberGateways gateways;
   private final Supplier<Membership> membership;
   private final MemberId self;
-  private final StatusBoard statuses;
   private final ReplyHeader header;
 
   /** The values of AlarmType that a member can raise. */
@@ -55,15 +51,10 @@ final class Alarms {
   }
 
   Alarms(
-      MemberGateways gateways,
-      MemberId self,
-      Supplier<Membership> membership,
-      StatusBoard statuses,
-      ReplyHeader header) {
+      MemberGateways gateways, MemberId self, Supplier<Membership> membership, ReplyHeader header) {
     this.membership = membership;
     this.gateways = gateways;
     this.self = self;
-    this.statuses = statuses;
     this.header = header;
   }
 
@@ -139,7 +130,7 @@ final class Alarms {
   }
 
   private boolean isReported(MemberId member, Type type) {
-    AlarmReport report = PeerAlarms.of(member, gateways.published(), statuses);
+    AlarmReport report = gateways.published().alarmsOf(member);
     return switch (type) {
       case NOSPACE -> report.noSpace();
       case CORRUPT -> report.corrupt();

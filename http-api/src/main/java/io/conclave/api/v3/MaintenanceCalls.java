@@ -4,7 +4,6 @@ import io.conclave.api.EtcdVersion;
 import io.conclave.api.MemberGateways;
 import io.conclave.api.keys.KeyGateway;
 import io.conclave.api.v3.response.ReplyHeader;
-import io.conclave.cluster.StatusBoard;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.MemberView;
@@ -61,14 +60,12 @@ public final class MaintenanceCalls implements Calls {
       V3Access access,
       OldTrees old,
       ReplyHeader header,
-      StatusBoard statuses,
       EtcdVersion version) {
     this.alarms =
         new Alarms(
             gateways,
             gateways.published().view().get().self(),
             () -> keys.newest().membership(),
-            statuses,
             header);
     this.gateways = gateways;
     this.keys = keys;
