@@ -14,8 +14,8 @@ import java.util.OptionalLong;
  * @param ackTicks how long the voter has lately needed to acknowledge an entry
  * @param keepsUp whether no entry has waited an election timeout for its acknowledgement
  * @param isPrompt whether it has all committed entries, or is about to
- * @param reached the voters with a working disk that it reaches, including itself; empty for
- *     releases up to 1.3.0
+ * @param reached the voters with a working disk that it reaches, including itself; empty without a
+ *     current report
  * @param quorumMicros the round trip to its nearest quorum
  * @param warmth how long the leader has known its process, in coarse steps up to a limit
  */

@@ -1,6 +1,5 @@
 package io.conclave.member.loop;
 
-import io.conclave.member.peer.Fitness.Condition;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.PeerProgress;
 import io.conclave.raft.core.RaftCore;
@@ -10,10 +9,7 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/**
- * Collects a leader's facts about the voters. It times their acknowledgements itself, so that also
- * works for older releases.
- */
+/** Collects a leader's facts about the voters, and times their acknowledgements. */
 final class Contenders {
   /**
    * A few lucky pings on a lossy link must not make a successor look near. TCP repeats a packet
@@ -99,7 +95,7 @@ final class Contenders {
     AckTimer timer = timerOf(id);
     return new Contender(
         id,
-        fitness.isFit(id) ? Condition.FIT : table.conditionOf(id),
+        table.conditionOf(id),
         matchIndex,
         Math.max(timer.ticks, timer.lastTicks),
         timer.ticks < electionTicks,

@@ -24,7 +24,7 @@ final class FitnessExchange {
   private Optional<Fitness> reported = Optional.empty();
   private long reportedNanos;
 
-  private record Arrival(FitnessReport report, long nanos) {}
+  private record Arrival(Fitness fitness, long nanos) {}
 
   FitnessExchange(BiConsumer<MemberId, FitnessReport> send, long intervalNanos) {
     this.send = send;
@@ -32,7 +32,7 @@ final class FitnessExchange {
   }
 
   /** Reports once per interval, and a change at once. */
-  void tick(Fitness own, Collection<MemberId> members, MemberId leader, long now) {
+  void tick(Fitness own, Collection<MemberId> members, long now) {
     arrivals.values().removeIf(arrival -> now - arrival.nanos >= VALID_INTERVALS * intervalNanos);
     ofLearners.keySet().retainAll(members);
     if (reported.map(own::isNewsAfter).orElse(true) || now - reportedNanos >= intervalNanos) {
@@ -40,22 +40,17 @@ final class FitnessExchange {
       reportedNanos = now;
       var report = new FitnessReport(own);
       members.forEach(member -> send.accept(member, report));
-      if (of(leader).isEmpty()) { // The leader may run release 1.3.0.
-        send.accept(leader, new FitnessReport(report.fit()));
-      }
     }
   }
 
-  void received(MemberId from, FitnessReport report, long now) {
-    if (report.details().isPresent() || of(from).isEmpty()) {
-      arrivals.put(from, new Arrival(report, now));
+  void received(MemberId from, Fitness fitness, long now) {
+    var arrival = new Arrival(fitness, now);
+    arrivals.put(from, arrival);
+    if (fitness.behindMillis().isPresent()) {
+      ofLearners.put(from, arrival);
+    } else {
+      ofLearners.remove(from);
     }
-    report
-        .details()
-        .ifPresent(details ->
-            ofLearners.compute(
-                from,
-                (id, old) -> details.behindMillis().isEmpty() ? null : new Arrival(report, now)));
   }
 
   /** Returns the time after which the next report of a peer is overdue. */
@@ -83,22 +78,13 @@ final class FitnessExchange {
     ofLearners.forEach((learner, last) ->
         behind.put(
             learner,
-            last.report.details().orElseThrow().behindMillis().orElseThrow()
+            last.fitness.behindMillis().orElseThrow()
                 + (now - last.nanos > silenceNanos() ? (now - last.nanos) / 1_000_000 : 0)));
     return behind;
   }
 
-  /** A member that sends no reports, like one of release 1.2.0, is unfit. */
-  boolean isFit(MemberId peer) {
-    return reportOf(peer).filter(FitnessReport::fit).isPresent();
-  }
-
-  /** Returns the current details of a peer. Releases up to 1.3.0 send none. */
+  /** Returns the current report of a peer. */
   Optional<Fitness> of(MemberId peer) {
-    return reportOf(peer).flatMap(FitnessReport::details);
-  }
-
-  private Optional<FitnessReport> reportOf(MemberId peer) {
-    return Optional.ofNullable(arrivals.get(peer)).map(Arrival::report);
+    return Optional.ofNullable(arrivals.get(peer)).map(Arrival::fitness);
   }
 }

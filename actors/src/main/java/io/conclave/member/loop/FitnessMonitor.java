@@ -2,7 +2,6 @@ package io.conclave.member.loop;
 
 import io.conclave.member.peer.Fitness;
 import io.conclave.member.peer.Fitness.Condition;
-import io.conclave.member.peer.PeerMessage.FitnessReport;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.PeerProgress;
 import io.conclave.raft.core.RaftCore;
@@ -84,7 +83,7 @@ final class FitnessMonitor {
             ticksWithoutCommit > PATIENCE * periodTicks,
             core.membership().isLearner(core.self()) ? behind : OptionalLong.empty());
     reports.put(core.self(), own);
-    exchange.tick(own, members, core.leader(), now);
+    exchange.tick(own, members, now);
     Fitness leader = reports.getOrDefault(core.leader(), own);
     countTicksBehind(leader);
     Map<MemberId, Long> learners = exchange.behindMillis(core.membership().standbys(), now);
@@ -93,10 +92,10 @@ final class FitnessMonitor {
     table = new FitnessTable(reports, leader.stuck(), ticksBehind > periodTicks, learners);
   }
 
-  void received(MemberId from, FitnessReport report, long now) {
+  void received(MemberId from, Fitness report, long now) {
     exchange.received(from, report, now);
     if (from.equals(core.leader())) {
-      report.details().ifPresent(leader -> lag.leaderReported(leader.commitIndex(), millis(now)));
+      lag.leaderReported(report.commitIndex(), millis(now));
     }
   }
 
@@ -168,13 +167,8 @@ final class FitnessMonitor {
     departure = new Fitness.Departure(core.term(), reason);
     table
         .of(core.self())
-        .ifPresent(own ->
-            exchange.tick(
-                own.with(departure), core.membership().members().keySet(), core.leader(), now));
-  }
-
-  boolean isFit(MemberId peer) {
-    return exchange.isFit(peer);
+        .ifPresent(
+            own -> exchange.tick(own.with(departure), core.membership().members().keySet(), now));
   }
 
   FitnessTable table() {

@@ -194,7 +194,7 @@ public final class MemberLoop {
     this.snapshots = new MemberSnapshots(port, core, directory);
     this.alarms = new AlarmExchange(directory, port);
     this.delays = new DelayWindows(settings.core().timing(), intervals.tick(), clock.nanos());
-    var fitness = new FitnessExchange(this::sendFitness, intervals.greeting());
+    var fitness = new FitnessExchange(this::send, intervals.greeting());
     this.monitor =
         new FitnessMonitor(
             Math.max(electionTicks, intervals.greeting() / intervals.tick()),
@@ -298,14 +298,6 @@ public final class MemberLoop {
     directory.peer(to).ifPresent(peer -> peer.send(PeerLane.MEMBER, message));
   }
 
-  /**
-   * The details must arrive where entries do not. Release 1.3.0 reads reports on the other lane.
-   */
-  private void sendFitness(MemberId to, PeerMessage.FitnessReport report) {
-    PeerLane lane = report.details().isPresent() ? PeerLane.MEMBER : PeerLane.BULK;
-    directory.peer(to).ifPresent(peer -> peer.send(lane, report));
-  }
-
   /** The term that this member leads now, if any. */
   private Optional<LeaderTerm> leading() {
     leaderTerm = leaderTerm.filter(LeaderTerm::isCurrent);
@@ -400,7 +392,7 @@ public final class MemberLoop {
       if (directory.accept(PeerLane.MEMBER, envelope)) {
         compactions.received(envelope.origin().member(), need, applied.tree(), clock.nanos());
       }
-    } else if (envelope.message() instanceof PeerMessage.FitnessReport report) {
+    } else if (envelope.message() instanceof PeerMessage.FitnessReport(Fitness report)) {
       if (directory.accept(PeerLane.MEMBER, envelope)) {
         monitor.received(envelope.origin().member(), report, clock.nanos());
       }
@@ -430,9 +422,6 @@ public final class MemberLoop {
       return false;
     }
     alarms.received(envelope);
-    if (envelope.message() instanceof PeerMessage.FitnessReport report) {
-      monitor.received(envelope.origin().member(), report, clock.nanos());
-    }
     Optional<RaftMessage> whole = bulk.add(envelope);
     whole.ifPresent(message -> deliver(envelope.origin().member(), message));
     return whole.isPresent();

@@ -43,7 +43,7 @@ final class OwnLag {
     hasHeard = true;
   }
 
-  /** Returns the lag, or empty if there is a leader that has never reported, as up to 1.3.0. */
+  /** Returns the lag, or empty if there is a leader that has not reported yet. */
   OptionalLong millis(long storedCommitIndex, boolean hasLeader, long nowMillis) {
     while (!lacking.isEmpty() && lacking.getFirst().commitIndex <= storedCommitIndex) {
       lacking.removeFirst();

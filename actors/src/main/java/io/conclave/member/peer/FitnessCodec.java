@@ -41,7 +41,7 @@ final class FitnessCodec {
     }
     out.writeVarint(fitness.commitIndex());
     out.writeVarint(fitness.departure().term()).writeByte(fitness.departure().reason().ordinal());
-    // Release 1.4.0 skips these fields, and a later one may append its own.
+    // A later release may append its own fields to these.
     out.writeBytes(
         !fitness.awaitsQuorum() && fitness.behindMillis().isEmpty()
             ? Bytes.EMPTY

@@ -5,6 +5,7 @@ import io.conclave.base.BinaryWriter;
 import io.conclave.base.Bytes;
 import io.conclave.base.MalformedData;
 import io.conclave.member.peer.PeerMessage.AlarmReport;
+import io.conclave.member.peer.PeerMessage.BriefFitness;
 import io.conclave.member.peer.PeerMessage.Chunk;
 import io.conclave.member.peer.PeerMessage.CompactionNeed;
 import io.conclave.member.peer.PeerMessage.FetchChunk;
@@ -53,8 +54,8 @@ public final class PeerEnvelopeCodec {
   private static final int VALUE_RESPONSE = 13;
   private static final int COMPACTION_NEED = 20;
   private static final int ALARM_REPORT = 21;
-  private static final int FITNESS_REPORT = 22;
-  private static final int FITNESS_DETAILS = 23;
+  private static final int BRIEF_FITNESS = 22;
+  private static final int FITNESS_REPORT = 23;
 
   private static final int KNOWN_PEER_BYTES_MIN = 35;
   private static final int KNOWN_PEER_BYTES_MAX = 62;
@@ -124,7 +125,8 @@ public final class PeerEnvelopeCodec {
       case LeaseRequest request -> LEASE_REQUEST;
       case LeaseResponse response -> LEASE_RESPONSE;
       case AlarmReport report -> ALARM_REPORT;
-      case FitnessReport report -> report.details().isPresent() ? FITNESS_DETAILS : FITNESS_REPORT;
+      case FitnessReport report -> FITNESS_REPORT;
+      case BriefFitness brief -> BRIEF_FITNESS;
       case CompactionNeed need -> COMPACTION_NEED;
       case ValueRequest request -> VALUE_REQUEST;
       case ValueResponse response -> VALUE_RESPONSE;
@@ -142,6 +144,7 @@ public final class PeerEnvelopeCodec {
       case LeaseRequest request -> Long.BYTES * request.leases().size() + 32;
       case AlarmReport report -> SMALL_MESSAGE_BYTES;
       case FitnessReport report -> SMALL_MESSAGE_BYTES;
+      case BriefFitness brief -> SMALL_MESSAGE_BYTES;
       case CompactionNeed need -> SMALL_MESSAGE_BYTES;
       case LeaseResponse response -> Long.BYTES * response.seconds().size() + 32;
       case ValueRequest request ->
@@ -193,12 +196,8 @@ public final class PeerEnvelopeCodec {
               .writeBoolean(report.noSpace())
               .writeBoolean(report.corrupt())
               .writeBoolean(report.disputed());
-      case FitnessReport report ->
-          report
-              .details()
-              .ifPresentOrElse(
-                  details -> FitnessCodec.write(out, details),
-                  () -> out.writeBoolean(report.fit()));
+      case FitnessReport(Fitness fitness) -> FitnessCodec.write(out, fitness);
+      case BriefFitness(boolean fit) -> out.writeBoolean(fit);
       case CompactionNeed need -> out.writeBoolean(need.asks()).writeVarint(need.revision());
       case LeaseResponse response -> {
         out.writeVarint(response.id()).writeVarint(response.seconds().size());
@@ -224,8 +223,8 @@ public final class PeerEnvelopeCodec {
       case SNAPSHOT_GONE -> new SnapshotGone(EntryCodec.readPosition(in));
       case ALARM_REPORT ->
           new AlarmReport(in.readBoolean(), in.readBoolean(), in.readBoolean(), in.readBoolean());
-      case FITNESS_REPORT -> new FitnessReport(in.readBoolean());
-      case FITNESS_DETAILS -> new FitnessReport(FitnessCodec.read(in));
+      case BRIEF_FITNESS -> new BriefFitness(in.readBoolean());
+      case FITNESS_REPORT -> new FitnessReport(FitnessCodec.read(in));
       case COMPACTION_NEED -> new CompactionNeed(in.readBoolean(), in.readNatural());
       case LEASE_REQUEST ->
           new LeaseRequest(
@@ -239,10 +238,7 @@ public final class PeerEnvelopeCodec {
     };
   }
 
-  /**
-   * The number of terms since the snapshot's last entry shares a field with the checksum. Release
-   * 1.0.0 writes zero into that half of the field and ignores it, so all releases read this form.
-   */
+  /** The number of terms since the snapshot's last entry shares a field with the checksum. */
   private static void writeOffer(BinaryWriter out, SnapshotOffer offer) {
     long termsSince = offer.term() - offer.meta().position().term();
     out.writeBytes(EntryCodec.encode(offer.meta()))

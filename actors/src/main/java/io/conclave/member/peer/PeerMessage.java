@@ -171,19 +171,11 @@ public sealed interface PeerMessage {
     }
   }
 
-  /**
-   * Tells a peer how well the sender works. Releases up to 1.2.0 cannot decode it, and 1.3.0 only
-   * without details, so it is sent only on {@link PeerStreams}.
-   */
-  record FitnessReport(boolean fit, Optional<Fitness> details) implements PeerMessage {
-    public FitnessReport(boolean fit) {
-      this(fit, Optional.empty());
-    }
+  /** Tells a peer how well the sender works. It is sent only on {@link PeerStreams}. */
+  record FitnessReport(Fitness fitness) implements PeerMessage {}
 
-    public FitnessReport(Fitness details) {
-      this(details.condition() == Fitness.Condition.FIT, Optional.of(details));
-    }
-  }
+  /** Release 1.7.0 sends this in addition while it lacks its leader's report. It is dropped. */
+  record BriefFitness(boolean fit) implements PeerMessage {}
 
   /**
    * Asks for values that are damaged at the sender. Members send it only when all of them read

@@ -1,11 +1,8 @@
 package io.conclave.member.loop;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.member.peer.Fitness;
-import io.conclave.member.peer.PeerMessage.FitnessReport;
 import io.conclave.raft.core.MemberId;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,10 +16,11 @@ final class FitnessExchangeTest {
 
   private final List<Boolean> sent = new ArrayList<>();
   private final FitnessExchange exchange =
-      new FitnessExchange((to, report) -> sent.add(report.fit()), 10);
+      new FitnessExchange(
+          (to, report) -> sent.add(report.fitness().condition() == Fitness.Condition.FIT), 10);
 
   @Test
-  void aLeaderWithoutDetailsGetsPlainReportsAndEachChangeAtOnce() {
+  void aPeerGetsAReportInEachIntervalAndEachChangeAtOnce() {
     for (int now = 0; now < 50; now++) {
       tick(now >= 20 && now < 45, now);
     }
@@ -31,37 +29,30 @@ final class FitnessExchangeTest {
 
   @Test
   void aReportExpiresAfterThreeIntervals() {
-    exchange.received(PEER, new FitnessReport(true), 0);
+    exchange.received(PEER, details(true), 0);
     tick(false, 29);
-    assertTrue(exchange.isFit(PEER));
+    assertEquals(Optional.of(details(true)), exchange.of(PEER));
     tick(false, 30);
-    assertFalse(exchange.isFit(PEER));
+    assertEquals(Optional.empty(), exchange.of(PEER));
   }
 
   @Test
   void aWithdrawalCountsAtOnce() {
-    exchange.received(PEER, new FitnessReport(true), 0);
-    exchange.received(PEER, new FitnessReport(false), 1);
-    assertFalse(exchange.isFit(PEER));
-  }
-
-  @Test
-  void aPlainReportDoesNotReplaceDetails() {
-    exchange.received(PEER, new FitnessReport(details(true)), 0);
-    exchange.received(PEER, new FitnessReport(true), 1);
-    assertEquals(Optional.of(details(true)), exchange.of(PEER));
+    exchange.received(PEER, details(true), 0);
+    exchange.received(PEER, details(false), 1);
+    assertEquals(Optional.of(details(false)), exchange.of(PEER));
   }
 
   @Test
   void aLearnerThatWasNeverHeardFallsBehind() {
     assertEquals(Map.of(), exchange.behindMillis(List.of(PEER), 0));
     assertEquals(Map.of(PEER, 40_000L), exchange.behindMillis(List.of(PEER), 40_000_000_000L));
-    exchange.received(PEER, new FitnessReport(true), 41_000_000_000L);
+    exchange.received(PEER, details(true), 41_000_000_000L);
     assertEquals(Map.of(), exchange.behindMillis(List.of(PEER), 41_000_000_000L));
   }
 
   private void tick(boolean isFit, long now) {
-    exchange.tick(details(isFit), List.of(), PEER, now);
+    exchange.tick(details(isFit), List.of(PEER), now);
   }
 
   private static Fitness details(boolean isFit) {

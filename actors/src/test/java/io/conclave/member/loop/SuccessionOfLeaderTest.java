@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.conclave.base.Bytes;
 import io.conclave.member.peer.Fitness;
-import io.conclave.member.peer.PeerMessage;
 import io.conclave.raft.core.Effect;
 import io.conclave.raft.core.Input;
 import io.conclave.raft.core.LogEntry;
@@ -31,9 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * A leader whose disk is full or hangs hands over. Its peers report no details, like release 1.3.0.
- */
+/** A leader whose disk is full or hangs hands over, also to peers whose reports are missing. */
 final class SuccessionOfLeaderTest {
   private static final MemberId SELF = new MemberId(1);
   private static final MemberId SECOND = new MemberId(2);
@@ -89,8 +86,8 @@ final class SuccessionOfLeaderTest {
             Fitness.Departure.NONE,
             false,
             OptionalLong.empty());
-    exchange.received(SECOND, new PeerMessage.FitnessReport(full), 0);
-    exchange.received(THIRD, new PeerMessage.FitnessReport(full), 0);
+    exchange.received(SECOND, full, 0);
+    exchange.received(THIRD, full, 0);
     for (int i = 0; i < 5; i++) {
       electionTimeout();
     }
@@ -158,7 +155,16 @@ final class SuccessionOfLeaderTest {
 
   @Test
   void aLeaderWhoseJournalHangsPrefersAFitVoter() {
-    exchange.received(THIRD, new PeerMessage.FitnessReport(true), 0);
+    var link = new Fitness.Link(Fitness.Quality.SOUND, false, "", 0);
+    var fit =
+        new Fitness(
+            Fitness.Condition.FIT,
+            Map.of(SELF, link, SECOND, link),
+            Set.of(),
+            Set.of(),
+            core.commitIndex(),
+            Fitness.Departure.NONE);
+    exchange.received(THIRD, fit, 0);
     hangDuringAWrite();
     acknowledge();
     electionTimeout();

@@ -73,7 +73,7 @@ final class PeerEnvelopeCodecTest {
     messages.put("lease-request", new PeerMessage.LeaseRequest(300, true, List.of(7L, -1L)));
     messages.put("lease-response", new PeerMessage.LeaseResponse(300, List.of(60L, -1L), 9));
     messages.put("alarm-report", new PeerMessage.AlarmReport(false, true, false));
-    messages.put("fitness-report", new PeerMessage.FitnessReport(true));
+    messages.put("fitness-report", new PeerMessage.BriefFitness(true));
     messages.put("fitness-details", reportWithSilentLink(false));
     messages.put("fitness-interrupted", reportWithSilentLink(true));
     messages.put("fitness-behind", reportOfALearnerThatIsBehind());

@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
@@ -62,14 +63,15 @@ final class PeerTransportTest {
     assertTrue(one.pins.getLast().of(two.id).isPresent(), "pinned before it was believed");
 
     RaftMessage message = new RaftMessage.HeartbeatResponse(3, 4);
+    var fit =
+        new Fitness(Fitness.Condition.FIT, Map.of(), Set.of(), Set.of(), 0, Fitness.Departure.NONE);
     PeerEnvelope envelope =
         (PeerEnvelope)
             PeerSystem.await(
                 two.received,
                 () -> {
-                  // Artery must not carry the reports, which would arrive first.
-                  toTwo.send(PeerLane.MEMBER, PeerMessage.AlarmReport.NONE);
-                  toTwo.send(PeerLane.MEMBER, new PeerMessage.FitnessReport(true));
+                  // Artery must not carry the report, which would arrive first.
+                  toTwo.send(PeerLane.MEMBER, new PeerMessage.FitnessReport(fit));
                   toTwo.send(message, List.of());
                 });
     assertTrue(two.directory.accept(PeerLane.MEMBER, envelope));
