@@ -115,9 +115,7 @@ public record Publications(
   /** Returns why this member cannot advance although it has a leader. */
   public Optional<String> standstill() {
     MemberView now = view.get();
-    return fitness
-        .get()
-        .standstill(tree.get().membership(), now.self(), now.leader(), now.commitIndex());
+    return fitness.get().standstill(now.self(), now.leader(), now.commitIndex());
   }
 
   /** Whether this member has a leader that brings it new writes. */

@@ -65,14 +65,12 @@ public record FitnessTable(
    * @param commitIndex its present commit index. A commit that the judging member had not seen
    *     disproves a verdict, so a client that has just written does not meet it.
    */
-  public Optional<String> standstill(
-      Membership membership, MemberId self, MemberId leader, long commitIndex) {
+  public Optional<String> standstill(MemberId self, MemberId leader, long commitIndex) {
     if (isLeftBehind && hasSeen(self, commitIndex)) {
       return Optional.of(
           "the leader makes no progress with this member: check its disk, the network and its MTU");
     }
     return writesWait(leader, commitIndex)
-            || (lacksQuorum(membership) && hasSeen(leader, commitIndex))
         ? Optional.of(
             "no quorum stores the leader's entries: check the disks, the network and its MTU")
         : Optional.empty();
@@ -85,15 +83,6 @@ public record FitnessTable(
 
   private boolean hasSeen(MemberId member, long commitIndex) {
     return of(member).filter(report -> report.commitIndex() >= commitIndex).isPresent();
-  }
-
-  /** Judges for a leader of 1.4.0, which reports only its stuck peers. Full disks have an alarm. */
-  private boolean lacksQuorum(Membership membership) {
-    return !stuck.isEmpty()
-        && membership.voters().stream()
-                .filter(voter -> !stuck.contains(voter) || conditionOf(voter) == Condition.FULL)
-                .count()
-            < membership.quorum();
   }
 
   /** Returns the voters with a working disk that a member is known to reach, including itself. */

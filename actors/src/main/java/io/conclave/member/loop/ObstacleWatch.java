@@ -64,9 +64,7 @@ final class ObstacleWatch {
             core.appliedIndex(),
             fitness.conditionOf(core.self()) == Condition.LAGGING,
             fitness.isLeftBehind(),
-            fitness
-                .standstill(core.membership(), core.self(), core.leader(), core.commitIndex())
-                .isPresent(),
+            fitness.standstill(core.self(), core.leader(), core.commitIndex()).isPresent(),
             disk,
             quorumHasRoom));
     wasSilent = rule.isSilent(core.ticksWithoutContact());

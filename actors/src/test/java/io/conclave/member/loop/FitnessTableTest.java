@@ -5,22 +5,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.member.peer.Fitness;
 import io.conclave.raft.core.MemberId;
-import io.conclave.raft.core.Membership;
-import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class FitnessTableTest {
   private static final MemberId LEADER = new MemberId(1);
   private static final MemberId SELF = new MemberId(2);
   private static final MemberId OTHER = new MemberId(3);
-  private static final Membership VOTERS =
-      Membership.of(
-          Stream.of(LEADER, SELF, OTHER)
-              .map(id -> new Membership.Member(id, "", List.of("http://m" + id + ":2380"), false))
-              .toList());
 
   @Test
   void aMemberThatCatchesUpIsNotLeftBehindAlthoughItsLeaderHadReportedThatCommit() {
@@ -31,13 +24,23 @@ class FitnessTableTest {
 
   @Test
   void onlyACommitThatTheLeaderHasNotReportedDisprovesALackingQuorum() {
-    var table = new FitnessTable(reports(20, 10), Set.of(SELF, OTHER), false);
+    var waiting =
+        new Fitness(
+            Fitness.Condition.FIT,
+            Map.of(),
+            Set.of(SELF, OTHER),
+            Set.of(),
+            20,
+            Fitness.Departure.NONE,
+            true,
+            OptionalLong.empty());
+    var table = new FitnessTable(Map.of(LEADER, waiting, SELF, report(10)), waiting.stuck(), false);
     assertTrue(standsStill(table, 20));
     assertFalse(standsStill(table, 21));
   }
 
   private static boolean standsStill(FitnessTable table, long commitIndex) {
-    return table.standstill(VOTERS, SELF, LEADER, commitIndex).isPresent();
+    return table.standstill(SELF, LEADER, commitIndex).isPresent();
   }
 
   private static Map<MemberId, Fitness> reports(long leaderCommit, long ownCommit) {
