@@ -1,12 +1,9 @@
 package io.conclave.member.peer;
 
-import io.conclave.member.recovery.Ancestry;
 import io.conclave.member.recovery.Conflict;
 import io.conclave.member.recovery.Conflicts;
 import io.conclave.raft.core.MemberId;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
@@ -19,7 +16,6 @@ final class ConflictExchange {
   private final Acceptances peers;
   private final Disputes disputes;
   private final Consumer<HandshakeNote> sendToAll;
-  private final Map<MemberId, Conflict> rivals = new TreeMap<>();
 
   ConflictExchange(
       Conflicts conflicts,
@@ -40,16 +36,6 @@ final class ConflictExchange {
     } else if (peers.refuses(sender.member(), sender.boot())
         || peers.membership().isRemoved(sender.member())) {
       found(theirs);
-    }
-  }
-
-  /** Remembers an objector in case it names no write, as members up to release 1.3.0 do. */
-  void greetedBy(Origin sender, String address) {
-    if (disputes.isRival(sender.member(), address)) {
-      rivals.put(
-          sender.member(),
-          Conflict.open(
-              sender.member(), sender.incarnation().low(), address, Ancestry.Mark.UNKNOWN));
     }
   }
 
@@ -77,11 +63,6 @@ final class ConflictExchange {
   }
 
   void tick() {
-    rivals.values().removeIf(rival -> !disputes.isRival(rival.member(), rival.address()));
-    rivals.values().stream()
-        .filter(rival -> disputes.overrulesWritesOf(rival.member()))
-        .filter(rival -> conflicts.all().stream().noneMatch(rival::hasDirectoryOf))
-        .forEach(this::found);
     conflicts.tick();
     conflicts.open().forEach(this::share);
   }

@@ -135,7 +135,7 @@ final class Disputes {
 
   /**
    * Stops this member if {@code peer} speaks for a running majority that it refuses. That refused
-   * members keep running proves nothing, because those of release 1.1.0 do so without any data.
+   * members keep running proves nothing, because they may only be waiting, without any data.
    */
   void overruledBy(MemberId peer, Boot boot) {
     List<MemberId> opposing =
@@ -305,12 +305,6 @@ final class Disputes {
   boolean overrules(MemberId objector) {
     Dispute dispute = byObjector.get(objector);
     return dispute != null && dispute.state() == State.OVERRULED;
-  }
-
-  /** Whether a majority continues without {@code objector}, which has writes of clients. */
-  boolean overrulesWritesOf(MemberId objector) {
-    Dispute dispute = byObjector.get(objector);
-    return dispute != null && overrules(objector) && dispute.objectorHasWrites();
   }
 
   /**

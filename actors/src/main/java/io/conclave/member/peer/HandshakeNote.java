@@ -10,9 +10,7 @@ import io.conclave.raft.core.MemberId;
  * decisions.
  */
 public sealed interface HandshakeNote {
-  /**
-   * The objector refuses the sender, which is not behind it. Release 1.1.0 sends this in any case.
-   */
+  /** The objector refuses the sender, which is not behind it. */
   record RefusedToo(MemberId objector) implements HandshakeNote {}
 
   /** The sender is refused, and has no writes of its own. */
@@ -21,10 +19,7 @@ public sealed interface HandshakeNote {
   /** The sender belongs to a majority that continues without the objector. */
   record Overruled(MemberId objector) implements HandshakeNote {}
 
-  /**
-   * The sender belongs to a majority that continues although the objector has removed it. Release
-   * 1.2.0 sends {@link Overruled} then, even from members that were rightly removed.
-   */
+  /** The sender belongs to a majority that continues although the objector has removed it. */
   record RemovalOverruled(MemberId objector) implements HandshakeNote {}
 
   /** The objector has removed the sender, whose working quorum has removed the objector too. */

@@ -15,7 +15,7 @@ import java.util.Optional;
 /**
  * The latest starts on one data directory, oldest first. An old copy that is started often enough
  * overtakes the counters of its original, but its starts are not those that the peers have seen.
- * Starts may be missing, for example those of release 1.1.0.
+ * Starts may be missing, for example in a directory of release 1.1.0.
  *
  * @param covered what the directory knew about its writes when a snapshot replaced their entries
  * @param takeover the last forced start of the directory's side

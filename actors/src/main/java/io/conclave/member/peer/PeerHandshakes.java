@@ -209,7 +209,6 @@ public final class PeerHandshakes {
       return;
     }
     Origin origin = envelope.origin();
-    exchange.greetedBy(origin, theirs.address());
     if (!contacts.containsKey(origin.member())) {
       rivals.seenAt(theirs.address());
     }
@@ -248,6 +247,9 @@ public final class PeerHandshakes {
       return;
     }
     effects.refusedBy(origin.member(), refused.why(), refused.text());
+    if (!refused.hasEvidence()) {
+      return;
+    }
     if (refused.standing().filter(theirs -> rivals.removedBy(theirs, removed)).isPresent()) {
       return;
     }
@@ -553,7 +555,7 @@ public final class PeerHandshakes {
       boolean silent = contact.isSilent(acceptedCount);
       if (!silent && acceptedCount > 0) {
         disputes.agreed(member);
-        // An earlier release takes the note for a response, so a silent peer must not get it.
+        // A silent peer gets the note with its next handshake.
         takeovers
             .current()
             .filter(takeover -> !takeover.isWritten() || ticks % PROGRESS_TICKS == 0)

@@ -42,7 +42,8 @@ public sealed interface PeerMessage {
    * @param incarnation the incarnation that was refused
    * @param boot the boot that was refused
    * @param text the reason for the log
-   * @param data what the sender holds; empty from releases up to 1.1.0
+   * @param data what the sender holds
+   * @param standing the side of the sender, if that has removed the receiver
    */
   record Refused(
       Incarnation incarnation,
@@ -64,6 +65,14 @@ public sealed interface PeerMessage {
 
     public Refused(Incarnation incarnation, Boot boot, IdentityRefusal why, String text) {
       this(incarnation, boot, why, text, Optional.empty());
+    }
+
+    /**
+     * Whether the receiver can judge which side is right. Only releases before 1.7.0 leave the
+     * evidence out, and their refusals must stop no member.
+     */
+    boolean hasEvidence() {
+      return data.isPresent() && (why != IdentityRefusal.REMOVED || standing.isPresent());
     }
   }
 

@@ -68,7 +68,9 @@ final class RefusalCodec {
     write(out, new Refused(sender.incarnation(), sender.boot(), NOTE, text));
   }
 
-  /** Leaves out a position that is not compared, because release 1.1.0 logs each distinct text. */
+  /**
+   * Leaves out a position that is not compared, so that the text does not change with each write.
+   */
   private static String suffix(IdentityRefusal why, Holdings data) {
     boolean isCompared =
         why.objection() == Objection.OLDER_STATE || why.objection() == Objection.REMOVED;

@@ -121,9 +121,6 @@ final class Rivals {
       return Optional.empty();
     }
     Standing hopeful = hopefulStanding();
-    if (removal.standing().isEmpty()) {
-      return removal.data().flatMap(theirs -> TakeoverRules.contest(hopeful, own.get(), theirs));
-    }
     boolean isVoter = peers.membership().isVoter(self);
     return removal
         .standing()
@@ -215,7 +212,7 @@ final class Rivals {
         .forEach(rival -> passIfBeaten(rival.theirs(), false));
   }
 
-  /** Whether {@code objector} gets a {@link Rivalry} in place of the note of earlier releases. */
+  /** Whether {@code objector} gets a {@link Rivalry} in place of a {@code RemovalOverruled}. */
   boolean has(MemberId objector) {
     return byMember.containsKey(objector);
   }
@@ -232,7 +229,7 @@ final class Rivals {
       for (Rival rival : byMember.values()) {
         Standing theirs = rival.theirs();
         if (isUndecided(rival) && theirs.takeover().orElseThrow().isWritten()) {
-          // A written side of release 1.6.0 would yield to a note that reports a quorum.
+          // This note only makes the conflict known, so it claims no quorum.
           notes.add(new Rivalry(standing(false), theirs, false));
         } else if (rival.isMutual() || disputes.overrules(theirs.member())) {
           notes.add(new Rivalry(standing(), theirs, rival.isMutual()));

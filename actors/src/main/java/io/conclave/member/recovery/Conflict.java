@@ -36,13 +36,11 @@ public record Conflict(
     return new Conflict(member, directory, address, newest.asCommitted(), isSettled);
   }
 
-  public boolean hasDirectoryOf(Conflict other) {
-    return member.equals(other.member) && directory == other.directory;
-  }
-
   /** Copies of one directory can have writes of different leaders, which must be judged apart. */
   boolean hasBranchOf(Conflict other) {
-    return hasDirectoryOf(other) && newest.hasLeaderOf(other.newest);
+    return member.equals(other.member)
+        && directory == other.directory
+        && newest.hasLeaderOf(other.newest);
   }
 
   /** Whether this record is about all writes that {@code other} is about. */

@@ -113,8 +113,8 @@ public final class DirectoryRules {
   /**
    * Compares the data of a refused member with that of its objector.
    *
-   * @param theirs empty if the objector runs release 1.1.0 or older. It is then taken to have newer
-   *     data, unless this member is serving
+   * @param theirs empty if the objector has not refused this process. It is then taken to have
+   *     newer data, unless this member is serving
    */
   public static Claim claim(
       Objection objection, Evidence own, Optional<Holdings> theirs, Contact contact) {

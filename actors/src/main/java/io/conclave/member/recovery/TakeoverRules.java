@@ -112,21 +112,9 @@ public final class TakeoverRules {
     if (hasWrittenSince(own, takeover) && (isVoter || takeover.isWritten())) {
       return Optional.of(Claim.AHEAD); // its side has lived on, so it waits for either quorum
     }
-    return contest(own.hasQuorum(), prevails(own, theirs, false), data);
-  }
-
-  /** Returns that claim against a member of release 1.5.0 or older, which reports no standing. */
-  public static Optional<Claim> contest(Standing own, Evidence data, Holdings theirs) {
-    return theirs.lastChange() == Holdings.LastChange.FORCED_START
-        ? contest(own.hasQuorum(), data.newest().index() > theirs.newest().index(), data)
-        : Optional.empty();
-  }
-
-  /** Members that start beside the forced one do not undo the choice to give up their writes. */
-  private static Optional<Claim> contest(boolean hasQuorum, boolean prevails, Evidence data) {
-    return hasQuorum
-        ? Optional.of(prevails && data.servedSinceStart() ? Claim.AHEAD : Claim.BEHIND)
-        : Optional.empty();
+    // Members that start beside the forced one do not undo the choice to give up their writes.
+    boolean isAhead = prevails(own, theirs, false) && data.servedSinceStart();
+    return own.hasQuorum() ? Optional.of(isAhead ? Claim.AHEAD : Claim.BEHIND) : Optional.empty();
   }
 
   /**

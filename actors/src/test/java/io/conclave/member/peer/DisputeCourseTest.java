@@ -154,14 +154,14 @@ final class DisputeCourseTest {
     disputes.agreed(id(3));
     refuse(2, OTHER_DATA_DIR, theirs);
     assertEquals(Set.of(Wait.REFUSED_BY_PEER), disputes.waits());
-    assertFalse(disputes.overrulesWritesOf(id(2)));
+    assertFalse(disputes.overrules(id(2)));
     disputes.shared(id(2), id(3));
     tick(1);
     assertEquals(Outcome.VOTES, outcome());
     assertEquals(
         List.of(new HandshakeNote.Overruled(id(2)), new HandshakeNote.RefusedToo(id(2))),
         disputes.notes());
-    assertEquals(losesWrites, disputes.overrulesWritesOf(id(2)));
+    assertTrue(disputes.overrules(id(2)));
     assertEquals(losesWrites ? Set.of() : Set.of(Wait.REFUSES_PEER), disputes.waits());
   }
 

@@ -111,6 +111,29 @@ final class DisputesTest {
   }
 
   @Test
+  void aRefusalWithoutEvidenceStopsNobody() {
+    form();
+    Origin objector = running.remove(3).directory.origin();
+    PeerProcess refused = running.get(1);
+    Origin own = refused.directory.origin();
+    List<PeerMessage> refusals =
+        List.of(
+            new PeerMessage.Refused(own.incarnation(), own.boot(), IdentityRefusal.OLD_COPY, "old"),
+            new PeerMessage.Refused(
+                own.incarnation(),
+                own.boot(),
+                IdentityRefusal.REMOVED,
+                "gone",
+                Optional.of(Holdings.of(NewestWrite.SOME))));
+    for (PeerMessage refusal : refusals) {
+      refused.handshakes.received(new PeerEnvelope(objector, own.boot(), 0, refusal));
+      run(SETTLE_TICKS);
+      assertEquals(Map.of(), exits);
+      assertTrue(refused.handshakes.admits(VOTE));
+    }
+  }
+
+  @Test
   void aWipedMemberStopsInAnyOrderOfStarts() {
     for (int round = 0; round < RUNS; round++) {
       size = 2 + round % 4;

@@ -76,7 +76,7 @@ final class RivalsTest {
     assertEquals(yields, writing.stops());
   }
 
-  /** Rule T1. A sender of release 1.6.0 reports its quorum. */
+  /** Rule T1, also if the sender reports its quorum. */
   @ParameterizedTest
   @CsvSource({WRITTEN, FORCED + " put"})
   void aSideThatMayHaveAWriteOutlastsAMissingQuorum(String history) {
@@ -99,7 +99,7 @@ final class RivalsTest {
     old.isRemovedBy(forced);
     old.disputes.shared(forced.id, new MemberId(2));
     old.tick(1);
-    assertFalse(old.notes().getFirst().sender().hasQuorum(), "release 1.6.0 would yield");
+    assertFalse(old.notes().getFirst().sender().hasQuorum());
     for (Member member : List.of(forced, lagging)) {
       old.tells(member);
       assertFalse(member.stops());
@@ -244,15 +244,9 @@ final class RivalsTest {
     var member = new Member(1, "put apply");
     member.peers.endAgreement(new MemberId(2));
     var forced = new Member(3, FORCED);
-    var ofEarlierRelease =
-        new PeerMessage.Refused(
-            new Incarnation(1, 1),
-            Boot.NONE,
-            IdentityRefusal.REMOVED,
-            "",
-            Optional.of(forced.log.evidence().data()));
     assertFalse(member.standing().hasQuorum());
-    assertEquals(Optional.of(Claim.AHEAD), member.rivals.contest(ofEarlierRelease));
+    assertEquals(
+        Optional.of(Claim.AHEAD), member.rivals.contest(forced.refusal(IdentityRefusal.REMOVED)));
     assertEquals(Optional.empty(), member.rivals.contest(forced.refusal(IdentityRefusal.OLD_COPY)));
   }
 

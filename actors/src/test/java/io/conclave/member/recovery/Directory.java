@@ -22,7 +22,7 @@ public enum Directory {
   RESTORED_AND_WRITTEN(20, 9, LastChange.WRITE, 7),
   /** It has the writes of {@link #OLD}, and none since its forced start. */
   FORCED(10, 5, LastChange.FORCED_START, 0),
-  /** A member of release 1.1.0 reports nothing about it. */
+  /** Its member has reported nothing about it. */
   UNREPORTED(0, 0, LastChange.WRITE, 0);
 
   private final long wallMillis;

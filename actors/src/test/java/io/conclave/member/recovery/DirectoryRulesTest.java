@@ -53,7 +53,7 @@ final class DirectoryRulesTest {
           REMOVED         | NEW                     | OLD                  | -         | OWN_DATA
           REMOVED         | RESTORED_BY_COMMAND     | NEW                  | -         | OWN_DATA
           REMOVED         | NEW                     | FORCED               | contested | AHEAD
-          # An objector of release 1.1.0 has the newer data, unless this member serves.
+          # An objector whose data is unknown has the newer data, unless this member serves.
           OLDER_STATE     | NEW                     | UNREPORTED           | -         | BEHIND
           OLDER_STATE     | NEW                     | UNREPORTED           | served    | OWN_DATA
           REMOVED         | NEW                     | UNREPORTED           | -         | OWN_DATA

@@ -183,20 +183,6 @@ final class TakeoverRulesTest {
         Optional.ofNullable(claim), TakeoverRules.contest(standing, data, votes, side(theirs)));
   }
 
-  @ParameterizedTest
-  @CsvSource({
-    "member=1, NEW, FORCED, AHEAD",
-    "member=1, OLD, FORCED, BEHIND",
-    "minority, NEW, FORCED,",
-    "member=1, NEW, OLD,"
-  })
-  void aQuorumAlsoContestsTheTakeoverOfAnEarlierRelease(
-      String own, Directory data, Directory theirs, Claim claim) {
-    var serving = new Evidence(data.holdings(), false, true);
-    assertEquals(
-        Optional.ofNullable(claim), TakeoverRules.contest(side(own), serving, theirs.holdings()));
-  }
-
   /** Rule T5, while the clock's index is 200,000,000. */
   @ParameterizedTest
   @CsvSource({

@@ -1,11 +1,8 @@
 package io.conclave.testkit.recovery;
 
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
-import java.util.Set;
 import java.util.SplittableRandom;
-import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
@@ -16,15 +13,9 @@ import java.util.stream.Stream;
  * @param directories what each machine finds, in the order of the starts. Members differ only in
  *     their ids, so this covers every order
  * @param victim the place of the member that the fault hits
- * @param released the places whose members use the messages of release 1.1.0
  */
 record Combination(
-    boolean wasRestored,
-    List<Kind> directories,
-    Pace pace,
-    Fault fault,
-    int victim,
-    Set<Integer> released) {
+    boolean wasRestored, List<Kind> directories, Pace pace, Fault fault, int victim) {
   enum Kind {
     CURRENT,
     EMPTY,
@@ -78,8 +69,8 @@ record Combination(
       for (Pace pace : Pace.values()) {
         for (Fault fault : Fault.values()) {
           for (int victim = 0; victim < fault.victims(3); victim++) {
-            all.add(new Combination(false, directories, pace, fault, victim, Set.of()));
-            all.add(new Combination(true, directories, pace, fault, victim, Set.of()));
+            all.add(new Combination(false, directories, pace, fault, victim));
+            all.add(new Combination(true, directories, pace, fault, victim));
           }
         }
       }
@@ -88,7 +79,7 @@ record Combination(
   }
 
   /** Draws two kinds of directory, because more of them seldom leave a majority. */
-  static Combination sample(int size, boolean isMixed, SplittableRandom random) {
+  static Combination sample(int size, SplittableRandom random) {
     Kind[] kinds = {any(Kind.values(), random), any(Kind.values(), random)};
     Fault fault = any(Fault.values(), random);
     return new Combination(
@@ -96,18 +87,11 @@ record Combination(
         Stream.generate(() -> any(kinds, random)).limit(size).toList(),
         any(Pace.values(), random),
         fault,
-        random.nextInt(fault.victims(size)),
-        new TreeSet<>(random.ints(isMixed ? size - 1 : 0, 0, size).boxed().toList()));
+        random.nextInt(fault.victims(size)));
   }
 
   private static <T> T any(T[] values, SplittableRandom random) {
     return values[random.nextInt(values.length)];
-  }
-
-  /** Whether only messages that release 1.1.0 lacks could save the data (ADR 18, last limit). */
-  boolean needsNewMessages() {
-    return Collections.frequency(directories, Kind.OLD_COPY) > size() / 2
-        || (directories.contains(Kind.DIFFERING) && pace == Pace.MANY_WRITES);
   }
 
   int size() {

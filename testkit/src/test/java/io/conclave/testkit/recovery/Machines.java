@@ -3,14 +3,10 @@ package io.conclave.testkit.recovery;
 import io.conclave.keyspace.state.Jump;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.loop.MemberLoop;
-import io.conclave.member.peer.HandshakeNote;
-import io.conclave.member.peer.IdentityRefusal;
 import io.conclave.member.peer.PeerEnvelope;
 import io.conclave.member.peer.PeerEnvelopeCodec;
 import io.conclave.member.peer.PeerLane;
 import io.conclave.member.peer.PeerMessage;
-import io.conclave.member.recovery.Holdings;
-import io.conclave.member.recovery.NewestWrite;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,9 +28,6 @@ final class Machines {
 
   final SplittableRandom random;
   final List<Volume> volumes;
-
-  /** The places whose members send and read only the messages of release 1.1.0. */
-  final Set<Integer> released = new TreeSet<>();
 
   final Map<Integer, MemberRun> running = new TreeMap<>();
   final Map<Integer, String> exits = new TreeMap<>();
@@ -138,13 +131,11 @@ final class Machines {
 
   void send(MemberRun from, String address, PeerLane lane, PeerEnvelope envelope) {
     int to = reachedAt(address);
-    Optional<PeerEnvelope> sent =
-        released.contains(from.place) || released.contains(to)
-            ? asReleased(envelope, released.contains(to))
-            : Optional.of(envelope);
-    soon(() ->
-        sent.filter(_ -> running.containsKey(to) && connects(from.place, to))
-            .ifPresent(arrived -> running.get(to).receive(from, lane, decoded(arrived))));
+    soon(() -> {
+      if (running.containsKey(to) && connects(from.place, to)) {
+        running.get(to).receive(from, lane, decoded(envelope));
+      }
+    });
   }
 
   /** Passes refusals and notes through their codec, which leaves out a part of the evidence. */
@@ -153,32 +144,5 @@ final class Machines {
             || envelope.message() instanceof PeerMessage.Note
         ? PeerEnvelopeCodec.decode(PeerEnvelopeCodec.encode(envelope))
         : envelope;
-  }
-
-  /**
-   * Removes what release 1.1.0 neither sends nor reads. That release does not yield to an objector
-   * of another directory, so it is shown one without data.
-   */
-  private static Optional<PeerEnvelope> asReleased(PeerEnvelope envelope, boolean isReceiver) {
-    if (envelope.message() instanceof PeerMessage.Note(HandshakeNote note)) {
-      return note instanceof HandshakeNote.RefusedToo ? Optional.of(envelope) : Optional.empty();
-    }
-    if (!(envelope.message() instanceof PeerMessage.Refused refusal)) {
-      return envelope.message() instanceof PeerMessage.AlarmReport
-              || envelope.message() instanceof PeerMessage.FitnessReport
-          ? Optional.empty()
-          : Optional.of(envelope);
-    }
-    boolean neverYields =
-        isReceiver
-            && (refusal.why() == IdentityRefusal.OTHER_DATA_DIR || !refusal.why().endsProcess());
-    var plain =
-        new PeerMessage.Refused(
-            refusal.incarnation(),
-            refusal.boot(),
-            refusal.why(),
-            "refused",
-            neverYields ? Optional.of(Holdings.of(NewestWrite.NONE)) : Optional.empty());
-    return Optional.of(new PeerEnvelope(envelope.origin(), envelope.receiver(), 0, plain));
   }
 }

@@ -55,9 +55,7 @@ final class Oracle {
         List.copyOf(machines.running.values()).stream()
             .filter(member -> member.writes("/probe"))
             .toList();
-    return keepsData(serving)
-        .or(() -> keepsServing(serving))
-        .or(() -> plan.released().isEmpty() ? tellsOperator(serving) : Optional.empty());
+    return keepsData(serving).or(() -> keepsServing(serving)).or(() -> tellsOperator(serving));
   }
 
   private Optional<String> keepsData(List<MemberRun> serving) {
@@ -71,19 +69,14 @@ final class Oracle {
                 && Collections.frequency(plan.directories(), Kind.RESTORED) > plan.size() / 2);
     List<Integer> holders =
         isGivenUp ? List.of() : present().filter(place -> is(place, Kind.CURRENT)).toList();
-    if (holders.stream()
-        .anyMatch(place -> machines.exits.containsKey(place) && !plan.released().contains(place))) {
+    if (holders.stream().anyMatch(machines.exits::containsKey)) {
       return Optional.of("a member with all writes was stopped");
     }
-    boolean isReleasedMajority = plan.released().size() > plan.size() / 2;
     for (MemberRun member : serving) {
       if (!laterWrites.stream().allMatch(key -> Volume.has(member.tree(), key))) {
         return Optional.of("a member serves without a new write");
       }
-      if (!holders.isEmpty()
-          && !Volume.has(member.tree(), LAST_WRITE)
-          && !member.hasAlarm()
-          && !isReleasedMajority) {
+      if (!holders.isEmpty() && !Volume.has(member.tree(), LAST_WRITE) && !member.hasAlarm()) {
         return Optional.of("a member serves without the last write, and without an alarm");
       }
     }

@@ -46,13 +46,7 @@ public final class RecoveryRulesTest {
   @Test
   @Tag("campaign")
   void samplesOfFiveMembers() {
-    check(samples(5, false));
-  }
-
-  @Test
-  @Tag("campaign")
-  void samplesWithTheMessagesOfTheLastRelease() {
-    check(samples(3, true));
+    check(samples(5));
   }
 
   @Test
@@ -80,12 +74,9 @@ public final class RecoveryRulesTest {
     return all;
   }
 
-  private static List<Combination> samples(int size, boolean isMixed) {
+  private static List<Combination> samples(int size) {
     var random = new SplittableRandom(size);
-    return Stream.generate(() -> Combination.sample(size, isMixed, random))
-        .filter(plan -> !isMixed || !plan.needsNewMessages())
-        .limit(1000)
-        .toList();
+    return Stream.generate(() -> Combination.sample(size, random)).limit(1000).toList();
   }
 
   private static void check(List<Combination> plans) {

@@ -61,7 +61,6 @@ final class Trial {
     this.plan = plan;
     Past past = Past.of(plan.size(), plan.wasRestored());
     this.machines = new Machines(List.of(), past.nanos, plan.toString().hashCode());
-    machines.released.addAll(plan.released());
     for (int place = 0; place < plan.size(); place++) {
       machines.volumes.add(
           switch (plan.directories().get(place)) {
