@@ -133,9 +133,7 @@ public final class Admissions {
       }
       if (facts.members().stream()
           .anyMatch(entry -> JoinRules.isUnusedAt(entry, process.peerUrls()))) {
-        // An operator has made its entry. A process of release 1.2.0 still waits for this consent.
-        verdicts.add(new Verdict(process.ticket(), MemberId.NONE, false, ""));
-        continue;
+        continue; // an operator has made its entry, so it needs no verdict
       }
       Verdict verdict = judge(facts, candidate);
       verdicts.add(verdict);

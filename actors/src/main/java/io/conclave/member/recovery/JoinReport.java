@@ -47,13 +47,13 @@ public sealed interface JoinReport {
    * @param plan as for {@link Empty} while its cluster has never had a leader, and otherwise ""
    * @param members the committed configuration
    * @param verdicts its decisions on the empty processes that it has found
-   * @param declared the peer URLs without an entry at which it expects a member; none from 1.2.0
+   * @param declared the peer URLs without an entry at which it expects a member
    * @param isBlocked whether it has no leader, and refuses a peer or is refused by one
-   * @param conflicts its open and settled conflicts; none from 1.3.0
-   * @param isOrphanedStandby whether it is a standby without a leader; false up to 1.4.0
-   * @param commitIndex its commit index; 0 up to 1.4.0
+   * @param conflicts its open and settled conflicts
+   * @param isOrphanedStandby whether it is a standby without a leader
+   * @param commitIndex its commit index
    * @param unwrittenSinceMillis the time of its side's forced start while no client has written
-   *     since, and otherwise 0; 0 up to 1.5.0
+   *     since, and otherwise 0
    */
   record Running(
       long clusterId,

@@ -101,8 +101,7 @@ public final class RejoinRules {
     return writes.isEmpty()
             || leaders.stream()
                 .allMatch(leader ->
-                    hasSettled(leader, peers, writes.get())
-                        || needsVote(leader, self, writes.get()))
+                    hasSettled(leader, writes.get()) || needsVote(leader, self, writes.get()))
         ? Step.JOIN
         : Step.AWAIT_SETTLEMENT;
   }
@@ -203,13 +202,7 @@ public final class RejoinRules {
         && member.log().get().isStandby();
   }
 
-  /** Followers count too, because a leader of release 1.3.0 compares no writes. */
-  private static boolean hasSettled(Running leader, List<Running> peers, Conflict writes) {
-    return peers.stream()
-        .filter(peer ->
-            peer.equals(leader)
-                || (leader.conflicts().isEmpty() && leader.has(peer.self()) && !peer.isBlocked()))
-        .flatMap(peer -> peer.conflicts().stream())
-        .anyMatch(known -> known.isSettled() && known.covers(writes));
+  private static boolean hasSettled(Running leader, Conflict writes) {
+    return leader.conflicts().stream().anyMatch(known -> known.isSettled() && known.covers(writes));
   }
 }

@@ -90,9 +90,9 @@ final class AdmissionsTest {
     membership =
         Membership.of(List.of(voter(1), voter(2), new Membership.Member(OLD, "", urls(3), true)));
     isProven = false;
-    assertTrue(refused().getFirst().consents(), "a process of 1.2.0 waits for the consent");
-    var ofOlderLeader = new Verdict(process.ticket(), MemberId.NONE, false, "no proof");
-    for (List<Verdict> verdicts : List.of(List.<Verdict>of(), List.of(ofOlderLeader))) {
+    assertEquals(List.of(), refused());
+    var outdated = new Verdict(process.ticket(), MemberId.NONE, false, "no proof");
+    for (List<Verdict> verdicts : List.of(List.<Verdict>of(), List.of(outdated))) {
       var report =
           new Running(
               1,

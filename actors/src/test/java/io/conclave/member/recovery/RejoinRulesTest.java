@@ -40,11 +40,8 @@ final class RejoinRulesTest {
           writes                 | leader removed settled                          | JOIN
           writes                 | leader removed settled-fewer                    | AWAIT_SETTLEMENT
           writes                 | leader removed settled, leader removed reported | AWAIT_SETTLEMENT
-          # A follower speaks only for a leader that compares no writes.
-          writes                 | leader removed, settled                         | JOIN
-          writes                 | leader removed reported, settled                | AWAIT_SETTLEMENT
-          writes                 | leader removed, settled blocked                 | AWAIT_SETTLEMENT
-          writes                 | leader removed, settled stranger                | AWAIT_SETTLEMENT
+          # A follower does not speak for its leader.
+          writes                 | leader removed, settled                         | AWAIT_SETTLEMENT
           # A removed standby whose URL has an entry waits only until its conflict is reported.
           writes standby         | leader removed entry reported                   | JOIN
           writes standby         | leader removed entry                            | AWAIT_SETTLEMENT

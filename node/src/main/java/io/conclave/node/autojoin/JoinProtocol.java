@@ -11,7 +11,6 @@ import io.conclave.member.recovery.JoinReport.Running;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.net.http.Responses;
 import io.conclave.node.bootstrap.RemoteCluster;
-import io.conclave.node.flags.AutoJoinFlags.Secret;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.raft.core.Membership;
@@ -29,7 +28,6 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
-import java.util.stream.Stream;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
@@ -37,7 +35,6 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.ObjectMapper;
-import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Encodes and fetches the reports at {@value #PATH} of the peer URLs. A request changes nothing. It
@@ -47,10 +44,7 @@ final class JoinProtocol {
   static final String PATH = "/auto-join";
   static final String CHALLENGE = "challenge=";
 
-  /**
-   * Ends a challenge whose sender accepts both keys of a {@link Secret}. Release 1.2.0 just signs
-   * it as part of the challenge.
-   */
+  /** Ends each challenge. Without it, release 1.7.0 takes a byte order mark as part of the key. */
   static final String ACCEPTS_TEXT = "-text";
 
   private static final Duration TIMEOUT = Duration.ofSeconds(3);
@@ -91,8 +85,7 @@ final class JoinProtocol {
   }
 
   HttpResponse response(Empty report, String query) {
-    Function<Secret, Bytes> key = query.endsWith(ACCEPTS_TEXT) ? Secret::text : Secret::stored;
-    return json(Map.of("empty", report, "signature", sign(report, query, key).orElse("")));
+    return json(Map.of("empty", report, "signature", sign(report, query).orElse("")));
   }
 
   private static HttpResponse json(Map<String, Object> fields) {
@@ -160,9 +153,9 @@ final class JoinProtocol {
     byte[] given = Bytes.utf8(response.signature()).toArray();
     boolean proven =
         hasSecret()
-            ? Stream.of(sign(process, query, Secret::text), sign(process, query, Secret::stored))
-                .flatMap(Optional::stream)
-                .anyMatch(own -> MessageDigest.isEqual(Bytes.utf8(own).toArray(), given))
+            ? sign(process, query)
+                .filter(own -> MessageDigest.isEqual(Bytes.utf8(own).toArray(), given))
+                .isPresent()
             : settings.peerTls().verifiesWithCa()
                 && MemberUrl.parseReachable(urls).stream().allMatch(MemberUrl::isHttps);
     return Optional.of(new Candidate(process, proven));
@@ -173,14 +166,14 @@ final class JoinProtocol {
   }
 
   /** Returns empty without a secret, and while its file is unusable. */
-  private Optional<String> sign(Empty process, String query, Function<Secret, Bytes> key) {
+  private Optional<String> sign(Empty process, String query) {
     try {
-      Optional<Secret> secret = settings.autoJoin().orElseThrow().secret();
+      Optional<Bytes> secret = settings.autoJoin().orElseThrow().secret();
       if (secret.isEmpty()) {
         return Optional.empty();
       }
       Mac mac = Mac.getInstance(MAC);
-      mac.init(new SecretKeySpec(key.apply(secret.get()).toArray(), MAC));
+      mac.init(new SecretKeySpec(secret.get().toArray(), MAC));
       String text =
           String.join(
               "\n",
@@ -226,15 +219,8 @@ final class JoinProtocol {
     Signed foreign = unknown("another program listens at its peer URL");
     try {
       JsonNode json = JSON.readTree(body);
-      if (json.get("running") instanceof ObjectNode running) {
-        // Earlier releases lack these fields.
-        running.putIfAbsent("conflicts", running.arrayNode());
-        running.putIfAbsent("declared", running.arrayNode());
-        running.putIfAbsent("isBlocked", running.booleanNode(false));
-        running.putIfAbsent("isOrphanedStandby", running.booleanNode(false));
-        running.putIfAbsent("commitIndex", running.numberNode(0));
-        running.putIfAbsent("unwrittenSinceMillis", running.numberNode(0));
-        return new Signed(JSON.treeToValue(running, Running.class), "");
+      if (json.hasNonNull("running")) {
+        return new Signed(JSON.treeToValue(json.get("running"), Running.class), "");
       }
       if (json.hasNonNull("refused")) {
         return new Signed(JSON.treeToValue(json.get("refused"), JoinReport.Refused.class), "");

@@ -19,15 +19,6 @@ public record AutoJoinFlags(Optional<Path> secretFile, boolean countsStartedMemb
   private static final int SECRET_BYTES_MIN = 16;
   private static final int SECRET_BYTES_MAX = 64 << 10;
 
-  /**
-   * The keys that a file yields. They differ only if it has a byte order mark.
-   *
-   * @param text the key from the text that an editor shows
-   * @param stored the key from the file's bytes, which is the only one that releases up to 1.2.0
-   *     know
-   */
-  public record Secret(Bytes text, Bytes stored) {}
-
   /** Reads the flags, and returns empty without {@code --auto-join}. */
   static Optional<AutoJoinFlags> of(FlagValues values) throws StartRefused {
     Optional<Path> file =
@@ -60,7 +51,7 @@ public record AutoJoinFlags(Optional<Path> secretFile, boolean countsStartedMemb
   /**
    * Reads the secret without surrounding white space. The file may change while the member runs.
    */
-  public Optional<Secret> secret() throws StartRefused {
+  public Optional<Bytes> secret() throws StartRefused {
     if (secretFile.isEmpty()) {
       return Optional.empty();
     }
@@ -70,11 +61,10 @@ public record AutoJoinFlags(Optional<Path> secretFile, boolean countsStartedMemb
     try {
       SecretFile file = SecretFile.read(secretFile.get(), SECRET_BYTES_MAX, rule);
       String text = stripped(file.text());
-      String stored = stripped(file.stored());
-      if (stored.length() < SECRET_BYTES_MIN || text.isEmpty()) {
+      if (stripped(file.stored()).length() < SECRET_BYTES_MIN || text.isEmpty()) {
         throw new IOException(rule);
       }
-      return Optional.of(new Secret(Bytes.utf8(text), Bytes.utf8(stored)));
+      return Optional.of(Bytes.utf8(text));
     } catch (IOException e) {
       throw StartRefused.because("--auto-join-secret-file: %s", e.getMessage());
     }

@@ -1,6 +1,7 @@
 package io.conclave.node.autojoin;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
 import io.conclave.json.JsonMappers;
 import io.conclave.keyspace.state.ClusterMember;
@@ -22,13 +23,14 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Pins the reports of releases 1.2.0 and 1.3.0, which later members must still understand. */
+/** Pins the reports that members of this release and of the previous one exchange. */
 final class JoinProtocolTest {
   private static final String URL = "http://127.0.0.1:2380";
 
   @Test
   void theReportOfARunningMemberKeepsItsFormat() throws IOException {
     var self = new ClusterMember(new MemberId(2), "a", List.of(URL), List.of("http://a:2379"));
+    var conflict = new Conflict(new MemberId(3), -3, "a:1", new Ancestry.Mark(4, 5, 7, 6), true);
     var verdict = new JoinReport.Verdict(new MemberId(7), new MemberId(4), true, "no");
     var report =
         new JoinReport.Running(
@@ -39,9 +41,12 @@ final class JoinProtocolTest {
             List.of(self),
             Set.of(new MemberId(3)),
             List.of(verdict),
-            List.of(),
-            false,
-            List.of());
+            List.of(List.of(URL)),
+            true,
+            List.of(conflict),
+            true,
+            8,
+            9);
     String released =
         """
         {"running": {"clusterId": 1, "self": {"value": 2}, "leads": true, "plan": "p",
@@ -49,74 +54,24 @@ final class JoinProtocolTest {
             "clientUrls": ["http://a:2379"]}],
           "removed": [{"value": 3}],
           "verdicts": [{"ticket": {"value": 7}, "replaces": {"value": 4}, "standby": true,
-            "objection": "no"}]}}
-        """;
-    assertEquals(report, JoinProtocol.decode(released).report());
-    assertJson(
-        withNewestFields(
-            released.replace(
-                "]}}", "], \"declared\": [], \"isBlocked\": false, \"conflicts\": []}}")),
-        JoinProtocol.response(report));
-  }
-
-  @Test
-  void theFieldsOfRelease130KeepTheirFormat() throws IOException {
-    var report =
-        new JoinReport.Running(
-            1,
-            new MemberId(2),
-            false,
-            "",
-            List.of(),
-            Set.of(),
-            List.of(),
-            List.of(List.of(URL)),
-            true,
-            List.of());
-    String released =
-        """
-        {"running": {"clusterId": 1, "self": {"value": 2}, "leads": false, "plan": "",
-          "members": [], "removed": [], "verdicts": [],
-          "declared": [["http://127.0.0.1:2380"]], "isBlocked": true}}
-        """;
-    assertEquals(report, JoinProtocol.decode(released).report());
-    assertJson(
-        withNewestFields(released.replace("true}}", "true, \"conflicts\": []}}")),
-        JoinProtocol.response(report));
-  }
-
-  @Test
-  void theConflictsThatRelease140AddedKeepTheirFormat() throws IOException {
-    var conflict = new Conflict(new MemberId(3), -3, "a:1", new Ancestry.Mark(4, 5, 7, 6), true);
-    var report =
-        new JoinReport.Running(
-            1,
-            new MemberId(2),
-            false,
-            "",
-            List.of(),
-            Set.of(),
-            List.of(),
-            List.of(),
-            false,
-            List.of(conflict));
-    String released =
-        """
-        {"running": {"clusterId": 1, "self": {"value": 2}, "leads": false, "plan": "",
-          "members": [], "removed": [], "verdicts": [], "declared": [], "isBlocked": false,
+            "objection": "no"}],
+          "declared": [["http://127.0.0.1:2380"]], "isBlocked": true,
           "conflicts": [{"member": {"value": 3}, "directory": -3, "address": "a:1",
-            "isSettled": true, "newest": {"term": 4, "offset": 5, "index": 7, "commit": 6}}]}}
+            "isSettled": true, "newest": {"term": 4, "offset": 5, "index": 7, "commit": 6}}],
+          "isOrphanedStandby": true, "commitIndex": 8, "unwrittenSinceMillis": 9}}
         """;
     assertEquals(report, JoinProtocol.decode(released).report());
-    assertJson(withNewestFields(released), JoinProtocol.response(report));
+    assertJson(released, JoinProtocol.response(report));
   }
 
-  /** Adds the fields that follow those of release 1.4.0, which ignores them. */
-  private static String withNewestFields(String released) {
-    return released.replace(
-        "{\"running\": {",
-        "{\"running\": {\"isOrphanedStandby\": false, \"commitIndex\": 0,"
-            + " \"unwrittenSinceMillis\": 0, ");
+  @Test
+  void aReportWithoutSomeOfItsListsMayHideData() {
+    String incomplete =
+        """
+        {"running": {"clusterId": 1, "self": {"value": 2}, "leads": false, "plan": "",
+          "members": [], "removed": [], "verdicts": []}}
+        """;
+    assertInstanceOf(JoinReport.Unknown.class, JoinProtocol.decode(incomplete).report());
   }
 
   @Test
@@ -157,15 +112,11 @@ final class JoinProtocolTest {
         protocol.response(report, JoinProtocol.CHALLENGE + "x"));
     assertEquals("/auto-join", JoinProtocol.PATH);
 
-    // A byte order mark is part of the key only for a challenge of 1.2.0.
+    // A byte order mark is no part of the key.
     String query = "challenge=x-text";
     String unmarked = body(protocol.response(report, query));
     Files.writeString(secret, "\uFEFF" + Files.readString(secret));
     assertJson(unmarked, protocol.response(report, query));
-    assertEquals(
-        "bb9474e7edb8b9729fbccb23e685daed3fd2f1c04e4e26ccb08fe4ec43e0833a",
-        JoinProtocol.decode(body(protocol.response(report, JoinProtocol.CHALLENGE + "x")))
-            .signature());
   }
 
   private static void assertJson(String expected, HttpResponse response) throws IOException {
