@@ -51,7 +51,7 @@ public final class ClusterLink extends AbstractMatchingBehavior<ClusterLink.Comm
 
   private static final String ROLE_PREFIX = "member-";
 
-  /** The role of nodes that exchange their status. Older versions lack it and get no gossip. */
+  /** Distributed Data sends its gossip only to nodes with this role, also in release 1.7.0. */
   private static final String STATUS_ROLE = "status";
 
   private static final String EXCHANGE = "status";
@@ -134,13 +134,6 @@ public final class ClusterLink extends AbstractMatchingBehavior<ClusterLink.Comm
     if (nodes.size() > 1 && getContext().getChild(EXCHANGE).isEmpty()) {
       getContext().spawn(StatusExchange.create(setup.statuses()), EXCHANGE);
     }
-    setup
-        .statuses()
-        .setOlderVersions(
-            nodes.stream()
-                .filter(node -> !node.hasRole(STATUS_ROLE))
-                .flatMap(node -> id(node).stream())
-                .collect(Collectors.toSet()));
     down(nodes);
   }
 

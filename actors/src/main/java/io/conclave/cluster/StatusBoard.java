@@ -7,7 +7,6 @@ import io.conclave.raft.core.MemberId;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -30,7 +29,6 @@ public final class StatusBoard {
   private final Map<MemberId, Long> seenStamps = new ConcurrentHashMap<>();
   private final Map<MemberId, Arrival> arrivals = new ConcurrentHashMap<>();
   private final boolean clusterIsOn;
-  private volatile Set<MemberId> olderVersions = Set.of();
   private volatile Optional<Supplier<ClientSummary>> ownClients = Optional.empty();
 
   private record Arrival(MemberStatus status, long atNanos) {}
@@ -58,12 +56,9 @@ public final class StatusBoard {
                 arrival.status(), Duration.ofNanos(nanoTime.getAsLong() - arrival.atNanos())));
   }
 
-  /** Returns the reason, in case the status of {@code member} is missing or out of date. */
-  public StatusGap gap(MemberId member) {
-    if (!clusterIsOn) {
-      return StatusGap.CLUSTER_OFF;
-    }
-    return olderVersions.contains(member) ? StatusGap.OLDER_VERSION : StatusGap.NOT_RECEIVED;
+  /** Returns the reason, in case the status of another member is missing or out of date. */
+  public StatusGap gap() {
+    return clusterIsOn ? StatusGap.NOT_RECEIVED : StatusGap.CLUSTER_OFF;
   }
 
   MemberId self() {
@@ -78,11 +73,6 @@ public final class StatusBoard {
   /** Measures the local member. Unlike {@link #of}, this takes the time to include its clients. */
   public MemberStatus measureOwn() {
     return own.get().withClients(ownClients.map(Supplier::get));
-  }
-
-  /** Records which nodes of Pekko Cluster lack the role of status publishers. */
-  void setOlderVersions(Set<MemberId> members) {
-    olderVersions = members;
   }
 
   /**

@@ -2,8 +2,6 @@ package io.conclave.cluster;
 
 /** The reason why no complete and current status of a running member is known. */
 public enum StatusGap {
-  /** The member runs a version that publishes no status. */
-  OLDER_VERSION,
   /** The member that was asked runs with {@code conclave.cluster = off}. */
   CLUSTER_OFF,
   /** The two members are not, or not yet, in the same Pekko Cluster. */

@@ -47,7 +47,7 @@ public final class LocalReports {
               status,
               status.filter(KnownStatus::isCurrent).isPresent()
                   ? Optional.empty()
-                  : Optional.of(gateways.statuses().gap(id)),
+                  : Optional.of(gateways.statuses().gap()),
               MemberReport.Contact.NONE,
               anonymousAccess,
               fitness.stuck().contains(id),

@@ -287,9 +287,6 @@ public record Diagnosis(
 
   private static String note(MemberReport member, StatusGap gap) {
     return switch (gap) {
-      case OLDER_VERSION ->
-          "%s runs an older version that publishes no status, so it is not checked in detail."
-              .formatted(member.title());
       case CLUSTER_OFF ->
           "conclave.cluster is off, so this member receives no status from the others."
               + " 'conclavectl doctor' asks them directly.";

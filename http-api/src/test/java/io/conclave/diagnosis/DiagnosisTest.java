@@ -174,12 +174,12 @@ final class DiagnosisTest {
   }
 
   @Test
-  void aMemberOfAnOlderVersionGetsANoteAndNoFinding() {
+  void aRunningMemberWithoutAStatusGetsANoteAndNoFinding() {
     Diagnosis diagnosis =
         Diagnosis.of(with(well(2), withoutStatus("c", "infra3", true, Contact.NONE)));
     assertEquals(State.HEALTHY, diagnosis.state());
     assertEquals(List.of(), diagnosis.findings());
-    assertTrue(diagnosis.notes().getFirst().startsWith("infra3 runs an older version"));
+    assertTrue(diagnosis.notes().getFirst().startsWith("infra3 runs, but no current status"));
   }
 
   @Test
@@ -238,7 +238,7 @@ final class DiagnosisTest {
         false,
         runs,
         Optional.empty(),
-        Optional.of(StatusGap.OLDER_VERSION),
+        Optional.of(StatusGap.NOT_RECEIVED),
         contact,
         Optional.empty());
   }

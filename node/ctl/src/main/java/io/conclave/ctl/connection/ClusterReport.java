@@ -22,7 +22,7 @@ import java.util.Set;
 import java.util.function.Function;
 
 /**
- * What one member of any release says about all members at {@code /v2/stats/cluster}.
+ * What one member says about all members at {@code /v2/stats/cluster}.
  *
  * @param self the id of the member that was asked
  */
@@ -34,15 +34,8 @@ public record ClusterReport(String self, long term, List<Listed> members) {
    *
    * @param isStandby whether it is a learner that gets a vote only on request
    * @param isImpaired whether it is a running voter that does not count for the cluster's margin
-   * @param basics the role, version, free disk space and memory, which even a release without a
-   *     status reports
    */
-  public record Listed(
-      MemberReport report,
-      boolean leads,
-      boolean isStandby,
-      boolean isImpaired,
-      MemberStatus basics) {}
+  public record Listed(MemberReport report, boolean leads, boolean isStandby, boolean isImpaired) {}
 
   /** Decodes a response. Anything else than a diagnosis has no members. */
   public static ClusterReport of(Json diagnosis) {
@@ -81,11 +74,7 @@ public record ClusterReport(String self, long term, List<Listed> members) {
                 ? OptionalLong.of(member.at("behindSeconds").number())
                 : OptionalLong.empty());
     return new Listed(
-        report,
-        leads(member),
-        member.at("isStandby").isTrue(),
-        member.at("isImpaired").isTrue(),
-        basics(member, diagnosis));
+        report, leads(member), member.at("isStandby").isTrue(), member.at("isImpaired").isTrue());
   }
 
   private static boolean leads(Json member) {
@@ -135,14 +124,6 @@ public record ClusterReport(String self, long term, List<Listed> members) {
         transfer.at("doneBytes").number(),
         transfer.at("totalBytes").number(),
         transfer.at("secondsLeft").number());
-  }
-
-  private static MemberStatus basics(Json member, Json diagnosis) {
-    boolean knowsLeader = diagnosis.at("members").items().stream().anyMatch(ClusterReport::leads);
-    Role role = knowsLeader ? Role.of(member.at("role").text()) : Role.NO_LEADER;
-    Map<Figure, Long> figures = figures(member);
-    figures.put(Figure.TERM, diagnosis.at("term").number());
-    return new MemberStatus(role, member.at("version").text(), figures, Map.of());
   }
 
   private static Map<Figure, Long> figures(Json object) {

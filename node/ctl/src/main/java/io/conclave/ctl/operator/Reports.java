@@ -274,20 +274,12 @@ final class Reports {
     List<MemberReport> entries = replies.stream().flatMap(reply -> reply.about(own.id())).toList();
     boolean responded = own.contact().responded();
     boolean runs = responded || entries.stream().anyMatch(MemberReport::runs);
-    Optional<KnownStatus> status;
-    Optional<StatusGap> gap;
-    if (responded && own.about(own.id()).allMatch(one -> one.status().isEmpty())) {
-      status =
-          own.decoded().member(own.id()).map(one -> new KnownStatus(one.basics(), Duration.ZERO));
-      gap = Optional.of(StatusGap.OLDER_VERSION);
-    } else {
-      status =
-          Stream.concat(own.about(own.id()), entries.stream())
-              .flatMap(one -> one.status().stream())
-              .min(Comparator.comparing(KnownStatus::age));
-      boolean isCurrent = status.filter(KnownStatus::isCurrent).isPresent();
-      gap = isCurrent ? Optional.empty() : Optional.of(StatusGap.NOT_RECEIVED);
-    }
+    Optional<KnownStatus> status =
+        Stream.concat(own.about(own.id()), entries.stream())
+            .flatMap(one -> one.status().stream())
+            .min(Comparator.comparing(KnownStatus::age));
+    boolean isCurrent = status.filter(KnownStatus::isCurrent).isPresent();
+    Optional<StatusGap> gap = isCurrent ? Optional.empty() : Optional.of(StatusGap.NOT_RECEIVED);
     // A member that is cut off does not learn of a promotion or a demotion.
     boolean isLearner =
         replies.stream()

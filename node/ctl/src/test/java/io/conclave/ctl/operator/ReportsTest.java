@@ -6,10 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.base.Bytes;
 import io.conclave.cluster.MemberStatus.Figure;
-import io.conclave.cluster.StatusGap;
 import io.conclave.ctl.connection.Json;
 import io.conclave.ctl.operator.Reports.Reply;
-import io.conclave.diagnosis.Diagnosis;
 import io.conclave.diagnosis.MemberReport;
 import io.conclave.diagnosis.MemberReport.Contact;
 import java.io.IOException;
@@ -42,16 +40,6 @@ final class ReportsTest {
   void aMemberIsDownIfNoPeerReachesIt() throws IOException {
     Reply a = reply("a", "{'id':'b','role':'silent'}");
     assertFalse(Reports.merge(List.of(B_REFUSES, a)).getFirst().runs());
-  }
-
-  @Test
-  void anOlderVersionIsHealthyAndShowsWhatItReports() throws IOException {
-    List<MemberReport> reports =
-        Reports.merge(List.of(reply("a", "{'id':'a','role':'leader','version':'0.1','memory':5}")));
-    assertEquals(Optional.of(StatusGap.OLDER_VERSION), reports.getFirst().gap());
-    assertEquals(5, reports.getFirst().current(Figure.MEMORY).orElseThrow());
-    assertEquals(Diagnosis.State.HEALTHY, Diagnosis.of(reports).state());
-    assertEquals(List.of(), Diagnosis.of(reports).findings());
   }
 
   private static Reply reply(String id, String entry) throws IOException {
