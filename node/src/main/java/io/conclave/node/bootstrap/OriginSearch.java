@@ -94,7 +94,7 @@ public final class OriginSearch {
     ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
     var answers = new ExecutorCompletionService<Optional<ClusterOrigin>>(threads);
     for (List<MemberUrl> urls : others) {
-      var _ = answers.submit(() -> ask(client, urls));
+      var _ = answers.submit(() -> client.note(urls, OriginNote.PATH).flatMap(OriginNote::decode));
     }
     Optional<ClusterOrigin> found = Optional.empty();
     try {
@@ -111,12 +111,5 @@ public final class OriginSearch {
     } finally {
       threads.shutdownNow();
     }
-  }
-
-  /** A member of 1.0.0 serves no origin. */
-  private static Optional<ClusterOrigin> ask(RemoteCluster.Client client, List<MemberUrl> urls) {
-    return client
-        .note(urls, OriginNote.PATH)
-        .flatMap(note -> note.isEmpty() ? Optional.of(UNRECORDED) : OriginNote.decode(note));
   }
 }

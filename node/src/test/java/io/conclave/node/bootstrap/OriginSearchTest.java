@@ -104,7 +104,6 @@ final class OriginSearchTest {
   @Test
   void aJoiningMemberAsksTheCluster() throws Exception {
     try (var peer = new FakeEtcdPeer()) {
-      assertEquals(new ClusterOrigin(false, true), join(peer));
       peer.serve(OriginNote.PATH, () -> OriginNote.encode(ClusterOrigin.ETCD_3));
       assertEquals(ClusterOrigin.ETCD_3, join(peer));
     }
@@ -113,6 +112,7 @@ final class OriginSearchTest {
   @Test
   void aJoiningMemberDoesNotGuess() throws Exception {
     try (var peer = new FakeEtcdPeer()) {
+      assertThrows(StartRefused.class, () -> join(peer));
       peer.serve(OriginNote.PATH, () -> "damaged");
       assertThrows(StartRefused.class, () -> join(peer));
     }
