@@ -2,7 +2,6 @@ package io.conclave.etcd;
 
 import io.conclave.persistence.backup.Backup;
 import io.conclave.raft.core.LogPosition;
-import java.util.Optional;
 
 /**
  * The index at which Raft's log begins after an import from etcd. Clients must not see it fall, and
@@ -10,7 +9,7 @@ import java.util.Optional;
  * is rounded up, and is part of the mark from which the member ids are derived.
  */
 public record LogStart(long index) {
-  /** The start after a snapshot, as in etcd. Releases up to 1.3.0 use it for every import. */
+  /** The start after a snapshot, as in etcd. */
   private static final LogStart FIRST = new LogStart(1);
 
   private static final long STEP = 1_000_000;
@@ -26,28 +25,6 @@ public record LogStart(long index) {
   }
 
   /**
-   * Returns an import with the start and the mark that releases up to 1.3.0 give it, so that a
-   * member can complete a move that they have begun.
-   *
-   * @return empty if those releases treat the backup as this one does
-   */
-  public static Optional<Backup> ofEarlierReleases(Backup backup) {
-    String suffix = new LogStart(backup.position().index()).suffix();
-    if (!backup.mark().endsWith(suffix)) {
-      return Optional.empty();
-    }
-    return Optional.of(
-        new Backup(
-            backup.tree(),
-            FIRST.position(),
-            backup.mark().replace(suffix, ""),
-            backup.endedCluster(),
-            backup.keepsRevisions(),
-            backup.origin(),
-            backup.term()));
-  }
-
-  /**
    * Returns the position, whose term is equal on all founders, unlike their {@link Backup#term}.
    */
   LogPosition position() {
@@ -56,10 +33,6 @@ public record LogStart(long index) {
 
   /** Returns the mark of the data with this fingerprint. */
   String mark(String fingerprint) {
-    return equals(FIRST) ? fingerprint : fingerprint + suffix();
-  }
-
-  private String suffix() {
-    return "@" + index;
+    return equals(FIRST) ? fingerprint : fingerprint + "@" + index;
   }
 }

@@ -2,12 +2,7 @@ package io.conclave.etcd;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.conclave.keyspace.state.KeySpace;
-import io.conclave.persistence.backup.Backup;
-import io.conclave.persistence.backup.ClusterOrigin;
 import io.conclave.raft.core.LogPosition;
-import java.util.Optional;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -24,24 +19,5 @@ final class LogStartTest {
     LogStart start = LogStart.after(new LogPosition(term, end));
     assertEquals(new LogPosition(1, index), start.position());
     assertEquals(mark, start.mark("data"));
-  }
-
-  @Test
-  void aMoveOfAnEarlierReleaseKeepsItsStartButGetsTheTerm() {
-    LogStart start = LogStart.after(new LogPosition(7, 90));
-    var backup =
-        new Backup(
-            KeySpace.initial(10),
-            start.position(),
-            start.mark("data"),
-            Optional.of(1L),
-            true,
-            ClusterOrigin.ETCD_3,
-            7);
-    Backup earlier = LogStart.ofEarlierReleases(backup).orElseThrow();
-    assertEquals("data", earlier.mark());
-    assertEquals(new LogPosition(1, 1), earlier.position());
-    assertEquals(7, earlier.term());
-    assertEquals(Optional.empty(), LogStart.ofEarlierReleases(earlier));
   }
 }

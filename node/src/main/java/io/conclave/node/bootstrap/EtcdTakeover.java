@@ -6,7 +6,6 @@ import io.conclave.etcd.EtcdImport;
 import io.conclave.etcd.EtcdLockProbe;
 import io.conclave.etcd.EtcdShutdownCheck;
 import io.conclave.etcd.EtcdWriter;
-import io.conclave.etcd.LogStart;
 import io.conclave.etcd.v3.ImportOptions;
 import io.conclave.etcd.v3.ImportRefused;
 import io.conclave.keyspace.state.Jump;
@@ -25,9 +24,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 
 /**
  * Reads a snapshot file or a data directory of etcd as the initial state of a new cluster. If that
@@ -87,19 +84,6 @@ final class EtcdTakeover {
       log.info("the other initial members must start with the same data as " + directory.root());
     }
     return backup;
-  }
-
-  /**
-   * Returns an import in the form of an earlier release if a peer has begun the move with that one,
-   * and otherwise unchanged.
-   *
-   * @param ownId gives this member's id in a cluster that is founded from a backup
-   */
-  static Backup asBegunBy(
-      Supplier<List<DataChoice.Peer>> peers, Backup backup, Function<Backup, MemberId> ownId) {
-    return LogStart.ofEarlierReleases(backup)
-        .filter(earlier -> peers.get().stream().anyMatch(peer -> peer.knows(ownId.apply(earlier))))
-        .orElse(backup);
   }
 
   /**

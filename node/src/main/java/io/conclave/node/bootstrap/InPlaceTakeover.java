@@ -24,7 +24,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
@@ -89,14 +88,8 @@ final class InPlaceTakeover {
     List<List<MemberUrl>> others =
         known.stream().filter(one -> !one.isSelf()).map(Founder::peerUrls).toList();
     List<DataChoice.Peer> peers = DataChoice.ask(others, settings);
-    Function<Backup, String> tokenOf =
-        one -> TakeoverNote.tokenOf(one.mark(), text(founders), options);
-    Backup backup =
-        EtcdTakeover.asBegunBy(
-            () -> peers,
-            EtcdTakeover.asForced(given, settings),
-            one -> MemberIds.ofFounder(self.texts(), tokenOf.apply(one)));
-    String token = tokenOf.apply(backup);
+    Backup backup = EtcdTakeover.asForced(given, settings);
+    String token = TakeoverNote.tokenOf(backup.mark(), text(founders), options);
     var note = new TakeoverNote(files.get(), token, rank, options, data.digest().stream().toList());
     Bootstrap own = bootstrap(founders, note.token(), data.clusterId());
     var dataChoice = new DataChoice(settings, note, own.clusterId(), self.peerUrls());

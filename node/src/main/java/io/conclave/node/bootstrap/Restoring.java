@@ -21,12 +21,10 @@ import io.conclave.persistence.disk.DataFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.function.Function;
 import java.util.random.RandomGenerator;
 
 /**
@@ -177,16 +175,8 @@ public record Restoring(
             + (continues && jump.equals(Jump.NONE)
                 ? "/continued/"
                 : "/" + Jump.describe(jump) + "/");
-    Function<Backup, Bootstrap> founding =
-        one -> Bootstrap.of(founders, settings.name(), token + one.mark());
-    List<List<MemberUrl>> others = new ArrayList<>(founders.values());
-    others.remove(founders.get(settings.name()));
-    Backup backup =
-        EtcdTakeover.asBegunBy(
-            () -> DataChoice.ask(others, settings),
-            continues ? EtcdTakeover.asForced(given, settings) : given.asCopy(),
-            founding.andThen(Bootstrap::self));
-    Bootstrap bootstrap = founding.apply(backup);
+    Backup backup = continues ? EtcdTakeover.asForced(given, settings) : given.asCopy();
+    Bootstrap bootstrap = Bootstrap.of(founders, settings.name(), token + backup.mark());
     if (given.keepsRevisions()) {
       // This is the id that etcd's restore gives. As it does not depend on the data, founders with
       // different files get the refusal that names --restore-from.
