@@ -158,7 +158,7 @@ final class PekkoExchanges implements Exchanges {
     if (template.isEmpty() || !templateHost.equals(head.host())) {
       templateHost = head.host();
       HttpRequest get = HttpRequest.create().addHeader(RawHeader.create("Host", templateHost));
-      ClientAddress address = ClientAddress.ofHttp(channel);
+      ClientAddress address = ClientAddress.of(channel);
       client.setCertificate(address.commonName());
       template =
           Optional.of(
