@@ -8,7 +8,6 @@ import io.conclave.settings.SettingsReader;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.List;
-import java.util.OptionalLong;
 
 /**
  * Settings of the key space; each is explained at its key in {@code reference.conf}.
@@ -35,15 +34,14 @@ public record KeySpaceSettings(HistoryLimits history, CompactionPolicy compactio
             reader.bytes("history-bytes-max", 0, 1L << 40));
     long heap = PlannedHeap.maximum();
     List<String> jvmOptions = ManagementFactory.getRuntimeMXBean().getInputArguments();
-    OptionalLong planned = PlannedHeap.bytes(heap, jvmOptions);
-    long earlierHeap = planned.orElse(earlierHeapBytes(heap, jvmOptions));
     // What an earlier release accepted stays writable, if the memory has room for it.
-    long heapForKeys = planned.orElse(Math.max(heap, earlierHeap));
+    long heapForKeys =
+        PlannedHeap.bytes(heap, jvmOptions)
+            .orElse(Math.max(heap, earlierHeapBytes(heap, jvmOptions)));
     TreeLimit limit =
         new TreeLimit(
             reader.number("quota-bytes", Long.MIN_VALUE, Long.MAX_VALUE),
-            reader.bytesOrShare("tree-bytes-max", 1, 1L << 40, heapForKeys),
-            reader.bytesOrShare("tree-bytes-max", 1, 1L << 40, earlierHeap));
+            reader.bytesOrShare("tree-bytes-max", 1, 1L << 40, heapForKeys));
     long historyHeap = reader.bytesOrShare("history-heap-max", 0, 1L << 40);
     CompactionPolicy compaction =
         new CompactionPolicy(retention(reader), limit, historyHeap, history.bytesMax());

@@ -15,10 +15,8 @@ import java.util.Optional;
  *
  * @param quotaSetting the quota in bytes, 0 for the default, or a negative number for no quota
  * @param heapBytesMax the maximum of {@link KeySpace#treeHeapBytes}
- * @param earlierHeapBytesMax the limit that members of a release without value files are assumed to
- *     have, while there are any
  */
-public record TreeLimit(long quotaSetting, long heapBytesMax, long earlierHeapBytesMax) {
+public record TreeLimit(long quotaSetting, long heapBytesMax) {
   /** The default quota of etcd. */
   public static final long QUOTA_DEFAULT = 2L << 30;
 
@@ -29,11 +27,6 @@ public record TreeLimit(long quotaSetting, long heapBytesMax, long earlierHeapBy
 
   /** While a limit is half used at most and this far away, the growth is not estimated. */
   private static final long AMPLE_BYTES = 16 * MIB;
-
-  /** Creates the limits of a cluster whose members all have the same heap. */
-  public TreeLimit(long quotaSetting, long heapBytesMax) {
-    this(quotaSetting, heapBytesMax, heapBytesMax);
-  }
 
   /** One of the two limits. */
   public enum Kind {
@@ -115,7 +108,10 @@ public record TreeLimit(long quotaSetting, long heapBytesMax, long earlierHeapBy
     if (quotaSetting != 0) {
       return quotaSetting < 0 ? Long.MAX_VALUE : quotaSetting;
     }
-    long inherited = isUpgraded(tree) ? tree.storage().inheritedBytes() : tree.treeBytes();
+    long inherited =
+        tree.supports(CommandVersion.VALUE_FILES)
+            ? tree.storage().inheritedBytes()
+            : tree.treeBytes();
     return Math.max(QUOTA_DEFAULT, 2 * inherited);
   }
 
@@ -138,28 +134,8 @@ public record TreeLimit(long quotaSetting, long heapBytesMax, long earlierHeapBy
   public Use use(Kind kind, KeySpace tree) {
     return switch (kind) {
       case QUOTA -> new Use(kind, tree.treeBytes(), quotaBytes(tree));
-      case HEAP ->
-          countsAllValues(tree)
-              ? new Use(kind, tree.treeBytes(), earlierHeapBytesMax)
-              : new Use(kind, tree.treeHeapBytes(), heapBytesMax);
+      case HEAP -> new Use(kind, tree.treeHeapBytes(), heapBytesMax);
     };
-  }
-
-  /**
-   * Whether large values count against the heap limit too, because members of an earlier release
-   * keep them in their heaps. A store that is far beyond their assumed limit shows that those heaps
-   * are larger, so that the limit says nothing about them.
-   */
-  private boolean countsAllValues(KeySpace tree) {
-    return !isUpgraded(tree) && tree.treeBytes() <= overdrawn(earlierHeapBytesMax);
-  }
-
-  private static long overdrawn(long bytesMax) {
-    return bytesMax + bytesMax / 4;
-  }
-
-  private static boolean isUpgraded(KeySpace tree) {
-    return tree.supports(CommandVersion.VALUE_FILES);
   }
 
   /**
@@ -191,8 +167,8 @@ public record TreeLimit(long quotaSetting, long heapBytesMax, long earlierHeapBy
         && !quota.fitsMargin(tree.marginOf(command), pendingBytes, growth)) {
       return Optional.of(new Excess(quota, growth));
     }
-    long heapGrowth = countsAllValues(tree) ? growth : tree.heapGrowth(command);
-    long allowed = growth > 0 ? heap.bytesMax : overdrawn(heap.bytesMax);
+    long heapGrowth = tree.heapGrowth(command);
+    long allowed = growth > 0 ? heap.bytesMax : heap.bytesMax + heap.bytesMax / 4;
     return heapGrowth == 0
             || heap.bytes + pendingHeap + heapGrowth <= allowed
             || heap.fitsMargin(tree.marginOf(command), pendingHeap, heapGrowth)

@@ -73,22 +73,6 @@ final class QuotaTest {
   }
 
   @Test
-  void duringAnUpgradeLargeValuesMustFitTheHeapsOfOlderMembers() {
-    KeySpace tree = new StoreRig(BEFORE_QUOTAS).fill(8, 500_000).tree;
-    assertEquals(
-        Optional.of(Kind.HEAP), refusal(new TreeLimit(0, 4 * MIB), tree, put("/new", 500_000)));
-  }
-
-  @Test
-  void aDerivedHeapCountsOnlyAfterTheUpgrade() {
-    TreeLimit limit = new TreeLimit(0, 2000 * MIB, 4 * MIB);
-    StoreRig store = new StoreRig(BEFORE_QUOTAS).fill(4400, 900);
-    assertEquals(Optional.of(Kind.HEAP), refusal(limit, store.tree, put("/new", 500_000)));
-    store.apply(new Command.RaiseVersion(CommandVersion.VALUE_FILES.number));
-    assertEquals(Optional.empty(), refusal(limit, store.tree, put("/new", 900)));
-  }
-
-  @Test
   void theAlarmLastsUntilTheRefusedWriteFitsOrItIsDisarmed() {
     SpaceAlarm alarm = new SpaceAlarm(new TreeLimit(4 * MIB, MIB));
     StoreRig store = new StoreRig().fill(8, 500_000);

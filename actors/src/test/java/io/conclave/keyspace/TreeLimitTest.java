@@ -19,7 +19,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 final class TreeLimitTest {
-  private static final TreeLimit LIMIT = new TreeLimit(0, 10 << 20);
+  private static final TreeLimit LIMIT = new TreeLimit(10 << 20, 1L << 40);
   private static final KeyPath LARGE = KeyPath.of("/large");
 
   private final KeySpace full =
@@ -40,9 +40,20 @@ final class TreeLimitTest {
     String cause = refusal(set("/other", 1 << 20)).orElseThrow();
     assertTrue(
         cause.startsWith(
-            "out of memory for keys: they use 9 MiB, the limit is 10 MiB, and this write would add"
-                + " 1048"),
+            "database space exceeded: the keys use 9 MiB, the limit is 10 MiB, and this write would"
+                + " add 1048"),
         cause);
+    assertTrue(cause.endsWith("with a larger --quota-backend-bytes"), cause);
+  }
+
+  @Test
+  void aWriteThatDoesNotFitTheHeapIsToldWhatToDo() {
+    String cause =
+        new TreeLimit(-1, 500)
+            .refusal(full, set("/small", 600), Pending.NONE)
+            .orElseThrow()
+            .message();
+    assertTrue(cause.startsWith("out of memory for keys: they use 0 MiB, the limit is"), cause);
     assertTrue(
         cause.endsWith(
             "delete keys, or give the members a larger heap (more memory, or -Xmx in JAVA_OPTS)"),

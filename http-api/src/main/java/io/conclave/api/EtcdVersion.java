@@ -1,6 +1,5 @@
 package io.conclave.api;
 
-import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.state.KeySpace;
 
 /**
@@ -33,19 +32,9 @@ public record EtcdVersion(String server) {
     return servesV2 ? V3 : V3_ONLY;
   }
 
-  /**
-   * Returns the cluster version, or "" until the cluster has decided it. As in etcd, it stays at
-   * the older version until a rolling upgrade has reached every member.
-   */
+  /** Returns the cluster version, or "" until the cluster has decided it. */
   public String cluster(KeySpace tree) {
-    if (equals(V2) || tree.clusterVersion().isEmpty()) {
-      return tree.clusterVersion();
-    }
-    // A new cluster has command version 1 until its members have published theirs.
-    if (tree.commandVersion() <= 1 || tree.supports(CommandVersion.ETCD_3_7)) {
-      return line(minor());
-    }
-    return line(Math.min(minor(), tree.supports(CommandVersion.ETCD_3_5) ? 5 : 4));
+    return equals(V2) || tree.clusterVersion().isEmpty() ? tree.clusterVersion() : line(minor());
   }
 
   /** Whether responses follow etcd 3.7 where it differs from earlier versions. */

@@ -2,7 +2,6 @@ package io.conclave.api;
 
 import io.conclave.diagnosis.Margin;
 import io.conclave.diagnosis.MemberReport;
-import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.keyspace.state.KeySpace;
@@ -91,14 +90,10 @@ public final class MemberChanges {
 
   /**
    * Makes a change. A strict removal is refused if too few of the remaining voters respond to the
-   * leader. Older leaders cannot be asked for this check, so during an upgrade only the leader's
-   * own flag enables it.
+   * leader.
    */
   public CompletionStage<Result> make(Change change, Requester from) {
-    boolean isStrict =
-        strictRemoval
-            && change instanceof Change.Remove
-            && gateways.commandVersion() >= CommandVersion.STANDBY.number;
+    boolean isStrict = strictRemoval && change instanceof Change.Remove;
     return make(new Proposal.Change(change, isStrict), from);
   }
 

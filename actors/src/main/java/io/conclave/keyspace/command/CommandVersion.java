@@ -18,14 +18,8 @@ public enum CommandVersion {
   UNLIMITED(6),
   /** The revision stays at the last write. A compaction ends only watches that miss a change. */
   REVISION(6),
-  /** Every leader keeps standbys, checks promotions, and reads requests for strict removals. */
-  STANDBY(6),
   /** A compaction needs root, and a revocation needs a user. */
   STRICT_RIGHTS(6),
-  /** Members can check a password against a hash with a secret. */
-  HASHED_PASSWORD(6),
-  /** All members serve what etcd 3.5 added. */
-  ETCD_3_5(6),
   /** Only commands drop the history. Snapshots hold each large value once, outside the tree. */
   VALUE_FILES(7),
   /** The change history has the origin of each revision. */
@@ -36,14 +30,10 @@ public enum CommandVersion {
   LARGE_DELETE(9),
   /** {@link Command.OfAgreement}. */
   AGREEMENT(9),
-  /** All members respond when they are asked how much history they need to drop. */
-  COMPACTION_NEED(9),
   /** The history has deleted keys with their directories' TTLs. */
   INHERITED_TTL(10),
   /** An upgrade infers the marks that earlier releases did not record. */
   INFERRED_MARKS(10),
-  /** All members serve what etcd 3.6 and 3.7 added. */
-  ETCD_3_7(10),
   /** {@link Command.SetQuota}. */
   PREFIX_QUOTA(11),
   /** {@link Command.RevokeUnused}. */

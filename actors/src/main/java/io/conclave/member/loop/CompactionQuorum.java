@@ -2,7 +2,6 @@ package io.conclave.member.loop;
 
 import io.conclave.keyspace.CompactionPolicy;
 import io.conclave.keyspace.CompactionPolicy.Due;
-import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.peer.PeerMessage;
 import io.conclave.member.peer.PeerMessage.CompactionNeed;
@@ -67,8 +66,7 @@ final class CompactionQuorum {
 
   /** Returns the part of a compaction that this member may propose now, and asks for the rest. */
   Optional<Due> allowed(Due due, KeySpace tree, boolean isUrgent, long nowNanos) {
-    if (due.reason() == CompactionPolicy.Reason.RETENTION
-        || !tree.supports(CommandVersion.COMPACTION_NEED)) {
+    if (due.reason() == CompactionPolicy.Reason.RETENTION) {
       return Optional.of(due);
     }
     List<MemberId> voters = tree.membership().voters();

@@ -85,22 +85,12 @@ final class Requests {
     }
   }
 
-  /**
-   * Returns why {@code proposed} has to wait for an upgrade: an older leader would mishandle it.
-   */
+  /** Returns why {@code proposed} has to wait for a later command version. */
   private static Optional<String> refusal(Proposal.Change proposed, KeySpace tree) {
-    boolean isNew =
-        proposed.strict()
-            || proposed.change() instanceof Membership.Change.Promote
-            || proposed.change() instanceof Membership.Change.Add(Membership.Member added)
-                && added.standby();
-    CommandVersion needed =
-        proposed.change() instanceof Membership.Change.Demote
-            ? CommandVersion.DEMOTION
-            : isNew ? CommandVersion.STANDBY : CommandVersion.V2_KEYS;
-    return tree.supports(needed)
-        ? Optional.empty()
-        : Optional.of(tree.unsupportedVersionMessage(needed.number));
+    return proposed.change() instanceof Membership.Change.Demote
+            && !tree.supports(CommandVersion.DEMOTION)
+        ? Optional.of(tree.unsupportedVersionMessage(CommandVersion.DEMOTION.number))
+        : Optional.empty();
   }
 
   /** Proposes what waited for the founders, if {@code tree} shows that the wait is over. */

@@ -155,8 +155,7 @@ public sealed interface PeerMessage {
   }
 
   /**
-   * Tells how far the sender needs the history to be compacted. Members send it only when all of
-   * them read command version 9.
+   * Tells how far the sender needs the history to be compacted.
    *
    * @param asks whether the receiver is to respond with its own need
    * @param revision 0 if the sender has room for the whole history

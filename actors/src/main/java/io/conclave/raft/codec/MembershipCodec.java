@@ -21,11 +21,7 @@ public final class MembershipCodec {
   /** Minimum encoded size of a member: its id, name length, learner flag and URL count. */
   private static final int MEMBER_BYTES_MIN = 11;
 
-  /**
-   * Marks a standby, in the name field that is otherwise empty for a learner. An older program can
-   * therefore still decode the entry, and stops with the right advice at the command version before
-   * it. A new flag would look like damage to that program.
-   */
+  /** Marks a standby, in the name field that is otherwise empty for a learner. */
   private static final String STANDBY = Membership.STANDBY_MARK;
 
   private MembershipCodec() {}

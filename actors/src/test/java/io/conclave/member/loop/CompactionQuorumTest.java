@@ -4,8 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.conclave.keyspace.CompactionPolicy;
 import io.conclave.keyspace.CompactionPolicy.Due;
-import io.conclave.keyspace.command.Command;
-import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.member.peer.PeerMessage;
@@ -16,7 +14,6 @@ import io.conclave.raft.core.Stamp;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
@@ -31,7 +28,7 @@ final class CompactionQuorumTest {
   private long now;
   private boolean isUrgent;
 
-  private static KeySpace cluster(int voters, int version) {
+  private static KeySpace cluster(int voters) {
     KeySpaceBatch batch = KeySpace.initial(10).batch();
     batch.applyBootstrap(
         Membership.of(
@@ -41,15 +38,11 @@ final class CompactionQuorumTest {
                         new MemberId(id), "m" + id, List.of("http://m" + id), false))
                 .toList()),
         Stamp.ZERO);
-    batch.apply(new Command.RaiseVersion(version), Stamp.ZERO);
     return batch.seal();
   }
 
   private long allowed(int voters) {
-    return quorum
-        .allowed(DUE, cluster(voters, CommandVersion.COMPACTION_NEED.number), isUrgent, now)
-        .map(Due::revision)
-        .orElse(0L);
+    return quorum.allowed(DUE, cluster(voters), isUrgent, now).map(Due::revision).orElse(0L);
   }
 
   private void needs(int member, long revision) {
@@ -94,13 +87,5 @@ final class CompactionQuorumTest {
     assertEquals(100, allowed(3));
     needs(3, 0);
     assertEquals(0, allowed(3));
-  }
-
-  @Test
-  void membersOfAnEarlierReleaseAreNotAsked() {
-    assertEquals(
-        Optional.of(DUE),
-        quorum.allowed(DUE, cluster(3, CommandVersion.COMPACTION_NEED.number - 1), false, 0));
-    assertEquals(List.of(), sent);
   }
 }

@@ -44,12 +44,12 @@ final class RequestsTest {
   }
 
   @Test
-  void changesThatAnOlderLeaderWouldMishandleAreRefusedUntilTheUpgrade() {
+  void ofAllChangesOnlyADemotionNeedsACommandVersion() {
     KeySpaceBatch batch = KeySpace.initial(10).batch();
     var member = new Membership.Member(SELF, "one", List.of("http://a:2380"), false);
     batch.applyBootstrap(Membership.of(List.of(member)), Stamp.ZERO);
     batch.apply(
-        new Command.Publish(SELF, "one", List.of(), CommandVersion.STANDBY.number - 1), Stamp.ZERO);
+        new Command.Publish(SELF, "one", List.of(), CommandVersion.V2_KEYS.number), Stamp.ZERO);
     KeySpace old = batch.seal();
     Requests requests =
         new Requests(new Origin(7, SELF, new Incarnation(1, 1), new Boot(1, 7), 1), 1 << 20, 0);
@@ -62,13 +62,13 @@ final class RequestsTest {
                     Membership.Member.standby(other, List.of("http://b:2380")))),
             new Proposal.Change(new Membership.Change.Promote(other)),
             new Proposal.Change(new Membership.Change.Remove(other), true),
-            new Proposal.Change(new Membership.Change.Remove(other)))) {
+            new Proposal.Change(new Membership.Change.Demote(other)))) {
       requests.propose(new Request.Propose(change, 100, new Client(false, failures)), old);
     }
 
     Failure notYet =
-        new Failure.NotYet(old.unsupportedVersionMessage(CommandVersion.STANDBY.number));
-    assertEquals(List.of(notYet, notYet, notYet), failures);
+        new Failure.NotYet(old.unsupportedVersionMessage(CommandVersion.DEMOTION.number));
+    assertEquals(List.of(notYet), failures);
   }
 
   @Test

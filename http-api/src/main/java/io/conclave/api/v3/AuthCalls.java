@@ -357,11 +357,6 @@ public final class AuthCalls implements Calls {
   private CompletionStage<Reply> withHash(
       CallContext context, Bytes plain, Bytes hashed, Function<Bytes, CompletionStage<Reply>> use) {
     if (plain.isEmpty() && !hashed.isEmpty()) {
-      if (!context.tree.supports(CommandVersion.HASHED_PASSWORD)) {
-        return Reply.now(
-            EtcdError.UNAVAILABLE_PLAIN.reply(
-                context.tree.unsupportedVersionMessage(CommandVersion.HASHED_PASSWORD.number)));
-      }
       Passwords passwords = access.shared().passwords();
       return passwords
           .adopt(hashed)
@@ -428,9 +423,8 @@ public final class AuthCalls implements Calls {
   }
 
   /**
-   * Marks a change as one of v3. Older members cannot read the mark, so it is left out during an
-   * upgrade. A change that would then admit anonymous clients keeps it, and is refused until all
-   * members are upgraded.
+   * Marks a change as one of v3. The mark is left out while the cluster's command version lacks it.
+   * A change that would then admit anonymous clients keeps it, and is refused until that version.
    */
   private static AuthChange marked(KeySpace tree, AuthChange change) {
     boolean needsMark =

@@ -12,7 +12,6 @@ import io.conclave.auth.AccessRule.Caller;
 import io.conclave.auth.AuthState;
 import io.conclave.auth.TokenSecret;
 import io.conclave.base.Bytes;
-import io.conclave.member.ApplyingMember;
 import io.conclave.net.grpc.WatchCreateRequest;
 import io.conclave.net.grpc.WatchRequest;
 import io.conclave.net.grpc.WatchService;
@@ -246,20 +245,6 @@ final class AuthCallsTest {
     expect(200, "header", token("root", "pw"), "user/add", both);
     token("pat", "pw");
     assertEquals(400, authenticate("pat", "hash").statusCode());
-  }
-
-  @Test
-  void aHashIsRefusedWhileAnOlderMemberCouldNotCheckIt() throws Exception {
-    String upgrading = "conclave.http.v3 = on, " + ApplyingMember.COMMAND_VERSION + " = 5";
-    try (TestServer member = TestServer.start(upgrading)) {
-      String body = hashed("una", bcrypt(Version.VERSION_2A, "pw")).replace('\'', '"');
-      HttpResponse<String> response =
-          send(
-              HttpRequest.newBuilder(URI.create(member.url() + "/v3/auth/user/add"))
-                  .POST(BodyPublishers.ofString(body)));
-      assertEquals(503, response.statusCode(), response.body());
-      assertTrue(response.body().contains("last started with an older"), response.body());
-    }
   }
 
   @Test
