@@ -15,7 +15,7 @@ import java.util.OptionalLong;
  * @param version the version of Conclave that the member runs
  * @param figures the member's measurements; one that is unknown is absent
  * @param peerLag if the member leads, the number of log entries that each member lacks
- * @param clients absent for members up to 1.2.0
+ * @param clients absent if they were not measured, or did not fit
  * @param transfers if the member leads, the snapshots that it is sending, by their receiver
  */
 public record MemberStatus(

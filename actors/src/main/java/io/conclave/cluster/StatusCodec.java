@@ -26,10 +26,7 @@ import java.util.regex.Pattern;
  * this one skips them.
  */
 final class StatusCodec {
-  /**
-   * The numbers of a transfer travel as three figures, such as {@code sent 8e9e05c52164694d}, which
-   * members up to 1.5.0 skip.
-   */
+  /** The numbers of a transfer travel as three figures, such as {@code sent 8e9e05c52164694d}. */
   private static final Pattern SENT = Pattern.compile("sent ([0-9a-f]{1,16})");
 
   /** More transfers would displace the lags of the peers. */

@@ -13,8 +13,7 @@ import java.util.TreeMap;
 /**
  * The hashes that the voters have reported for one log index, and this member's own.
  *
- * <p>A copy is reported under the complement of its member's id. That needs no new command, and
- * release 1.1.0, which knows no such voter, does not count the copy either.
+ * <p>A copy is reported under the complement of its member's id. That needs no command of its own.
  */
 final class Round {
   private final MemberId self;

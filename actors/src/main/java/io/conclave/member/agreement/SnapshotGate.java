@@ -13,7 +13,7 @@ import java.util.function.Consumer;
  * data, and records durably that the member's state is a copy before it becomes one.
  */
 final class SnapshotGate {
-  // How many election timeouts to wait for the leader's alarms, which release 1.1.0 does not send.
+  // How many election timeouts to wait for the leader's alarms, whose reports may be lost.
   private static final int ALARMS_WAIT = 2;
   private static final int ALARMS_WAIT_IF_DISPUTED = 15;
 

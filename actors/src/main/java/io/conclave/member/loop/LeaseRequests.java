@@ -43,7 +43,7 @@ final class LeaseRequests {
   private long leaderSeenNanos;
   private long nextId = 1;
 
-  /** False while a member may run a release that cannot read a {@link LeaseRequest}. */
+  /** False below the command version at which the leader's {@link LeaseKeeper} begins. */
   private boolean leaderHasKeeper;
 
   private final class Pending implements Proposer {

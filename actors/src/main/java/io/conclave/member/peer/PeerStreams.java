@@ -4,8 +4,8 @@ import io.conclave.metrics.PeerMetrics.Traffic;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * Connections between members that bypass Artery, so that a message wakes fewer threads. Members of
- * earlier releases don't accept them. Thread-safe.
+ * Connections between members that bypass Artery, so that a message wakes fewer threads.
+ * Thread-safe.
  */
 public interface PeerStreams {
   /** Registers the actor that receives the envelopes for {@code boot} on {@code lane}. */

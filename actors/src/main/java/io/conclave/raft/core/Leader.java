@@ -261,7 +261,7 @@ final class Leader extends RoleRules {
     for (Proposal proposal : forwarded.proposals()) {
       append(from, proposal)
           .map(
-              // Members of older releases do not expect LOG_FULL from a peer.
+              // Between members, a full log travels as OVERLOADED, as in release 1.7.0.
               why -> why == Refusal.LOG_FULL ? Refusal.OVERLOADED : why)
           .ifPresent(
               why -> refused.computeIfAbsent(why, key -> new ArrayList<>()).add(proposal.id()));

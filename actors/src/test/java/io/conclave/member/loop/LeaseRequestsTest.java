@@ -110,7 +110,7 @@ final class LeaseRequestsTest {
   }
 
   @Test
-  void aLeaderThatMayRunAnOlderReleaseGetsNoRequest() {
+  void aLeaderWithoutALeaseClockGetsNoRequest() {
     renew(CommandVersion.LEASE.number);
     leases.tick(tree, 500 * MILLI);
     refuseForLackOfSpace();

@@ -3,9 +3,7 @@ package io.conclave.member.peer;
 import io.conclave.metrics.PeerMetrics.Traffic;
 import org.apache.pekko.actor.typed.ActorRef;
 
-/**
- * Offers no message streams, so Artery carries all messages, as to a member of an earlier release.
- */
+/** Offers no message streams, so Artery carries all messages, as while a stream is connecting. */
 public final class NoStreams implements PeerStreams {
   @Override
   public void receive(Boot boot, PeerLane lane, ActorRef<PeerEnvelope> receiver) {}

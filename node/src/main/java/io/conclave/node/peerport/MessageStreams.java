@@ -35,7 +35,7 @@ public final class MessageStreams implements PeerStreams, PeerPort.Messages {
 
   /**
    * The content of a frame that asks for a {@link #PONG}, to measure the round trip. It takes the
-   * place of the lane, so earlier releases drop the frame.
+   * place of the lane.
    */
   static final byte PING = -1;
 

@@ -47,7 +47,7 @@ final class OutgoingStream {
   private static final long RETRY_NANOS = 500_000_000L;
 
   /**
-   * Retry delay after a peer was reached but did not accept the stream. It may be upgraded later.
+   * Retry delay after a peer was reached but did not accept the stream. Artery serves meanwhile.
    */
   private static final long RETRY_AFTER_REFUSAL_NANOS = 60_000_000_000L;
 

@@ -179,10 +179,10 @@ final class MessageStreamsTest {
     }
   }
 
-  /** An earlier release resets what it does not know, and is left alone for a while. */
+  /** A peer that refuses the stream is left alone for a while. */
   @Test
   @Tag("gate")
-  void arteryCarriesWhatAnEarlierReleaseIsSent() throws Exception {
+  void arteryCarriesTheMessagesIfThePeerRefusesTheStream() throws Exception {
     try (ServerSocket earlier = new ServerSocket(0, 1, HERE)) {
       MessageStreams streams = new MessageStreams(new PeerRoutes(), loops, Optional.empty(), "");
       String address = "127.0.0.1:" + earlier.getLocalPort();
