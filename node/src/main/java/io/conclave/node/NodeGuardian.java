@@ -23,9 +23,9 @@ import io.conclave.node.bootstrap.ArteryAddress;
 import io.conclave.node.bootstrap.Relocation;
 import io.conclave.node.bootstrap.RouteSearch;
 import io.conclave.node.directory.DataDirectory;
+import io.conclave.node.directory.MoveNote;
 import io.conclave.node.directory.OriginNote;
 import io.conclave.node.directory.PeerUrls;
-import io.conclave.node.directory.TakeoverNote;
 import io.conclave.node.flags.AccessLogFlags;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.peerport.MessageStreams;
@@ -273,15 +273,15 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
                         + " one"));
   }
 
-  /** Adds the paths at which others read the {@link OriginNote} and the {@link TakeoverNote}. */
+  /** Adds the paths at which others read the {@link OriginNote} and the {@link MoveNote}. */
   private RequestHandler withNotes(RequestHandler peers) {
     Map<String, String> notes = new HashMap<>();
     notes.put(OriginNote.PATH, OriginNote.encode(member.origin()));
     try {
-      TakeoverNote.read(member.directory().member())
-          .ifPresent(note -> notes.put(TakeoverNote.PATH, note.encode()));
+      MoveNote.read(member.directory().member())
+          .ifPresent(note -> notes.put(MoveNote.PATH, note.encode()));
     } catch (IOException unreadable) {
-      LOG.warn("cannot read the note of the takeover", unreadable);
+      LOG.warn("cannot read the note of the move", unreadable);
     }
     return (request, target) ->
         notes.containsKey(target.pathText())

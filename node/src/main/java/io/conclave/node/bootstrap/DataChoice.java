@@ -8,9 +8,9 @@ import io.conclave.net.http.MemberUrl;
 import io.conclave.node.directory.DataDirectory;
 import io.conclave.node.directory.DataLayout;
 import io.conclave.node.directory.Identity;
+import io.conclave.node.directory.MoveNote;
 import io.conclave.node.directory.PeerUrls;
 import io.conclave.node.directory.RepairFile;
-import io.conclave.node.directory.TakeoverNote;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.persistence.backup.Backup;
@@ -51,13 +51,13 @@ public final class DataChoice {
   static final Duration PATIENCE = Duration.ofSeconds(10);
 
   /** Orders logs as Raft does. The token breaks ties in the same way on all members. */
-  private static final Comparator<TakeoverNote> UP_TO_DATE =
-      Comparator.<TakeoverNote>comparingLong(note -> note.position().term())
+  private static final Comparator<MoveNote> UP_TO_DATE =
+      Comparator.<MoveNote>comparingLong(note -> note.position().term())
           .thenComparingLong(note -> note.position().index())
-          .thenComparing(TakeoverNote::token);
+          .thenComparing(MoveNote::token);
 
   private final NodeSettings settings;
-  private final TakeoverNote own;
+  private final MoveNote own;
   private final long clusterId;
   private final List<MemberUrl> ownUrls;
 
@@ -66,7 +66,7 @@ public final class DataChoice {
    *
    * @param note empty if that member has not taken over a directory in place
    */
-  record Peer(List<MemberUrl> urls, Optional<TakeoverNote> note, RemoteCluster cluster) {
+  record Peer(List<MemberUrl> urls, Optional<MoveNote> note, RemoteCluster cluster) {
     boolean knows(MemberId id) {
       return cluster.member(id).isPresent();
     }
@@ -77,8 +77,7 @@ public final class DataChoice {
    *
    * @param self this member's id in that member's cluster
    */
-  public record Source(
-      List<MemberUrl> urls, TakeoverNote note, RemoteCluster cluster, MemberId self) {
+  public record Source(List<MemberUrl> urls, MoveNote note, RemoteCluster cluster, MemberId self) {
     /** A member's entries may be committed, unless this other cluster has formed. */
     boolean admits(boolean hasEntries) {
       return !hasEntries || cluster.hasFormed();
@@ -89,7 +88,7 @@ public final class DataChoice {
     }
   }
 
-  DataChoice(NodeSettings settings, TakeoverNote own, long clusterId, List<MemberUrl> ownUrls) {
+  DataChoice(NodeSettings settings, MoveNote own, long clusterId, List<MemberUrl> ownUrls) {
     this.settings = settings;
     this.own = own;
     this.clusterId = clusterId;
@@ -146,8 +145,8 @@ public final class DataChoice {
     Identity identity = directory.identity().orElseThrow();
     return new DataChoice(
         settings,
-        TakeoverNote.read(directory.member())
-            .orElseThrow(() -> new IOException("the note of the takeover is damaged")),
+        MoveNote.read(directory.member())
+            .orElseThrow(() -> new IOException("the note of the move is damaged")),
         identity.clusterId(),
         PeerUrls.read(directory.member()).orElse(PeerUrls.NONE).of(identity.member()));
   }
@@ -191,8 +190,8 @@ public final class DataChoice {
     List<Peer> peers = new ArrayList<>();
     for (List<MemberUrl> urls : others) {
       client
-          .text(urls, TakeoverNote.PATH)
-          .map(TakeoverNote::decode)
+          .text(urls, MoveNote.PATH)
+          .map(MoveNote::decode)
           .flatMap(note -> client.members(urls).map(cluster -> new Peer(urls, note, cluster)))
           .ifPresent(peers::add);
     }
@@ -216,7 +215,7 @@ public final class DataChoice {
       if (peer.note().isEmpty() || peer.cluster().members().isEmpty()) {
         continue; // a member without a membership is itself waiting for data
       }
-      TakeoverNote note = peer.note().get();
+      MoveNote note = peer.note().get();
       var source = new Source(peer.urls(), note, peer.cluster(), idWith(note));
       Optional<String> obstacle = obstacle(source);
       if (peer.cluster().hasFormed() && !note.token().equals(own.token())) {
@@ -256,7 +255,7 @@ public final class DataChoice {
   }
 
   /** Whether a formed cluster with this note may replace this member's data. */
-  private boolean mayJoin(TakeoverNote note, StoreVote vote, Consumer<String> warnings) {
+  private boolean mayJoin(MoveNote note, StoreVote vote, Consumer<String> warnings) {
     Optional<String> objection =
         dataOf(note)
             .filter(data -> !own.stores().isEmpty())
@@ -271,7 +270,7 @@ public final class DataChoice {
     return objection.isEmpty();
   }
 
-  private static boolean mayFollow(TakeoverNote note, StoreVote vote, Consumer<String> warnings) {
+  private static boolean mayFollow(MoveNote note, StoreVote vote, Consumer<String> warnings) {
     Optional<String> objection = dataOf(note).flatMap(vote::objection);
     objection.ifPresent(cause ->
         warnings.accept(
@@ -284,7 +283,7 @@ public final class DataChoice {
   }
 
   /** Whether this member's own store of etcd contradicts the data of {@code note}. */
-  private boolean contradicts(TakeoverNote note) {
+  private boolean contradicts(MoveNote note) {
     return !own.stores().isEmpty()
         && dataOf(note).filter(own.stores().getFirst()::contradicts).isPresent();
   }
@@ -294,14 +293,14 @@ public final class DataChoice {
    * included another member, so a damaged member may give up even a longer log for the best of all
    * others.
    */
-  private static boolean isNewestOf(List<Peer> peers, TakeoverNote note) {
+  private static boolean isNewestOf(List<Peer> peers, MoveNote note) {
     return !note.position().equals(LogPosition.ORIGIN)
         && peers.stream()
             .allMatch(peer ->
                 peer.note().filter(other -> UP_TO_DATE.compare(other, note) <= 0).isPresent());
   }
 
-  private static Optional<StoreDigest> dataOf(TakeoverNote note) {
+  private static Optional<StoreDigest> dataOf(MoveNote note) {
     return note.stores().reversed().stream().findFirst();
   }
 
@@ -318,7 +317,7 @@ public final class DataChoice {
 
   /** Returns why this member cannot continue from the data of {@code source}. */
   private Optional<String> obstacle(Source source) {
-    TakeoverNote note = source.note();
+    MoveNote note = source.note();
     if (source.cluster().clusterId() != clusterId) {
       return Optional.of("its directory is of another etcd cluster");
     }
@@ -354,7 +353,7 @@ public final class DataChoice {
     return peer.cluster().clusterId() == clusterId && peer.knows(idWith(own));
   }
 
-  private MemberId idWith(TakeoverNote note) {
+  private MemberId idWith(MoveNote note) {
     return MemberIds.ofFounder(ownUrls.stream().map(MemberUrl::toString).toList(), note.token());
   }
 

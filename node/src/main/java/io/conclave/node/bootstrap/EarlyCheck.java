@@ -14,7 +14,7 @@ import java.util.concurrent.FutureTask;
 /**
  * Finds the obstacles to a move while etcd still serves: peers that this host cannot connect to,
  * and data that cannot be imported. It runs once, on threads of its own, so that it never delays
- * the takeover. Reading the data also warms up the code for the import.
+ * the move. Reading the data also warms up the code for the import.
  */
 final class EarlyCheck implements AutoCloseable {
   private static final Duration TIME_MAX = Duration.ofSeconds(20);
@@ -39,7 +39,7 @@ final class EarlyCheck implements AutoCloseable {
     this.data =
         start(
             new FutureTask<>(() -> {
-              directory.read(EtcdTakeover.options(settings, log).withoutRetries());
+              directory.read(EtcdMove.options(settings, log).withoutRetries());
               return true; // The result must not keep the keys in the heap.
             }));
   }

@@ -1,7 +1,7 @@
 package io.conclave.node.bootstrap;
 
 import io.conclave.net.http.MemberUrl;
-import io.conclave.node.bootstrap.InPlaceTakeover.Founder;
+import io.conclave.node.bootstrap.InPlaceMove.Founder;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.raft.core.Membership;

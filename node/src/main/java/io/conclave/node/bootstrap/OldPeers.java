@@ -102,7 +102,7 @@ public final class OldPeers {
         .map(release -> "the member at %s runs Conclave %s".formatted(url, release.name()));
   }
 
-  /** Another cluster may have taken over the address of a lost peer. */
+  /** Another cluster may now use the address of a lost peer. */
   private boolean isOfOtherCluster(MemberUrl url) {
     return client
         .members(List.of(url))

@@ -9,8 +9,8 @@ import io.conclave.node.directory.DataDirectory;
 import io.conclave.node.directory.DataDirectory.Content;
 import io.conclave.node.directory.DataLayout;
 import io.conclave.node.directory.Identity;
+import io.conclave.node.directory.MoveNote;
 import io.conclave.node.directory.OneTimeFlags;
-import io.conclave.node.directory.TakeoverNote;
 import io.conclave.node.flags.ImportFlags;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
@@ -45,7 +45,7 @@ public record Restoring(
     Path file,
     Optional<Backup> backup,
     Bootstrap bootstrap,
-    Optional<TakeoverNote> note,
+    Optional<MoveNote> note,
     ClusterOrigin origin,
     Jump jump,
     boolean leavesVoters) {
@@ -55,7 +55,7 @@ public record Restoring(
       Path file,
       Optional<Backup> backup,
       Bootstrap bootstrap,
-      Optional<TakeoverNote> note,
+      Optional<MoveNote> note,
       ClusterOrigin origin,
       Jump jump) {
     this(file, backup, bootstrap, note, origin, jump, false);
@@ -132,7 +132,7 @@ public record Restoring(
                 + " choose an empty --data-dir",
             root);
       }
-      return InPlaceTakeover.begin(settings, loopbackObstacle, log);
+      return InPlaceMove.begin(settings, loopbackObstacle, log);
     } catch (IOException e) {
       throw StartRefused.because("etcd's data can't be taken over: %s", StartRefused.problemOf(e));
     }
@@ -165,7 +165,7 @@ public record Restoring(
     } catch (IOException e) {
       throw StartRefused.because("the backup can't be used: %s", StartRefused.problemOf(e));
     }
-    Jump jump = EtcdTakeover.jumpOf(given, EtcdDirectory.at(file, Optional.empty()), settings);
+    Jump jump = EtcdMove.jumpOf(given, EtcdDirectory.at(file, Optional.empty()), settings);
     boolean continues =
         (given.keepsRevisions() || EtcdShutdownCheck.continues(given))
             && !settings.importFlags().bumpRevision();
@@ -175,7 +175,7 @@ public record Restoring(
             + (continues && jump.equals(Jump.NONE)
                 ? "/continued/"
                 : "/" + Jump.describe(jump) + "/");
-    Backup backup = continues ? EtcdTakeover.asForced(given, settings) : given.asCopy();
+    Backup backup = continues ? EtcdMove.asForced(given, settings) : given.asCopy();
     Bootstrap bootstrap = Bootstrap.of(founders, settings.name(), token + backup.mark());
     if (given.keepsRevisions()) {
       // This is the id that etcd's restore gives. As it does not depend on the data, founders with
@@ -207,13 +207,13 @@ public record Restoring(
       throw new IOException(
           source + " holds neither a backup (conclavectl backup makes one) nor keys of an etcd");
     }
-    return EtcdTakeover.from(etcd.get(), settings, log);
+    return EtcdMove.from(etcd.get(), settings, log);
   }
 
   private static Backup ofFile(Path file, NodeSettings settings, StartupLog log)
       throws IOException, StartRefused {
     if (SourceFile.of(file) == SourceFile.ETCD_DATABASE) {
-      return EtcdTakeover.from(file, settings, log);
+      return EtcdMove.from(file, settings, log);
     }
     ImportFlags flags = settings.importFlags();
     if (flags.dropV2Data() || flags.dropV3Data() || flags.onConflict().isPresent()) {

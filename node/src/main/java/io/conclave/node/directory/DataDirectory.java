@@ -163,8 +163,8 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * Migrates a {@link NestedLayout}, and undoes a takeover that was interrupted before the member
-   * had an identity, so that it can begin again. A start calls this first.
+   * Migrates a {@link NestedLayout}, and undoes a move that was interrupted before the member had
+   * an identity, so that it can begin again. A start calls this first.
    *
    * @throws StartRefused if a process uses the directory, or it cannot be changed safely
    */
@@ -319,11 +319,11 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * Saves the note of a takeover and sets etcd's files aside. The identity must follow.
+   * Saves the note of a move and sets etcd's files aside. The identity must follow.
    *
    * @throws IOException if etcd's files have changed since they were read
    */
-  public void takeOver(TakeoverNote note) throws IOException {
+  public void takeOver(MoveNote note) throws IOException {
     note.write(member);
     if (!note.etcdFiles().equals(layout.etcdFilesDigest())) {
       throw new IOException("etcd has run during the import, and must stay stopped");

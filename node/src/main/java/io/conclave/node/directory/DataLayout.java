@@ -102,7 +102,7 @@ public record DataLayout(Path root, Optional<Path> walDirectory, boolean isNeste
       long modified = Files.getLastModifiedTime(file).to(TimeUnit.SECONDS);
       text.append("%s %d %d\n".formatted(file.getFileName(), Files.size(file), modified));
     }
-    return TakeoverNote.digest(Bytes.utf8(text.toString()));
+    return MoveNote.digest(Bytes.utf8(text.toString()));
   }
 
   /**

@@ -90,7 +90,7 @@ public final class KeptEtcdFiles {
    * to. The cluster must have formed; until then the member may have to import them again.
    */
   public void deleteIfRestored() throws IOException {
-    if (TakeoverNote.read(layout.member())
+    if (MoveNote.read(layout.member())
         .filter(note -> EtcdImport.isFreshRestore(note.position()))
         .isPresent()) {
       for (Path kept : List.of(database(), snapshots, log)) {

@@ -131,7 +131,7 @@ public final class NestedLayout {
     if (!layout.isNested() || !Files.exists(layout.etcdDatabase())) {
       return;
     }
-    Optional<TakeoverNote> note = TakeoverNote.read(layout.member());
+    Optional<MoveNote> note = MoveNote.read(layout.member());
     if (note.isPresent()
         && (note.get().etcdFiles().equals(layout.etcdFilesDigest())
             || isPlainCopy(layout, note.get()))) {
@@ -152,7 +152,7 @@ public final class NestedLayout {
    * Returns whether the whole directory was copied without its modification times, and etcd's log
    * has not grown. The log alone would not show a second restore of the same snapshot.
    */
-  private static boolean isPlainCopy(DataLayout layout, TakeoverNote note) {
+  private static boolean isPlainCopy(DataLayout layout, MoveNote note) {
     try {
       if (Files.exists(layout.etcdSnapshots().resolve(EtcdWriter.RESTORED))
           || !hasLostItsTimes(layout)) {
@@ -177,13 +177,13 @@ public final class NestedLayout {
    * All restores have similar logs, so only the note's token tells them apart. It also covers the
    * founders, which were the members of the restore or came from the flags.
    */
-  static boolean isSourceOf(TakeoverNote note, EtcdData restored, PeerUrls current) {
+  static boolean isSourceOf(MoveNote note, EtcdData restored, PeerUrls current) {
     return EtcdImport.isFreshRestore(note.position())
         && Stream.of(
                 restored.members().stream().map(EtcdData.Member::peerUrls),
                 current.byMember().values().stream())
             .map(founders -> joinSorted(founders.map(urls -> joinSorted(urls.stream(), ",")), " "))
-            .map(founders -> TakeoverNote.tokenOf(restored.fingerprint(), founders, note.options()))
+            .map(founders -> MoveNote.tokenOf(restored.fingerprint(), founders, note.options()))
             .anyMatch(note.token()::equals);
   }
 

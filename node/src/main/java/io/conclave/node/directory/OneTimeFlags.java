@@ -26,7 +26,7 @@ public record OneTimeFlags(Path member) {
     Path file = DataFile.RESTORED.in(member);
     if (restores && settings.restoreFrom().isPresent()) {
       String flags = settings.restoreFrom().get() + "\n" + settings.clusterToken();
-      DurableFiles.write(file, Bytes.utf8(TakeoverNote.digest(Bytes.utf8(flags)).substring(0, 16)));
+      DurableFiles.write(file, Bytes.utf8(MoveNote.digest(Bytes.utf8(flags)).substring(0, 16)));
     } else {
       FileSteps.PLAIN.delete(file);
     }

@@ -51,7 +51,7 @@ final class OverlookedData {
     log.warn(problem);
   }
 
-  /** Whether a directory is one of etcd, also after its takeover. */
+  /** Whether a directory is one of etcd, also after its move. */
   private static boolean isOfEtcd(Path root) {
     return has(root, DataFile.SNAP, DataFile.WAL) || has(DataFile.NEST.in(root), DataFile.IDENTITY);
   }

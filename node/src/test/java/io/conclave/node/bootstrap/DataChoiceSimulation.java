@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.conclave.etcd.v3.StoreDigest;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.node.bootstrap.DataChoice.Peer;
-import io.conclave.node.directory.TakeoverNote;
+import io.conclave.node.directory.MoveNote;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.raft.core.LogPosition;
@@ -44,7 +44,7 @@ final class DataChoiceSimulation {
 
   private static final class Member {
     String url;
-    TakeoverNote note;
+    MoveNote note;
     boolean isUp;
     boolean hasData = true;
     boolean hasEntries;
@@ -110,7 +110,7 @@ final class DataChoiceSimulation {
     writesByToken.put(token, writes);
     LogPosition rank = bug == Bug.IGNORES_TERMS ? new LogPosition(3, end.index()) : end;
     member.note =
-        new TakeoverNote(
+        new MoveNote(
             "", token, rank, "", bug == Bug.TRUSTS_EVERY_STORE ? List.of() : List.of(store));
   }
 

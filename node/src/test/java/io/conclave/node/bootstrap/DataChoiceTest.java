@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.conclave.etcd.v3.StoreDigest;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.node.bootstrap.DataChoice.Peer;
-import io.conclave.node.directory.TakeoverNote;
+import io.conclave.node.directory.MoveNote;
 import io.conclave.node.flags.CommandLine;
 import io.conclave.node.flags.CommandLine.Request;
 import io.conclave.node.flags.NodeSettings;
@@ -29,7 +29,7 @@ final class DataChoiceTest {
   private static final String OTHER = "http://127.0.0.1:2";
 
   private final List<String> warnings = new ArrayList<>();
-  private TakeoverNote own = note("own", 3, 100);
+  private MoveNote own = note("own", 3, 100);
   private int others = 4;
   private Duration waited = DataChoice.PATIENCE;
 
@@ -77,14 +77,14 @@ final class DataChoiceTest {
 
   @Test
   void dataThatWasImportedWithOtherFlagsIsNotFollowed() throws Exception {
-    var bumped = new TakeoverNote("", "bumped", new LogPosition(4, 200), "--bump-revision");
+    var bumped = new MoveNote("", "bumped", new LogPosition(4, 200), "--bump-revision");
     assertEquals("none", choice(waiting(bumped)));
     assertRefused("--bump-revision", formed(bumped, OTHER));
   }
 
   @Test
   void aClusterWithoutThisMemberIsNotJoined() {
-    TakeoverNote alone = note("alone", 3, 100);
+    MoveNote alone = note("alone", 3, 100);
     var cluster = new RemoteCluster(CLUSTER, List.of(member(alone, OTHER, OTHER)));
     assertRefused("no member at " + OWN, new Peer(urls(OTHER), Optional.of(alone), cluster));
   }
@@ -92,7 +92,7 @@ final class DataChoiceTest {
   @Test
   void oneAgainstOneIsRefusedWithBothNames() throws Exception {
     own = stored("a", List.of(), 1, 2);
-    TakeoverNote longer = stored("z", List.of(), 1, 9, 10);
+    MoveNote longer = stored("z", List.of(), 1, 9, 10);
     assertEquals("none", choice(waiting(longer)));
     assertEquals("none", choice(formed(longer, OTHER)));
     assertEquals(
@@ -135,10 +135,10 @@ final class DataChoiceTest {
 
   @Test
   void aNoteSurvivesItsEncoding() {
-    assertEquals(Optional.of(own), TakeoverNote.decode(own.encode()));
+    assertEquals(Optional.of(own), MoveNote.decode(own.encode()));
     own = stored("a\n b", List.of(-1L), 1, -2).following(stored("z", List.of(), 3));
-    assertEquals(Optional.of(own), TakeoverNote.decode(own.encode()));
-    assertEquals(Optional.empty(), TakeoverNote.decode("404 page not found"));
+    assertEquals(Optional.of(own), MoveNote.decode(own.encode()));
+    assertEquals(Optional.empty(), MoveNote.decode("404 page not found"));
   }
 
   private void assertRefused(String cause, Peer peer) {
@@ -155,32 +155,32 @@ final class DataChoiceTest {
         .orElse("none");
   }
 
-  private static TakeoverNote note(String token, long term, long index) {
-    return new TakeoverNote("files", token, new LogPosition(term, index), "");
+  private static MoveNote note(String token, long term, long index) {
+    return new MoveNote("files", token, new LogPosition(term, index), "");
   }
 
   /** Returns the note of a member that has these hashes from revision 1 on. */
-  private static TakeoverNote stored(String name, List<Long> accused, long... hashes) {
+  private static MoveNote stored(String name, List<Long> accused, long... hashes) {
     var keys = new TreeMap<Long, Long>();
     for (long hash : hashes) {
       keys.put(keys.size() + 1L, hash);
     }
     var end = new LogPosition(3, hashes.length);
     var store = new StoreDigest(name.charAt(0), name, end, hashes.length, 1, 0, 0, accused, keys);
-    return new TakeoverNote("files", name, end, "", List.of(store));
+    return new MoveNote("files", name, end, "", List.of(store));
   }
 
-  private static Peer waiting(TakeoverNote note) {
+  private static Peer waiting(MoveNote note) {
     return formed(note, "");
   }
 
   /** Returns a peer in whose cluster the member at {@code published} has published itself. */
-  private static Peer formed(TakeoverNote note, String published) {
+  private static Peer formed(MoveNote note, String published) {
     var members = List.of(member(note, OWN, published), member(note, OTHER, published));
     return new Peer(urls(OTHER), Optional.of(note), new RemoteCluster(CLUSTER, members));
   }
 
-  private static RemoteCluster.Member member(TakeoverNote note, String url, String published) {
+  private static RemoteCluster.Member member(MoveNote note, String url, String published) {
     List<String> clientUrls = url.equals(published) ? List.of("http://127.0.0.1:9") : List.of();
     return new RemoteCluster.Member(
         MemberIds.ofFounder(List.of(url), note.token()), "", List.of(url), clientUrls);

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.net.http.MemberUrl;
-import io.conclave.node.bootstrap.InPlaceTakeover.Founder;
+import io.conclave.node.bootstrap.InPlaceMove.Founder;
 import io.conclave.node.flags.CommandLine;
 import io.conclave.node.flags.FlagValues;
 import io.conclave.node.flags.NodeSettings;

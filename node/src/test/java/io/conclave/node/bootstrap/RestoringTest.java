@@ -349,15 +349,15 @@ final class RestoringTest {
     var learner = new EtcdData.Member(2, "b", List.of(B), true);
     var used = new LogPosition(2, 9);
     NodeSettings alone = settings("--name=a", "--initial-advertise-peer-urls=" + A);
-    assertTrue(InPlaceTakeover.members(List.of(self, learner), 1, used, alone).get(1).learner());
+    assertTrue(InPlaceMove.members(List.of(self, learner), 1, used, alone).get(1).learner());
     NodeSettings two =
         settings(
             "--name=a",
             "--initial-advertise-peer-urls=" + A,
             "--initial-cluster=a=" + A + ",b=" + B);
-    assertEquals(1, InPlaceTakeover.members(List.of(self), 1, used, two).size());
-    assertEquals(2, InPlaceTakeover.members(List.of(self), 1, new LogPosition(1, 1), two).size());
-    assertThrows(StartRefused.class, () -> InPlaceTakeover.members(List.of(learner), 1, used, two));
+    assertEquals(1, InPlaceMove.members(List.of(self), 1, used, two).size());
+    assertEquals(2, InPlaceMove.members(List.of(self), 1, new LogPosition(1, 1), two).size());
+    assertThrows(StartRefused.class, () -> InPlaceMove.members(List.of(learner), 1, used, two));
   }
 
   private String source(String name, byte[] content) throws IOException {

@@ -16,8 +16,8 @@ import org.junit.jupiter.api.Test;
 final class NestedLayoutTest {
   private static final LogPosition END = new LogPosition(1, 1);
   private static final String URL = "http://a:2380";
-  private static final TakeoverNote NOTE =
-      new TakeoverNote("", TakeoverNote.tokenOf("newer", URL, ""), END, "");
+  private static final MoveNote NOTE =
+      new MoveNote("", MoveNote.tokenOf("newer", URL, ""), END, "");
 
   @Test
   void aRestoreOfAnotherSnapshotIsNotTheSourceOfTheTakeover() {

@@ -5,7 +5,7 @@ import java.nio.file.Path;
 /** The files and subdirectories of a data directory. Their names never change. */
 public enum DataFile {
   MEMBER("member"),
-  NEST("conclave"), // holds MEMBER after a takeover by an older release
+  NEST("conclave"), // holds MEMBER after a move by an older release
   PROXY("proxy"), // the data of a proxy, instead of MEMBER
   FIXTURES("fixtures"), // self-signed certificates, which do not count as content
   DISCOVERY("discovery"), // where this member has registered, until its cluster has formed
@@ -32,11 +32,11 @@ public enum DataFile {
   WITNESS("witness"), // how far the journal was synced
   HEAP("heap"), // under memory.high, the MiB of heap that sufficed at the last start
   INSPECTION("inspection"), // the data that differed from the majority's
-  TAKEOVER("takeover"), // if the member took over etcd's directory in place
+  TAKEOVER("takeover"), // the note of a move in place
   SNAP("snap"), // an empty file in place of etcd's directory, so etcd fails before it writes
   WAL("wal"), // a directory by which supervisors recognize a used data directory
-  BEFORE_MOVE("before-move"), // etcd's files, after a takeover
-  AFTER_MOVE("after-move"), // the member's files, after a takeover was reversed
+  BEFORE_MOVE("before-move"), // etcd's files, after a move
+  AFTER_MOVE("after-move"), // the member's files, after a move was reversed
   UNSENT_BACKUP("backup.sending"), // a backup for a client, unlinked before it is sent
   BACKUP("backup.snapshot"), // in a backup, instead of all others but SNAP
 

@@ -18,14 +18,14 @@ import java.util.Optional;
  * Records from which data a member began that took over etcd's data directory in place. The member
  * stores the note, and serves it to the other members at {@value #PATH} on its peer URLs.
  *
- * @param etcdFiles the {@link DataLayout#etcdFilesDigest} at the takeover
+ * @param etcdFiles the {@link DataLayout#etcdFilesDigest} at the move
  * @param token identifies the data and the founders; the member ids are derived from it
  * @param position the end of the etcd log that the data comes from; the origin for a learner's log
  * @param options the flags that changed the data on import, which all founders must share
  * @param stores first this member's own store of etcd, and last the one that the data comes from;
  *     empty if there is nothing to compare, and in notes of 1.0.0
  */
-public record TakeoverNote(
+public record MoveNote(
     String etcdFiles,
     String token,
     LogPosition position,
@@ -38,7 +38,7 @@ public record TakeoverNote(
   private static final int DIGEST_BYTES = 16;
 
   /** Creates a note without stores. */
-  public TakeoverNote(String etcdFiles, String token, LogPosition position, String options) {
+  public MoveNote(String etcdFiles, String token, LogPosition position, String options) {
     this(etcdFiles, token, position, options, List.of());
   }
 
@@ -58,18 +58,18 @@ public record TakeoverNote(
   }
 
   /** Reads the note in a {@code member} directory. Returns empty if it is missing or damaged. */
-  public static Optional<TakeoverNote> read(Path member) throws IOException {
-    return CheckedLines.read(DataFile.TAKEOVER.in(member)).flatMap(TakeoverNote::decode);
+  public static Optional<MoveNote> read(Path member) throws IOException {
+    return CheckedLines.read(DataFile.TAKEOVER.in(member)).flatMap(MoveNote::decode);
   }
 
   /** Parses the output of {@link #encode}. Returns empty for any other text. */
-  public static Optional<TakeoverNote> decode(String text) {
+  public static Optional<MoveNote> decode(String text) {
     return CheckedLines.open(text)
         .filter(lines -> lines.size() >= LINES && lines.getFirst().equals(VERSION))
         .map(lines -> lines.stream().map(line -> line.substring(line.indexOf(' ') + 1)).toList())
         .filter(values -> values.get(3).matches("\\d{1,18}") && values.get(4).matches("\\d{1,18}"))
         .map(values ->
-            new TakeoverNote(
+            new MoveNote(
                 values.get(1),
                 values.get(2),
                 new LogPosition(Long.parseLong(values.get(3)), Long.parseLong(values.get(4))),
@@ -100,11 +100,11 @@ public record TakeoverNote(
   }
 
   /** Returns this member's note for when it continues from the data of {@code source}. */
-  public TakeoverNote following(TakeoverNote source) {
+  public MoveNote following(MoveNote source) {
     List<StoreDigest> both =
         stores.isEmpty() || source.stores.isEmpty()
             ? List.of()
             : List.of(stores.getFirst(), source.stores.getLast());
-    return new TakeoverNote(etcdFiles, source.token, source.position, options, both);
+    return new MoveNote(etcdFiles, source.token, source.position, options, both);
   }
 }

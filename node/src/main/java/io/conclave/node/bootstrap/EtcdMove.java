@@ -31,7 +31,7 @@ import java.util.function.Predicate;
  * etcd is still running, the start waits for it to stop, with the code already warmed up, so
  * clients see only a short outage.
  */
-final class EtcdTakeover {
+final class EtcdMove {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
   private static final Duration PEER_POLL_INTERVAL = Duration.ofMillis(100);
   private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(1);
@@ -39,7 +39,7 @@ final class EtcdTakeover {
   /** How often a peer URL is asked, because another founder that is starting responds late. */
   private static final int PROBES = 5;
 
-  private EtcdTakeover() {}
+  private EtcdMove() {}
 
   /**
    * Converts a snapshot file to a backup.

@@ -13,7 +13,7 @@ import java.util.Map;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-final class EtcdTakeoverTest {
+final class EtcdMoveTest {
   private static final long ENDED = 7;
   private static final String OWN = "http://127.0.0.1:2";
   private static final String OTHER = "http://127.0.0.1:1";
@@ -40,7 +40,7 @@ final class EtcdTakeoverTest {
             "--force-new-cluster=" + alone);
     var start = (Request.Start) CommandLine.read(flags, Map.of(), log);
     NodeSettings settings = NodeSettings.from(start.values(), log);
-    assertEquals(rival, EtcdTakeover.isRival(running, ENDED, settings));
+    assertEquals(rival, EtcdMove.isRival(running, ENDED, settings));
   }
 
   private static Member member(long id, String url) {

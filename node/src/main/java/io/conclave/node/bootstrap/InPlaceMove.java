@@ -8,8 +8,8 @@ import io.conclave.net.http.MemberUrl;
 import io.conclave.node.directory.DataDirectory;
 import io.conclave.node.directory.DataLayout;
 import io.conclave.node.directory.KeptEtcdFiles;
+import io.conclave.node.directory.MoveNote;
 import io.conclave.node.directory.PeerUrls;
-import io.conclave.node.directory.TakeoverNote;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.node.log.StartupLog;
@@ -31,8 +31,8 @@ import java.util.stream.Collectors;
  * decides who the members are, because the {@code --initial-*} flags of a running cluster are often
  * out of date. {@link DataChoice} decides whose data the cluster continues from.
  */
-final class InPlaceTakeover {
-  private InPlaceTakeover() {}
+final class InPlaceMove {
+  private InPlaceMove() {}
 
   /** One member of the new cluster, before it has an id. */
   record Founder(List<MemberUrl> peerUrls, boolean learner, boolean isSelf) {
@@ -61,7 +61,7 @@ final class InPlaceTakeover {
     EtcdDirectory etcd = EtcdDirectory.at(layout.root(), layout.walDirectory()).orElseThrow();
     var files = new AtomicReference<String>();
     EtcdImport imported =
-        EtcdTakeover.afterStop(
+        EtcdMove.afterStop(
             etcd,
             settings.forceNewCluster()
                 ? Optional.empty()
@@ -70,7 +70,7 @@ final class InPlaceTakeover {
             log,
             () -> {
               files.set(layout.etcdFilesDigest());
-              return EtcdImport.of(etcd, EtcdTakeover.options(settings, log));
+              return EtcdImport.of(etcd, EtcdMove.options(settings, log));
             });
     EtcdData data = imported.data();
     List<Founder> known = members(data.members(), data.memberId(), data.position(), settings);
@@ -78,7 +78,7 @@ final class InPlaceTakeover {
     Founder self = founders.stream().filter(Founder::isSelf).findFirst().orElseThrow();
     MoveAddresses.check(founders, self, settings);
     Backup given = imported.continuing(data.clusterId());
-    Jump jump = EtcdTakeover.jumpOf(given, Optional.of(etcd), settings);
+    Jump jump = EtcdMove.jumpOf(given, Optional.of(etcd), settings);
     String options =
         (settings.importFlags().text()
                 + (jump.equals(Jump.NONE) ? "" : " (" + Jump.describe(jump) + ")"))
@@ -88,9 +88,9 @@ final class InPlaceTakeover {
     List<List<MemberUrl>> others =
         known.stream().filter(one -> !one.isSelf()).map(Founder::peerUrls).toList();
     List<DataChoice.Peer> peers = DataChoice.ask(others, settings);
-    Backup backup = EtcdTakeover.asForced(given, settings);
-    String token = TakeoverNote.tokenOf(backup.mark(), text(founders), options);
-    var note = new TakeoverNote(files.get(), token, rank, options, data.digest().stream().toList());
+    Backup backup = EtcdMove.asForced(given, settings);
+    String token = MoveNote.tokenOf(backup.mark(), text(founders), options);
+    var note = new MoveNote(files.get(), token, rank, options, data.digest().stream().toList());
     Bootstrap own = bootstrap(founders, note.token(), data.clusterId());
     var dataChoice = new DataChoice(settings, note, own.clusterId(), self.peerUrls());
     Optional<DataChoice.Source> better = dataChoice.atFirstStart(peers, others.size());
@@ -111,7 +111,7 @@ final class InPlaceTakeover {
           imported.origin(),
           jump);
     }
-    EtcdTakeover.report(imported, settings, log);
+    EtcdMove.report(imported, settings, log);
     if (founders.size() > 1) {
       log.info("the cluster serves when a majority of these members has started: " + text(known));
     }

@@ -38,7 +38,7 @@ import tools.jackson.databind.JsonNode;
 @Tag("campaign")
 @Needs({Program.ETCD, Program.ETCDCTL})
 @Tag("ecosystem")
-class TakeOverInPlaceTest {
+class MoveInPlaceTest {
 
   @TempDir private Path home;
 
