@@ -9,9 +9,9 @@ import java.util.List;
  * Judges a disk by its syncs in the last minute. Each second is judged alone: a slow disk completes
  * so few syncs that a short burst of fast ones would hide them in an average. Thread-safe.
  */
-public final class RecentSyncs {
+final class RecentSyncs {
   /** A disk whose syncs take longer than this on average is slow. */
-  public static final long MICROS_MAX = 50_000;
+  private static final long MICROS_MAX = 50_000;
 
   /** The rest of the minute is for the gossip, so that all members know of a repair by then. */
   private static final long WINDOW_MILLIS = Duration.ofSeconds(50).toMillis();

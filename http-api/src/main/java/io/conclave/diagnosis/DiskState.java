@@ -2,7 +2,6 @@ package io.conclave.diagnosis;
 
 import io.conclave.cluster.MemberStatus;
 import io.conclave.cluster.MemberStatus.Figure;
-import io.conclave.cluster.RecentSyncs;
 import io.conclave.raft.core.Stall;
 import java.util.Locale;
 import java.util.OptionalLong;
@@ -16,9 +15,6 @@ public enum DiskState {
   HEALTHY,
   /** The member is down, or has no current status. */
   UNKNOWN;
-
-  /** The first syncs after a start are slow on any disk, so an average needs this many. */
-  private static final long SYNCS_MIN = 200;
 
   public static DiskState of(MemberReport member) {
     return member.current().map(DiskState::of).orElse(UNKNOWN);
@@ -36,14 +32,8 @@ public enum DiskState {
 
   /** Returns the average duration of a sync; empty if the disk is fast enough. */
   static OptionalLong slowSyncMicros(MemberStatus status) {
-    long micros = status.get(Figure.SLOW_SYNC_MICROS).orElseGet(() -> averageSinceStart(status));
-    return micros > RecentSyncs.MICROS_MAX ? OptionalLong.of(micros) : OptionalLong.empty();
-  }
-
-  /** Members up to 1.2.0 report only their totals. */
-  private static long averageSinceStart(MemberStatus status) {
-    long syncs = status.get(Figure.SYNCS).orElse(0);
-    return syncs < SYNCS_MIN ? 0 : status.get(Figure.SYNC_MICROS).orElse(0) / syncs;
+    long micros = status.get(Figure.SLOW_SYNC_MICROS).orElse(0);
+    return micros > 0 ? OptionalLong.of(micros) : OptionalLong.empty();
   }
 
   public boolean isSlowOrHung() {

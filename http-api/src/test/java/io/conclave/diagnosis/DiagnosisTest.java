@@ -294,11 +294,7 @@ final class DiagnosisTest {
   }
 
   @Test
-  void theAverageSinceTheStartCountsOnlyForOlderMembers() {
-    assertTrue(
-        findings(Map.of(Figure.SYNCS, 200L, Figure.SYNC_MICROS, 80_000_000L))
-            .getFirst()
-            .contains("400 ms"));
+  void onlyTheSyncsOfTheLastMinuteMakeADiskSlow() {
     assertEquals(
         List.of(),
         findings(
