@@ -2,9 +2,11 @@ package io.conclave.cluster;
 
 import io.conclave.base.Headway;
 import io.conclave.metrics.Repair;
+import io.conclave.raft.core.DiskState;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Stall;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -215,6 +217,28 @@ public record MemberStatus(
   public OptionalLong get(Figure figure) {
     Long value = figures.get(figure);
     return value == null ? OptionalLong.empty() : OptionalLong.of(value);
+  }
+
+  public DiskState disk() {
+    if (!stalls().isEmpty()) {
+      return DiskState.HUNG;
+    }
+    if (isDiskFull()) {
+      return DiskState.NEARLY_FULL;
+    }
+    return isDiskSlow() ? DiskState.SLOW : DiskState.HEALTHY;
+  }
+
+  /** Returns the writes that the member's disks do not finish. */
+  public List<Stall> stalls() {
+    return Arrays.stream(Stall.values())
+        .filter(stall -> figures.containsKey(Figure.ofStall(stall)))
+        .toList();
+  }
+
+  /** Whether the member's disk hangs or was slow in the last minute, even if it is also full. */
+  public boolean isDiskSlow() {
+    return !stalls().isEmpty() || get(Figure.SLOW_SYNC_MICROS).orElse(0) > 0;
   }
 
   /** Whether the member's disk has less free space, or fewer inodes, than its reserve. */

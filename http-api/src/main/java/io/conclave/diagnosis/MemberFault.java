@@ -1,8 +1,8 @@
 package io.conclave.diagnosis;
 
-import io.conclave.cluster.MemberStatus;
 import io.conclave.cluster.MemberStatus.Figure;
 import io.conclave.cluster.MemberStatus.Role;
+import io.conclave.raft.core.DiskState;
 import java.util.Optional;
 
 /**
@@ -29,11 +29,10 @@ public enum MemberFault {
     if (!member.runs()) {
       return Optional.of(DOWN);
     }
-    if (DiskState.of(member) == DiskState.HUNG) {
+    if (member.disk() == DiskState.HUNG) {
       return Optional.of(HUNG_DISK);
     }
-    // The state of a disk that is both full and slow is SLOW.
-    if (member.current().filter(MemberStatus::isDiskFull).isPresent()) {
+    if (member.disk().lacksRoom()) {
       return Optional.of(FULL_DISK);
     }
     if (member.isStuck() || lacksLeader(member)) {

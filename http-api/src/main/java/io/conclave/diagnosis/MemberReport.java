@@ -5,6 +5,7 @@ import io.conclave.cluster.MemberStatus;
 import io.conclave.cluster.MemberStatus.Figure;
 import io.conclave.cluster.StatusGap;
 import io.conclave.member.peer.Fitness.Link;
+import io.conclave.raft.core.DiskState;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -124,6 +125,11 @@ public record MemberReport(
   /** Returns a figure of the {@link #current} status. */
   public OptionalLong current(Figure figure) {
     return current().map(known -> known.get(figure)).orElse(OptionalLong.empty());
+  }
+
+  /** Returns the state of the disk in the {@link #current} status. */
+  public DiskState disk() {
+    return current().map(MemberStatus::disk).orElse(DiskState.UNKNOWN);
   }
 
   /** Returns a figure of the newest status, however old that is. */

@@ -1,5 +1,7 @@
 package io.conclave.diagnosis;
 
+import io.conclave.cluster.MemberStatus;
+import io.conclave.raft.core.DiskState;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -26,7 +28,9 @@ public final class SpareDisks {
 
   /** Returns what slow or hung disks mean for the cluster; empty if no voter has one. */
   Optional<String> finding() {
-    if (voters.stream().map(DiskState::of).noneMatch(DiskState::isSlowOrHung)) {
+    if (voters.stream()
+        .flatMap(one -> one.current().stream())
+        .noneMatch(MemberStatus::isDiskSlow)) {
       return Optional.empty();
     }
     String faults =
@@ -44,7 +48,7 @@ public final class SpareDisks {
       return "no healthy disk";
     }
     boolean isUncertain =
-        voters.stream().anyMatch(voter -> voter.runs() && DiskState.of(voter) == DiskState.UNKNOWN);
+        voters.stream().anyMatch(voter -> voter.runs() && voter.disk() == DiskState.UNKNOWN);
     return (isUncertain ? "at most " : "")
         + spare
         + (spare == 1 ? " healthy disk" : " healthy disks");
@@ -64,7 +68,7 @@ public final class SpareDisks {
     if (!voter.runs()) {
       return Optional.of(voter.title() + " is down");
     }
-    return Optional.of(DiskState.of(voter))
+    return Optional.of(voter.disk())
         .filter(DiskState::isFaulty)
         .map(disk -> "%s has a %s disk".formatted(voter.title(), disk.text()));
   }

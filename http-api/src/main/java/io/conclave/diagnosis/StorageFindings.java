@@ -65,17 +65,15 @@ public final class StorageFindings {
 
   static List<String> of(String name, MemberStatus status) {
     List<String> findings = new ArrayList<>();
-    for (Stall stall : Stall.values()) {
-      if (status.get(Figure.ofStall(stall)).isPresent()) {
-        findings.add("%s stores no writes, because %s.".formatted(name, stall.message()));
-      }
+    for (Stall stall : status.stalls()) {
+      findings.add("%s stores no writes, because %s.".formatted(name, stall.message()));
     }
-    OptionalLong syncMicros = DiskState.slowSyncMicros(status);
-    if (syncMicros.isPresent()) {
+    long syncMicros = status.get(Figure.SLOW_SYNC_MICROS).orElse(0);
+    if (syncMicros > 0) {
       findings.add(
           ("the disk of %s takes %d ms for a write on average: give the data directory a faster"
                   + " disk, or one of its own.")
-              .formatted(name, syncMicros.getAsLong() / 1000));
+              .formatted(name, syncMicros / 1000));
     }
     OptionalLong memoryLimit = status.get(Figure.MEMORY_LIMIT);
     OptionalLong memoryNeeded = status.get(Figure.MEMORY_NEEDED);

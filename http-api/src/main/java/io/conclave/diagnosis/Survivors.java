@@ -1,6 +1,7 @@
 package io.conclave.diagnosis;
 
 import io.conclave.cluster.MemberStatus.Figure;
+import io.conclave.raft.core.DiskState;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -45,7 +46,7 @@ final class Survivors {
         .max(
             byLog()
                 .thenComparing(MemberReport::votes)
-                .thenComparing(one -> DiskState.of(one) == DiskState.HEALTHY)
+                .thenComparing(one -> one.disk() == DiskState.HEALTHY)
                 .thenComparing(MemberReport::title, Comparator.reverseOrder()))
         .map(chosen ->
             "of the running members, %s%s has the newest log, so choose it for a forced start.%s"

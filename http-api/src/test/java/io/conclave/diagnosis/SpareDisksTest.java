@@ -32,6 +32,8 @@ final class SpareDisksTest {
           slow stale ok ok ok  |  1 | at most 1 healthy disk to spare (m0 has a slow disk)
           slow hung ok ok ok   |  0 | no healthy disk to spare (m0 has a slow disk, m1 has a hung disk): keep
           slow full ok ok ok   |  0 | no healthy disk to spare (m0 has a slow disk, m1 has a full disk): keep
+          slow+full ok ok      |  0 | no healthy disk to spare (m0 has a full disk): keep
+          hung+full ok ok      |  0 | no healthy disk to spare (m0 has a hung disk): keep
           slow down ok ok ok   |  0 | no healthy disk to spare (m0 has a slow disk, m1 is down): keep
           """)
   void theFindingNamesEveryVoterThatDoesNotCount(String cluster, long spare, String text) {
@@ -86,6 +88,8 @@ final class SpareDisksTest {
           case "slow", "stale", "down" -> Map.of(Figure.SLOW_SYNC_MICROS, 300_000L);
           case "hung", "hung-learner" -> Map.of(Figure.JOURNAL_STALLS, 1L);
           case "full" -> Map.of(Figure.DISK_FREE, 1L, Figure.DISK_RESERVE, 2L);
+          case "slow+full" -> Map.of(Figure.SLOW_SYNC_MICROS, 300_000L, Figure.LACKS_INODES, 1L);
+          case "hung+full" -> Map.of(Figure.JOURNAL_STALLS, 1L, Figure.LACKS_INODES, 1L);
           default -> Map.of();
         };
     var status =

@@ -2,6 +2,7 @@ package io.conclave.member.loop;
 
 import io.conclave.member.peer.Fitness;
 import io.conclave.member.peer.Fitness.Condition;
+import io.conclave.raft.core.DiskState;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.PeerProgress;
 import io.conclave.raft.core.RaftCore;
@@ -112,7 +113,7 @@ final class FitnessMonitor {
       return false;
     }
     long last = core.lastPosition().index();
-    long ready = core.commitIndex() == last || core.canStore() || !core.diskHasSpace() ? 1 : 0;
+    long ready = core.commitIndex() == last || core.disk() != DiskState.HUNG ? 1 : 0;
     for (PeerProgress peer : core.peers()) {
       boolean isReady =
           (peer.active() && peer.matchIndex() == last)
@@ -147,7 +148,7 @@ final class FitnessMonitor {
 
   private Condition condition(boolean isReady) {
     if (!core.canStore()) {
-      return core.diskHasSpace() ? Condition.HUNG : Condition.FULL;
+      return core.disk() == DiskState.HUNG ? Condition.HUNG : Condition.FULL;
     }
     if (!isReady) {
       return Condition.UNREADY;

@@ -1,5 +1,6 @@
 package io.conclave.member.loop;
 
+import io.conclave.raft.core.DiskState;
 import io.conclave.raft.core.RaftOptions;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -41,14 +42,6 @@ final class ObstacleRule {
 
   private Optional<Obstacle> current = Optional.empty();
 
-  /** The state of this member's disks. */
-  enum Disk {
-    SOUND,
-    HUNG,
-    NEARLY_FULL,
-    FULL
-  }
-
   /**
    * The facts of one tick.
    *
@@ -69,7 +62,7 @@ final class ObstacleRule {
       boolean isLagging,
       boolean isStuck,
       boolean lacksQuorum,
-      Disk disk,
+      DiskState disk,
       boolean quorumHasRoom) {}
 
   ObstacleRule(RaftOptions.Timing timing) {
@@ -99,7 +92,7 @@ final class ObstacleRule {
     boolean isBehind =
         now.isLagging()
             || (isCatchingUp && now.appliedIndex() < leaderCommit)
-            || (now.isStuck() && (now.disk() == Disk.HUNG || stillTicks >= holdTicks));
+            || (now.isStuck() && (now.disk() == DiskState.HUNG || stillTicks >= holdTicks));
     current = now.hasOthers() ? judge(now, isBehind) : Optional.empty();
   }
 
@@ -107,12 +100,12 @@ final class ObstacleRule {
     if (silentTicks >= silentTicksMax) {
       return Optional.of(Obstacle.NO_LEADER);
     }
-    if (now.disk() == Disk.FULL) {
+    if (now.disk() == DiskState.FULL) {
       // If no quorum has room, clients get the error of a full store, and may delete keys.
       return now.quorumHasRoom() ? Optional.of(Obstacle.DISK_FULL) : Optional.empty();
     }
     if (isBehind) {
-      return Optional.of(now.disk() == Disk.HUNG ? Obstacle.DISK_HUNG : Obstacle.BEHIND);
+      return Optional.of(now.disk() == DiskState.HUNG ? Obstacle.DISK_HUNG : Obstacle.BEHIND);
     }
     if (now.isStuck()) {
       return Optional.of(Obstacle.UNHEARD);
@@ -120,7 +113,7 @@ final class ObstacleRule {
     if (now.lacksQuorum()) {
       return Optional.of(Obstacle.NO_QUORUM);
     }
-    return now.disk() == Disk.NEARLY_FULL && now.quorumHasRoom()
+    return now.disk() == DiskState.NEARLY_FULL && now.quorumHasRoom()
         ? Optional.of(Obstacle.DISK_NEARLY_FULL)
         : Optional.empty();
   }

@@ -1,9 +1,9 @@
 package io.conclave.member.loop;
 
-import io.conclave.member.loop.ObstacleRule.Disk;
 import io.conclave.member.peer.Fitness;
 import io.conclave.member.peer.Fitness.Condition;
 import io.conclave.member.peer.PeerMessage.AlarmReport;
+import io.conclave.raft.core.DiskState;
 import io.conclave.raft.core.Effect;
 import io.conclave.raft.core.Input;
 import io.conclave.raft.core.MemberId;
@@ -43,12 +43,12 @@ final class ObstacleWatch {
   void tick(FitnessTable fitness, long nowNanos) {
     List<MemberId> voters = core.membership().voters();
     boolean hasOthers = !voters.equals(List.of(core.self()));
-    Disk disk = disk();
+    DiskState disk = disk();
     int withRoom = 0;
     for (MemberId voter : voters) {
       boolean hasRoom =
           voter.equals(core.self())
-              ? disk != Disk.FULL && disk != Disk.NEARLY_FULL
+              ? !disk.lacksRoom()
               : alarms.reportsRoom(voter)
                   && fitness.of(voter).filter(its -> its.condition() != Condition.FULL).isPresent();
       withRoom += hasRoom ? 1 : 0;
@@ -71,22 +71,15 @@ final class ObstacleWatch {
     if (rule.handsBack()) {
       requests.handBack();
     }
-    if (disk == Disk.FULL) {
+    if (disk == DiskState.FULL) {
       requests.failReadsForLackOfSpace(core.lastPosition().index(), quorumHasRoom);
     }
     requests.expire(nowNanos, rule.current().equals(Optional.of(Obstacle.DISK_FULL)));
   }
 
-  private Disk disk() {
-    if (!core.diskHasSpace()) {
-      return Disk.FULL;
-    }
-    if (!core.canStore()) {
-      return Disk.HUNG;
-    }
-    return port.ownAlarms().filter(AlarmReport::diskFull).isPresent()
-        ? Disk.NEARLY_FULL
-        : Disk.SOUND;
+  private DiskState disk() {
+    boolean isInReserve = port.ownAlarms().filter(AlarmReport::diskFull).isPresent();
+    return core.canStore() && isInReserve ? DiskState.NEARLY_FULL : core.disk();
   }
 
   private OptionalLong leaderCommit(FitnessTable fitness) {

@@ -1,6 +1,7 @@
 package io.conclave.member.loop;
 
 import io.conclave.member.peer.Fitness.Reason;
+import io.conclave.raft.core.DiskState;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.RaftCore;
 import io.conclave.raft.core.Role;
@@ -181,11 +182,12 @@ final class Succession {
     }
     // The peers' reports may be from before their own disks filled, and a new term that no journal
     // takes would end the reads too.
-    if (!core.diskHasSpace() && ticksWithoutDisk < delays.ticksIn(SPACE_REPORT_NANOS)) {
+    boolean isFull = core.disk() == DiskState.FULL;
+    if (isFull && ticksWithoutDisk < delays.ticksIn(SPACE_REPORT_NANOS)) {
       return Optional.empty();
     }
-    String cause = core.diskHasSpace() ? core.stall().orElseThrow().message() : "its disk is full";
-    if (!core.diskHasSpace() || core.stall().orElseThrow() == Stall.SNAPSHOT) {
+    String cause = isFull ? "its disk is full" : core.stall().orElseThrow().message();
+    if (isFull || core.stall().orElseThrow() == Stall.SNAPSHOT) {
       return contenders.formQuorum(Contender::mayLead)
               || ticksWithoutDisk > (long) SETTLING_WINDOWS * electionTicks
           ? choose(

@@ -121,7 +121,14 @@ final class MemberState {
 
   /** Whether this member's disks are neither full nor stalled. */
   boolean canStore() {
-    return diskHasSpace && stalls.current().isEmpty();
+    return diskState() == DiskState.HEALTHY;
+  }
+
+  DiskState diskState() {
+    if (!diskHasSpace) {
+      return DiskState.FULL;
+    }
+    return stalls.current().isPresent() ? DiskState.HUNG : DiskState.HEALTHY;
   }
 
   /** Whether an election waits for the disk of this member. */

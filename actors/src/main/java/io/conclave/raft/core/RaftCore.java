@@ -309,8 +309,9 @@ public final class RaftCore {
     return member.canStore();
   }
 
-  public boolean diskHasSpace() {
-    return member.diskHasSpace;
+  /** Returns whether this member's disks are full, hung or healthy. */
+  public DiskState disk() {
+    return member.diskState();
   }
 
   /** Whether this member leads and is handing over. */

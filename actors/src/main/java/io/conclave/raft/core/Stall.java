@@ -1,6 +1,6 @@
 package io.conclave.raft.core;
 
-/** The reason why a member has been unable to store entries for some time. */
+/** The write that a {@linkplain DiskState#HUNG hung} disk has not finished for some time. */
 public enum Stall {
   JOURNAL("a write to the journal does not finish: check the disk of --wal-dir or --data-dir"),
   SNAPSHOT("the log is full, and no snapshot gets saved: check the disk of --data-dir");

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.conclave.member.loop.ObstacleRule.Disk;
+import io.conclave.raft.core.DiskState;
 import io.conclave.raft.core.RaftOptions;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -25,7 +25,7 @@ final class ObstacleRuleTest {
   private boolean isLagging;
   private boolean isStuck;
   private boolean lacksQuorum;
-  private Disk disk = Disk.SOUND;
+  private DiskState disk = DiskState.HEALTHY;
   private boolean quorumHasRoom = true;
 
   private Optional<Obstacle> after(int ticks) {
@@ -97,7 +97,7 @@ final class ObstacleRuleTest {
     assertEquals(Optional.empty(), after(1));
     assertTrue(rule.isInDoubt());
     assertEquals(Optional.of(Obstacle.BEHIND), after(3 * ELECTION - 3 * HEARTBEAT));
-    disk = Disk.HUNG;
+    disk = DiskState.HUNG;
     assertEquals(Optional.of(Obstacle.DISK_HUNG), after(1));
   }
 
@@ -126,23 +126,23 @@ final class ObstacleRuleTest {
 
   @Test
   void aHungDiskIsNoObstacleWhileTheMemberKeepsUp() {
-    disk = Disk.HUNG;
+    disk = DiskState.HUNG;
     assertEquals(Optional.empty(), after(10 * ELECTION));
   }
 
   @Test
   void aFullDiskCountsOnlyIfAQuorumHasRoom() {
-    disk = Disk.NEARLY_FULL;
+    disk = DiskState.NEARLY_FULL;
     assertEquals(Optional.of(Obstacle.DISK_NEARLY_FULL), after(1));
     assertFalse(rule.handsBack());
-    disk = Disk.FULL;
+    disk = DiskState.FULL;
     assertEquals(Optional.of(Obstacle.DISK_FULL), after(1));
     assertTrue(rule.handsBack());
     quorumHasRoom = false;
     isLagging = true;
     assertEquals(Optional.empty(), after(1));
     isLagging = false;
-    disk = Disk.NEARLY_FULL;
+    disk = DiskState.NEARLY_FULL;
     assertEquals(Optional.empty(), after(1));
   }
 

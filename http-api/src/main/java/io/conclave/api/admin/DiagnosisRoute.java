@@ -14,7 +14,6 @@ import io.conclave.cluster.StatusBoard;
 import io.conclave.diagnosis.AccessWarning;
 import io.conclave.diagnosis.ClusterClients;
 import io.conclave.diagnosis.Diagnosis;
-import io.conclave.diagnosis.DiskState;
 import io.conclave.diagnosis.FullPrefixes;
 import io.conclave.diagnosis.Margin;
 import io.conclave.diagnosis.MemberReport;
@@ -26,6 +25,7 @@ import io.conclave.member.MemberView;
 import io.conclave.member.peer.Fitness;
 import io.conclave.metrics.Metrics;
 import io.conclave.net.http.Responses;
+import io.conclave.raft.core.DiskState;
 import io.conclave.raft.core.MemberId;
 import io.conclave.settings.v3.V3Settings;
 import java.time.Duration;
@@ -73,14 +73,14 @@ public final class DiagnosisRoute {
 
   /** Exports the judgement of the disks and voters, so that alerts agree with the diagnosis. */
   private void registerMetrics(Metrics metrics) {
-    metrics.diskSlow.read(() -> ownDisk().isSlowOrHung() ? 1 : 0);
-    metrics.diskHung.read(() -> ownDisk() == DiskState.HUNG ? 1 : 0);
+    metrics.diskSlow.read(() -> ownStatus().isDiskSlow() ? 1 : 0);
+    metrics.diskHung.read(() -> ownStatus().disk() == DiskState.HUNG ? 1 : 0);
     metrics.spareDisks.read(() -> new SpareDisks(LocalReports.of(gateways)).count());
     metrics.spareVoters.read(() -> Margin.mayFail(LocalReports.of(gateways)));
   }
 
-  private DiskState ownDisk() {
-    return statuses.of(self()).map(known -> DiskState.of(known.status())).orElse(DiskState.UNKNOWN);
+  private MemberStatus ownStatus() {
+    return statuses.of(self()).orElseThrow().status();
   }
 
   public CompletionStage<HttpResponse> respond() {
@@ -209,9 +209,8 @@ public final class DiagnosisRoute {
       writeLinks(json, member.links());
     }
     json.writeStringProperty("version", member.version());
-    DiskState disk = DiskState.of(member);
-    if (disk.isFaulty()) {
-      json.writeStringProperty("diskFault", disk.text());
+    if (member.disk().isFaulty()) {
+      json.writeStringProperty("diskFault", member.disk().text());
     }
     writeIfKnown(json, "behind", Diagnosis.lag(member, all));
     writeIfKnown(json, "behindSeconds", member.behindSeconds());
