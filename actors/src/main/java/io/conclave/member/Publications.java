@@ -6,6 +6,7 @@ import io.conclave.member.agreement.Agreement;
 import io.conclave.member.loop.ClusterNow;
 import io.conclave.member.loop.FitnessTable;
 import io.conclave.member.loop.Obstacle;
+import io.conclave.member.loop.QuorumRoom;
 import io.conclave.member.peer.PeerMessage.AlarmReport;
 import io.conclave.member.recovery.Conflict;
 import io.conclave.member.recovery.Wait;
@@ -42,7 +43,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * @param agreement the result of the latest comparison with the other members
  * @param stall why this member makes no progress, if one of its disks is the cause
  * @param obstacle why this member cannot serve, although others may
- * @param quorumHasRoom whether this member has peers, and a quorum has room on its disks
+ * @param quorumRoom whether a quorum has room on its disks
  * @param waits the states in which this member waits for an operator or a peer; thread-safe
  * @param conflicts the open and settled conflicts with other data directories
  * @param unwrittenSinceMillis the time of the last forced start while no client has written since,
@@ -70,7 +71,7 @@ public record Publications(
     Published<Agreement> agreement,
     Published<Optional<Stall>> stall,
     Published<Optional<Obstacle>> obstacle,
-    Published<Boolean> quorumHasRoom,
+    Published<QuorumRoom> quorumRoom,
     Set<Wait> waits,
     Published<List<Conflict>> conflicts,
     Published<Long> unwrittenSinceMillis,
@@ -97,7 +98,7 @@ public record Publications(
         new Published<>(Agreement.UNCHECKED),
         new Published<>(Optional.empty()),
         new Published<>(Optional.empty()),
-        new Published<>(false),
+        new Published<>(QuorumRoom.UNDECIDED),
         ConcurrentHashMap.newKeySet(),
         new Published<>(List.of()),
         new Published<>(0L),

@@ -90,7 +90,7 @@ final class ViewPublisher {
     FitnessTable before = setup.published().fitness().get();
     FitnessTable now = loop.fitness();
     setup.published().fitness().set(now);
-    setup.published().quorumHasRoom().set(loop.quorumHasRoom());
+    setup.published().quorumRoom().set(loop.quorumRoom());
     if (!loop.obstacle().equals(setup.published().obstacle().get())) {
       setup.published().obstacle().set(loop.obstacle());
     }

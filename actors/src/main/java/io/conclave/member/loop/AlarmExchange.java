@@ -37,7 +37,7 @@ final class AlarmExchange {
   void tick(Membership membership, boolean isDisputed) {
     round++;
     arrivals.values().removeIf(arrival -> round - arrival.round > VALID_ROUNDS);
-    publish();
+    port.peerAlarms(reports());
     port.ownAlarms()
         .map(own -> new AlarmReport(own.diskFull(), own.noSpace(), own.corrupt(), isDisputed))
         .ifPresent(report -> send(report, membership));
@@ -47,7 +47,7 @@ final class AlarmExchange {
   void received(PeerEnvelope envelope) {
     if (envelope.message() instanceof AlarmReport report) {
       arrivals.put(envelope.origin().member(), new Arrival(report, round));
-      publish();
+      port.peerAlarms(reports());
     }
   }
 
@@ -65,15 +65,10 @@ final class AlarmExchange {
     return any || arrivals.containsKey(leader) ? Optional.of(any) : Optional.empty();
   }
 
-  /** Whether a peer has reported that its disk has room. */
-  boolean reportsRoom(MemberId peer) {
-    Arrival latest = arrivals.get(peer);
-    return latest != null && !latest.report.diskFull();
-  }
-
-  private void publish() {
+  /** Returns the latest report of each peer that has sent one lately. */
+  Map<MemberId, AlarmReport> reports() {
     Map<MemberId, AlarmReport> reports = new HashMap<>();
     arrivals.forEach((member, arrival) -> reports.put(member, arrival.report));
-    port.peerAlarms(Map.copyOf(reports));
+    return Map.copyOf(reports);
   }
 }

@@ -48,6 +48,11 @@ public record FitnessTable(
     return of(member).map(Fitness::links).orElse(Map.of());
   }
 
+  /** Whether a member reports that it has received nothing from a peer for several seconds. */
+  boolean findsSilent(MemberId member, MemberId peer) {
+    return link(member, peer).filter(link -> link.quality() == Fitness.Quality.SILENT).isPresent();
+  }
+
   /** Whether a member is starved, or a link that works loses packets or is very long. */
   public boolean delaysReads() {
     return reports.values().stream()

@@ -763,9 +763,9 @@ public final class MemberLoop {
     return obstacles.current();
   }
 
-  /** Whether this member has peers, and a quorum of the voters reports room on its disks. */
-  public boolean quorumHasRoom() {
-    return obstacles.quorumHasRoom();
+  /** Returns whether a quorum has room on its disks, as of the last tick. */
+  public QuorumRoom quorumRoom() {
+    return obstacles.quorumRoom();
   }
 
   /** The tree and position that the key space reported last. */

@@ -6,7 +6,6 @@ import io.conclave.member.peer.PeerMessage.AlarmReport;
 import io.conclave.raft.core.DiskState;
 import io.conclave.raft.core.Effect;
 import io.conclave.raft.core.Input;
-import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.RaftCore;
 import io.conclave.raft.core.RaftOptions;
 import io.conclave.raft.core.Refusal;
@@ -24,7 +23,7 @@ final class ObstacleWatch {
   private final AlarmExchange alarms;
   private final Requests requests;
   private boolean wasSilent;
-  private boolean quorumHasRoom;
+  private QuorumRoom room = QuorumRoom.UNDECIDED;
 
   ObstacleWatch(
       RaftOptions.Timing timing,
@@ -41,19 +40,10 @@ final class ObstacleWatch {
 
   /** Judges this member, and ends the requests that must wait no longer. */
   void tick(FitnessTable fitness, long nowNanos) {
-    List<MemberId> voters = core.membership().voters();
-    boolean hasOthers = !voters.equals(List.of(core.self()));
+    boolean hasOthers = !core.membership().voters().equals(List.of(core.self()));
     DiskState disk = disk();
-    int withRoom = 0;
-    for (MemberId voter : voters) {
-      boolean hasRoom =
-          voter.equals(core.self())
-              ? !disk.lacksRoom()
-              : alarms.reportsRoom(voter)
-                  && fitness.of(voter).filter(its -> its.condition() != Condition.FULL).isPresent();
-      withRoom += hasRoom ? 1 : 0;
-    }
-    quorumHasRoom = hasOthers && withRoom >= core.membership().quorum();
+    room = QuorumRoom.of(core.membership(), core.self(), disk, alarms.reports(), fitness);
+    boolean quorumHasRoom = room == QuorumRoom.ENOUGH;
     rule.tick(
         new ObstacleRule.Facts(
             hasOthers,
@@ -105,7 +95,7 @@ final class ObstacleWatch {
   /** While a quorum has room, a full disk is a passing fault of one member, even of the leader. */
   void refused(Effect.ProposalRefused refused) {
     requests.refused(
-        refused.why() == Refusal.NO_SPACE && quorumHasRoom
+        refused.why() == Refusal.NO_SPACE && room == QuorumRoom.ENOUGH
             ? new Effect.ProposalRefused(refused.id(), refused.term(), Refusal.OVERLOADED)
             : refused);
   }
@@ -114,7 +104,7 @@ final class ObstacleWatch {
     return rule.current();
   }
 
-  boolean quorumHasRoom() {
-    return quorumHasRoom;
+  QuorumRoom quorumRoom() {
+    return room;
   }
 }

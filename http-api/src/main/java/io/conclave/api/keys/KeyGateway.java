@@ -21,6 +21,7 @@ import io.conclave.member.MemberReply;
 import io.conclave.member.MemberView;
 import io.conclave.member.Requester;
 import io.conclave.member.loop.Obstacle;
+import io.conclave.member.loop.QuorumRoom;
 import io.conclave.metrics.Metrics;
 import io.conclave.net.clients.ClientId;
 import io.conclave.net.http.ReadMemory;
@@ -317,7 +318,7 @@ public final class KeyGateway {
   public boolean lacksOwnRoom(Command command) {
     var pending = new Pending(gateways.member().proposalBytes(), pendingExpansionBytes.get());
     return gateways.disk().refuses(command, pending.bytes())
-        && gateways.published().quorumHasRoom().get()
+        && gateways.published().quorumRoom().get() == QuorumRoom.ENOUGH
         && gateways.space().prefixRefusal(newest(), command, pending).isEmpty();
   }
 
@@ -373,7 +374,7 @@ public final class KeyGateway {
       return CompletableFuture.completedFuture(new MemberReply.Done<>(overQuota.get(), raft()));
     }
     boolean lacksRoom = gateways.disk().refuses(command, pending.bytes());
-    if (lacksRoom && gateways.published().quorumHasRoom().get()) {
+    if (lacksRoom && gateways.published().quorumRoom().get() == QuorumRoom.ENOUGH) {
       return refusedForOwnDisk(from);
     }
     Optional<Failure> refusal =
