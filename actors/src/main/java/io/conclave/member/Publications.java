@@ -108,19 +108,25 @@ public record Publications(
         new CompletableFuture<>());
   }
 
-  /** Returns the alarms that {@code peer} has reported lately, or none. */
-  public AlarmReport alarmsOf(MemberId peer) {
-    return peerAlarms.get().getOrDefault(peer, AlarmReport.NONE);
+  /**
+   * Returns the obstacle that makes this member unhealthy at this moment. Unlike {@link #obstacle},
+   * it does not wait for an election, and it ends with the commit that disproves it instead of the
+   * next tick. It leaves out a lag, which a linearizable read measures more exactly.
+   */
+  public Optional<Obstacle> presentObstacle() {
+    return obstacle.get().filter(Obstacle.DISK_FULL::equals).or(this::standstill);
   }
 
-  /** Returns why this member cannot advance although it has a leader. */
-  public Optional<String> standstill() {
+  private Optional<Obstacle> standstill() {
     MemberView now = view.get();
+    if (!now.hasLeader()) {
+      return Optional.of(Obstacle.NO_LEADER);
+    }
     return fitness.get().standstill(now.self(), now.leader(), now.commitIndex());
   }
 
   /** Whether this member has a leader that brings it new writes. */
   public boolean hasWorkingLeader() {
-    return view.get().hasLeader() && standstill().isEmpty();
+    return standstill().isEmpty();
   }
 }

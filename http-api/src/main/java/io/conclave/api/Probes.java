@@ -49,6 +49,8 @@ public final class Probes implements RequestHandler {
   /** The reason why a member with an initial root password serves no client. */
   public static final String AWAITS_AUTH = "starting: authentication has yet to be enabled";
 
+  private static final String FOUNDING = "starting: a quorum of the new cluster has yet to start";
+
   private static final String PASSED = "";
 
   /** The checks that each path below {@code /livez} and {@code /readyz} runs. */
@@ -225,24 +227,9 @@ public final class Probes implements RequestHandler {
    * (divergence 9). Completes also when the member's own thread is blocked by its disk.
    */
   private CompletionStage<String> quorumProblem() {
-    if (!localProblem().equals(PASSED)) {
-      return CompletableFuture.completedFuture(localProblem());
-    }
-    Optional<String> stall = published.stall().get().map(Stall::message).or(published::standstill);
-    if (stall.isPresent()) {
-      return CompletableFuture.completedFuture(stall.get());
-    }
-    if (published.obstacle().get().equals(Optional.of(Obstacle.DISK_FULL))) {
-      return CompletableFuture.completedFuture("the disk is full, so the member stores no writes");
-    }
-    if (!published.view().get().hasLeader()) {
-      return CompletableFuture.completedFuture(
-          "no leader: %d of %d members have to reach each other"
-              .formatted(membership().quorum(), membership().voters().size()));
-    }
-    if (!published.founded().isDone()) {
-      return CompletableFuture.completedFuture(
-          "starting: a quorum of the new cluster has yet to start");
+    Optional<String> known = knownProblem();
+    if (known.isPresent()) {
+      return CompletableFuture.completedFuture(known.get());
     }
     boolean isSlow = published.fitness().get().delaysReads();
     Duration timeout = isSlow ? SLOW_CONFIRMATION_TIMEOUT : CONFIRMATION_TIMEOUT;
@@ -255,6 +242,22 @@ public final class Probes implements RequestHandler {
         .thenApply(reply -> reply instanceof MemberReply.Done ? PASSED : unconfirmed)
         .toCompletableFuture()
         .completeOnTimeout(unconfirmed, timeout.plusSeconds(1).toMillis(), TimeUnit.MILLISECONDS);
+  }
+
+  /** Returns the problem that this member knows without asking a majority. */
+  private Optional<String> knownProblem() {
+    return Optional.of(localProblem())
+        .filter(problem -> !problem.equals(PASSED))
+        .or(() -> published.stall().get().map(Stall::message))
+        .or(() -> published.presentObstacle().map(this::describe))
+        .or(() -> published.founded().isDone() ? Optional.empty() : Optional.of(FOUNDING));
+  }
+
+  private String describe(Obstacle obstacle) {
+    return obstacle == Obstacle.NO_LEADER
+        ? "no leader: %d of %d members have to reach each other"
+            .formatted(membership().quorum(), membership().voters().size())
+        : obstacle.text();
   }
 
   /** With {@code serializable=true} it is the liveness probe of kubeadm before 1.31. */

@@ -70,15 +70,11 @@ public record FitnessTable(
    * @param commitIndex its present commit index. A commit that the judging member had not seen
    *     disproves a verdict, so a client that has just written does not meet it.
    */
-  public Optional<String> standstill(MemberId self, MemberId leader, long commitIndex) {
+  public Optional<Obstacle> standstill(MemberId self, MemberId leader, long commitIndex) {
     if (isLeftBehind && hasSeen(self, commitIndex)) {
-      return Optional.of(
-          "the leader makes no progress with this member: check its disk, the network and its MTU");
+      return Optional.of(Obstacle.UNHEARD);
     }
-    return writesWait(leader, commitIndex)
-        ? Optional.of(
-            "no quorum stores the leader's entries: check the disks, the network and its MTU")
-        : Optional.empty();
+    return writesWait(leader, commitIndex) ? Optional.of(Obstacle.NO_QUORUM) : Optional.empty();
   }
 
   /** Whether the leader reports that its entries wait in vain, and no commit has disproved it. */

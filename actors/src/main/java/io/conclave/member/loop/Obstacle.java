@@ -3,12 +3,12 @@ package io.conclave.member.loop;
 /** The reason why this member cannot serve, although others may. See {@link ObstacleRule}. */
 public enum Obstacle {
   NO_LEADER("it has no contact with a leader or a quorum"),
-  NO_QUORUM("no quorum stores its leader's entries"),
+  NO_QUORUM("no quorum stores the leader's entries: check the disks, the network and its MTU"),
   BEHIND("it is far behind its leader"),
   /** The member still follows the log, so its watches get their events. */
-  UNHEARD("its messages do not reach its leader"),
+  UNHEARD("the leader makes no progress with this member: check its disk, the network and its MTU"),
   DISK_HUNG("its disk hangs"),
-  DISK_FULL("its disk is full"),
+  DISK_FULL("the disk is full, so the member stores no writes"),
   /** The member still follows the log, and refuses only the writes that store data. */
   DISK_NEARLY_FULL("its disk is nearly full");
 
@@ -18,7 +18,7 @@ public enum Obstacle {
     this.text = text;
   }
 
-  /** Returns the reason for the log. */
+  /** Returns the reason for the log and the probes. */
   public String text() {
     return text;
   }

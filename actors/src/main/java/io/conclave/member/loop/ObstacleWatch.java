@@ -54,7 +54,7 @@ final class ObstacleWatch {
             core.appliedIndex(),
             fitness.conditionOf(core.self()) == Condition.LAGGING,
             fitness.isLeftBehind(),
-            fitness.standstill(core.self(), core.leader(), core.commitIndex()).isPresent(),
+            fitness.writesWait(core.leader(), core.commitIndex()),
             disk,
             quorumHasRoom));
     wasSilent = rule.isSilent(core.ticksWithoutContact());

@@ -130,7 +130,8 @@ final class Alarms {
   }
 
   private boolean isReported(MemberId member, Type type) {
-    AlarmReport report = gateways.published().alarmsOf(member);
+    AlarmReport report =
+        gateways.published().peerAlarms().get().getOrDefault(member, AlarmReport.NONE);
     return switch (type) {
       case NOSPACE -> report.noSpace();
       case CORRUPT -> report.corrupt();

@@ -6,12 +6,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.conclave.diagnosis.Diagnosis;
 import io.conclave.member.MemberView;
 import io.conclave.member.agreement.Agreement;
+import io.conclave.member.loop.Obstacle;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Role;
 import io.conclave.testkit.wire.WireConnection;
 import io.conclave.testkit.wire.WireResponse;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -133,6 +135,23 @@ final class ProbesTest {
           "200 {\"health\":\"true\",\"reason\":\"\"}", get(port, "/health?serializable=true"));
       assertEquals(
           "200 {\"health\": \"true\"}", get(alone.clientPort(), "/health?serializable=true"));
+    }
+  }
+
+  @Test
+  void aFullDiskFailsTheProbesButAnObstacleThatAReadDisprovesDoesNot() throws IOException {
+    try (TestServer member = TestServer.start()) {
+      var obstacle = member.gateways().published().obstacle();
+      for (Obstacle outdated : List.of(Obstacle.NO_LEADER, Obstacle.NO_QUORUM, Obstacle.BEHIND)) {
+        obstacle.set(Optional.of(outdated));
+        assertEquals("200 ok\n", get(member.clientPort(), "/readyz"), outdated.name());
+      }
+      obstacle.set(Optional.of(Obstacle.DISK_FULL));
+      assertEquals(
+          "503 the disk is full, so the member stores no writes\n",
+          get(member.clientPort(), "/readyz"));
+      assertEquals("503 {\"health\": \"false\"}\n", get(member.clientPort(), "/health"));
+      assertEquals("200 ok\n", get(member.clientPort(), "/livez"));
     }
   }
 
