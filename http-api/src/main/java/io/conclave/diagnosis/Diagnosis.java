@@ -8,6 +8,7 @@ import io.conclave.member.peer.Release;
 import io.conclave.member.recovery.Wait;
 import io.conclave.net.tls.TlsMaterial;
 import io.conclave.raft.core.MemberId;
+import io.conclave.raft.core.Membership;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -187,7 +188,7 @@ public record Diagnosis(
   }
 
   static int quorum(List<MemberReport> voters) {
-    return voters.size() / 2 + 1;
+    return Membership.quorumOf(voters.size());
   }
 
   static boolean hasOtherData(MemberReport member) {

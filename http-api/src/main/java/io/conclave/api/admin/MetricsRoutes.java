@@ -18,7 +18,6 @@ import io.conclave.member.recovery.Wait;
 import io.conclave.metrics.Metrics;
 import io.conclave.net.http.RequestBodies;
 import io.conclave.net.http.Responses;
-import io.conclave.raft.core.MemberId;
 import io.conclave.watch.WatchStats;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryMXBean;
@@ -101,7 +100,8 @@ public final class MetricsRoutes {
     metrics.hasLeader.read(() -> view.get().hasLeader() ? 1 : 0);
     metrics.isLeader.read(() -> view.get().isLeader() ? 1 : 0);
     metrics.leadersSeen.read(() -> gateways.published().replication().leadersSeen());
-    metrics.isLearner.read(() -> isLearner(view.get().self()) ? 1 : 0);
+    metrics.isLearner.read(
+        () -> gateways.published().tree().get().membership().isLearner(view.get().self()) ? 1 : 0);
     metrics.memberId.read(view.get().self().toString(), () -> 1);
     metrics.lateHeartbeats.read(gateways.published().replication()::lateHeartbeats);
     metrics.receivedHeartbeats.read(gateways.published().replication()::receivedHeartbeats);
@@ -113,10 +113,6 @@ public final class MetricsRoutes {
     metrics.proposalBytesPending.read(gateways.member()::proposalBytes);
     metrics.readsPending.read(gateways.member()::reads);
     metrics.readsFailed.read(gateways.member()::failedReads);
-  }
-
-  private boolean isLearner(MemberId member) {
-    return gateways.published().tree().get().membership().learners().contains(member);
   }
 
   private void registerV3Keys() {
