@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import tools.jackson.core.JacksonException;
@@ -48,7 +49,7 @@ final class Endpoints implements AutoCloseable {
   private final Duration interval;
   private final RemoteCluster.Client questions;
   private final Semaphore failures = new Semaphore(0);
-  private final Semaphore uses = new Semaphore(0);
+  private final AtomicBoolean used = new AtomicBoolean();
   private final Thread thread = Thread.ofVirtual().name("endpoints").unstarted(this::refreshLoop);
   private List<MemberUrl> peerUrls;
   private final List<String> problems = new ArrayList<>();
@@ -56,7 +57,7 @@ final class Endpoints implements AutoCloseable {
 
   /**
    * The endpoints in the order in which they are tried. The first gets all requests as long as it
-   * responds, and {@link HealthChecks} finds no healthier one.
+   * responds, and {@link HealthMonitor} finds no healthier one.
    */
   private volatile List<Endpoint> inOrder = List.of();
 
@@ -130,17 +131,15 @@ final class Endpoints implements AutoCloseable {
 
   /** Returns the order for a client's new request or connection. */
   List<Endpoint> use() {
-    if (uses.availablePermits() == 0) {
-      uses.release();
+    if (!used.get()) {
+      used.set(true);
     }
     return inOrder;
   }
 
-  /** Waits for a {@link #use}, unless there has been one since the last wait. */
-  void awaitUse(Duration timeout) throws InterruptedException {
-    if (uses.tryAcquire(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
-      uses.drainPermits();
-    }
+  /** Returns whether there has been a {@link #use} since the last call. */
+  boolean takeUse() {
+    return used.getAndSet(false);
   }
 
   synchronized void moveToEnd(List<MemberUrl> urls) {

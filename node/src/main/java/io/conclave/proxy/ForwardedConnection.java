@@ -32,7 +32,7 @@ final class ForwardedConnection extends ChannelInboundHandlerAdapter {
 
   private final Endpoints endpoints;
   private final MemberConnection.Pool members;
-  private final FrozenMembers frozen;
+  private final HealthMonitor health;
   private final Channel client;
   private final Deque<Attempt> attempts = new ArrayDeque<>();
   private Http2Handshake handshake;
@@ -51,18 +51,18 @@ final class ForwardedConnection extends ChannelInboundHandlerAdapter {
   private record Attempt(Endpoint endpoint, int number) {}
 
   private ForwardedConnection(
-      Endpoints endpoints, MemberConnection.Pool members, FrozenMembers frozen, Channel client) {
+      Endpoints endpoints, MemberConnection.Pool members, HealthMonitor health, Channel client) {
     this.endpoints = endpoints;
     this.members = members;
-    this.frozen = frozen;
+    this.health = health;
     this.client = client;
     endpoints.use().forEach(endpoint -> attempts.add(new Attempt(endpoint, 0)));
   }
 
   /** Takes over {@code client}, starting at its first byte. */
   static void begin(
-      Endpoints endpoints, MemberConnection.Pool members, FrozenMembers frozen, Channel client) {
-    var passed = new ForwardedConnection(endpoints, members, frozen, client);
+      Endpoints endpoints, MemberConnection.Pool members, HealthMonitor health, Channel client) {
+    var passed = new ForwardedConnection(endpoints, members, health, client);
     client.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, false);
     client.pipeline().addLast(passed);
     passed.tryNext();
@@ -97,7 +97,7 @@ final class ForwardedConnection extends ChannelInboundHandlerAdapter {
       return;
     }
     memberOrNull = member;
-    member.pipeline().addLast(new MemberToClient(frozen.monitor(endpoint, client)));
+    member.pipeline().addLast(new MemberToClient(health.monitor(endpoint, client)));
     member.writeAndFlush(early);
     early = Unpooled.EMPTY_BUFFER;
     client.config().setAutoRead(member.isWritable());
