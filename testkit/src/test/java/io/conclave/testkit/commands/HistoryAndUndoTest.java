@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.ctl.grpc.Client;
 import io.conclave.ctl.history.Expiring;
-import io.conclave.ctl.history.Store;
 import io.conclave.ctl.history.StoreFailure;
 import io.conclave.ctl.history.Undo;
 import io.conclave.json.JsonMappers;
@@ -177,7 +177,7 @@ final class HistoryAndUndoTest extends HistoryFixture {
   @Test
   void keysThatChangeBetweenTransactionsAreLeftAloneOrReported() throws Exception {
     long before = fillAndDelete(12);
-    Store.Transport racing =
+    Client.Calls racing =
         atWrite(
             2,
             request -> {
@@ -192,7 +192,7 @@ final class HistoryAndUndoTest extends HistoryFixture {
 
     long full = revision();
     deleteAll();
-    Store.Transport overtaken =
+    Client.Calls overtaken =
         atWrite(
             2,
             request -> {
@@ -208,7 +208,7 @@ final class HistoryAndUndoTest extends HistoryFixture {
   void aLostRequestOrResponseIsSettled() throws Exception {
     for (boolean isApplied : List.of(true, false)) {
       long before = fillAndDelete(9);
-      Store.Transport losing =
+      Client.Calls losing =
           atWrite(
               2,
               request -> {
@@ -227,7 +227,7 @@ final class HistoryAndUndoTest extends HistoryFixture {
   @Test
   void anUndoThatCannotContinueSaysHowFarItGot() throws Exception {
     long before = fillAndDelete(9);
-    Store.Transport failing = atWrite(2, HistoryAndUndoTest::timeOut);
+    Client.Calls failing = atWrite(2, HistoryAndUndoTest::timeOut);
     assertThrows(StoreFailure.class, () -> undoThrough(failing, before, Duration.ZERO));
     assertPrinted("Put 4 of 9 keys back");
     assertPrinted("unknown whether the transaction from %sk4 to %1$sk7 (4".formatted(prefix));
@@ -579,7 +579,7 @@ final class HistoryAndUndoTest extends HistoryFixture {
     }
     put("0", "x");
     // Creating so many keys takes long, so they are only added to the member's response.
-    Store.Transport inflating = editingPlan(response -> response.changes(created));
+    Client.Calls inflating = editingPlan(response -> response.changes(created));
     undoThrough(inflating, before, Undo.Consent.DRY_RUN, PATIENCE);
     assertPrinted("... and 19980 more");
     assertPrinted("several transactions of up to 4 keys");
@@ -587,7 +587,7 @@ final class HistoryAndUndoTest extends HistoryFixture {
 
   @Test
   void theLimitsOfAMemberThatReportsNoneAreProbed() throws Exception {
-    Store.Transport older = editingPlan(response -> response.maxTxnOps(0).maxRequestBytes(0));
+    Client.Calls older = editingPlan(response -> response.maxTxnOps(0).maxRequestBytes(0));
     undoThrough(older, fillAndDelete(3), PATIENCE);
     assertEquals(3, keys().size());
 

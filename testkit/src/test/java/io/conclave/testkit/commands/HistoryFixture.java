@@ -231,9 +231,9 @@ abstract class HistoryFixture {
   }
 
   /** Returns a transport that gives the transaction with this number to {@code special}. */
-  static Store.Transport atWrite(int number, Write special) {
+  static Client.Calls atWrite(int number, Write special) {
     AtomicInteger writes = new AtomicInteger();
-    return new Store.Transport() {
+    return new Client.Calls() {
       @Override
       @SuppressWarnings("unchecked") // The response to a TxnRequest is a TxnResponse.
       public <Q extends Message, R extends Message> R call(Rpc<Q, R> method, Q request)
@@ -248,8 +248,8 @@ abstract class HistoryFixture {
   }
 
   /** Returns a transport that edits the lists of changes from which a plan is made. */
-  static Store.Transport editingPlan(Consumer<ChangeListResponse> edit) {
-    return new Store.Transport() {
+  static Client.Calls editingPlan(Consumer<ChangeListResponse> edit) {
+    return new Client.Calls() {
       @Override
       public <Q extends Message, R extends Message> R call(Rpc<Q, R> method, Q request)
           throws CallFailure {
@@ -262,21 +262,17 @@ abstract class HistoryFixture {
     };
   }
 
-  void undoThrough(Store.Transport transport, long to, Duration patience) throws Exception {
+  void undoThrough(Client.Calls transport, long to, Duration patience) throws Exception {
     undoThrough(transport, to, Undo.Consent.YES, patience);
   }
 
-  void undoThrough(Store.Transport transport, long to, Undo.Consent consent, Duration patience)
+  void undoThrough(Client.Calls transport, long to, Undo.Consent consent, Duration patience)
       throws Exception {
     undoThrough(transport, to, consent, new Expiring.Skip(), patience);
   }
 
   void undoThrough(
-      Store.Transport transport,
-      long to,
-      Undo.Consent consent,
-      Expiring expiring,
-      Duration patience)
+      Client.Calls transport, long to, Undo.Consent consent, Expiring expiring, Duration patience)
       throws Exception {
     var request =
         new Undo.Request(

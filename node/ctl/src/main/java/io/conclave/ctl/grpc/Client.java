@@ -70,6 +70,12 @@ public final class Client implements AutoCloseable {
    */
   private static final List<String> TAKES_CALLS_BACK = List.of("client-api-version", "3.6");
 
+  /** One way to send requests, such as {@link #call} or {@link #callAny}. */
+  @FunctionalInterface
+  public interface Calls {
+    <Q extends Message, R extends Message> R call(Rpc<Q, R> method, Q request) throws CallFailure;
+  }
+
   private enum Protocol {
     GRPC,
     JSON

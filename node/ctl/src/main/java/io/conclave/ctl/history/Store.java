@@ -42,7 +42,7 @@ public final class Store implements Closeable {
 
   private static final int KEYS_PER_RESPONSE = 10_000;
 
-  private final Transport transport;
+  private final Client.Calls transport;
   private final Optional<Client> client;
   private final Consumer<String> times;
   private @Nullable History live;
@@ -51,14 +51,11 @@ public final class Store implements Closeable {
   /** An archive or a snapshot that takes the place of the cluster's own history. */
   private @Nullable History saved;
 
-  /** Sends one request of the v3 API. It must not repeat a write that may have been applied. */
-  public interface Transport {
-
-    <Q extends Message, R extends Message> R call(Rpc<Q, R> method, Q request) throws CallFailure;
-  }
-
-  /** Creates a store that is known to be Conclave. */
-  public Store(Transport transport) {
+  /**
+   * Creates a store that is known to be Conclave. Its transport must not repeat a write that may
+   * have been applied.
+   */
+  public Store(Client.Calls transport) {
     this.transport = transport;
     this.client = Optional.empty();
     this.times = text -> {};

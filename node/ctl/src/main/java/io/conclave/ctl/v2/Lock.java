@@ -1,5 +1,6 @@
 package io.conclave.ctl.v2;
 
+import io.conclave.ctl.grpc.CallFailure;
 import io.conclave.ctl.http.Cluster;
 import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
@@ -92,6 +93,8 @@ public final class Lock {
       if (status == 0) {
         state.confirm(() -> renew(cluster));
       }
+    } catch (CallFailure ofV3) {
+      throw Failure.error(Failure.SERVER, (ofV3.text() + "\n" + ofV3.detail()).strip());
     } finally {
       leave(cluster);
     }

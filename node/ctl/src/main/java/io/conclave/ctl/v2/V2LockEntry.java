@@ -4,7 +4,7 @@ import io.conclave.base.Bytes;
 import io.conclave.client.ClusterClient.Request;
 import io.conclave.client.ClusterClient.Response;
 import io.conclave.ctl.connection.Json;
-import io.conclave.ctl.grpc.LockKeys;
+import io.conclave.ctl.grpc.LockQueue;
 import io.conclave.ctl.http.Cluster;
 import io.conclave.ctl.process.Failure;
 import java.io.IOException;
@@ -51,7 +51,7 @@ record V2LockEntry(String key, long index, long ttlSeconds) implements LockEntry
       if (created < index
           && created > predecessor.at("createdIndex").number()
           && !node.at("dir").isTrue()
-          && LockKeys.isEntry(
+          && LockQueue.isEntry(
               other.substring(other.lastIndexOf('/') + 1),
               !node.at("expiration").text().isEmpty())) {
         predecessor = node;

@@ -2,6 +2,7 @@ package io.conclave.ctl.v3.etcd;
 
 import io.conclave.base.Bytes;
 import io.conclave.ctl.grpc.CallFailure;
+import io.conclave.ctl.grpc.LockQueue.Contenders;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.v3.command.Exit;
 import io.conclave.ctl.v3.command.V3Command;
@@ -54,11 +55,11 @@ public final class ElectCommand extends V3Command {
       observeUntilSignal();
       return;
     }
-    try (var session = new Session(client(), TTL_SECONDS, console())) {
-      RangeResponse own =
-          session.acquire(arguments.getFirst(), arguments.getLast(), Session.Contenders.ALL_KEYS);
+    try (var session =
+        new Session(client(), arguments.getFirst(), Contenders.ALL_KEYS, TTL_SECONDS, console())) {
+      RangeResponse own = session.acquire(arguments.getLast());
       print(own);
-      if (!session.holdUntilSignal(own)) {
+      if (!session.holdUntilSignal()) {
         throw Exit.ERROR.because("elect: session expired");
       }
     }

@@ -2,13 +2,13 @@ package io.conclave.ctl.v3.etcd;
 
 import io.conclave.base.Bytes;
 import io.conclave.ctl.grpc.CallFailure;
+import io.conclave.ctl.grpc.LockQueue.Contenders;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.process.LockState;
 import io.conclave.ctl.process.LockedCommand;
 import io.conclave.ctl.process.Words;
 import io.conclave.ctl.v3.command.Exit;
 import io.conclave.ctl.v3.command.V3Command;
-import io.conclave.ctl.v3.etcd.Session.Contenders;
 import io.conclave.net.grpc.KeyValue;
 import io.conclave.net.grpc.RangeResponse;
 import io.conclave.signal.Signals;
@@ -65,19 +65,20 @@ public final class LockCommand extends V3Command {
     }
     long seconds = isAsInV2 && !isGiven("--ttl") ? LockState.TTL_SECONDS : ttlSeconds;
     try (var session =
-        new Session(client(), seconds > 0 ? seconds : TTL_SECONDS_IF_ZERO, console())) {
-      RangeResponse own =
-          session.acquire(
-              Words.bytes(arguments.getFirst()),
-              Bytes.EMPTY,
-              isAsInV2 ? Contenders.LOCK_KEYS : Contenders.ALL_KEYS);
+        new Session(
+            client(),
+            Words.bytes(arguments.getFirst()),
+            isAsInV2 ? Contenders.LOCK_KEYS : Contenders.ALL_KEYS,
+            seconds > 0 ? seconds : TTL_SECONDS_IF_ZERO,
+            console())) {
+      RangeResponse own = session.acquire(Bytes.EMPTY);
       if (!command.isEmpty()) {
         execute(command, session, own);
         return;
       }
       new KeyPrinter(printer()).print(own);
       console().out().flush();
-      if (!session.holdUntilSignal(own)) {
+      if (!session.holdUntilSignal()) {
         throw Exit.ERROR.because("session expired");
       }
     }
@@ -106,7 +107,7 @@ public final class LockCommand extends V3Command {
       throw Exit.ERROR.because(failed.getMessage());
     }
     if (status == 0 || session.state().isLost()) {
-      session.state().confirm(() -> session.isHeld(own));
+      session.state().confirm(session::isHeld);
     }
     if (status != 0) {
       throw new Failure(status, "Error: exit status " + status);
