@@ -7,6 +7,7 @@ import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.v3.command.Exit;
 import io.conclave.ctl.v3.command.GoQuoting;
 import io.conclave.ctl.v3.command.V3Command;
+import io.conclave.keyspace.key.KeyRange;
 import io.conclave.net.grpc.CompactionRequest;
 import io.conclave.net.grpc.DefragmentRequest;
 import io.conclave.net.grpc.DeleteRangeRequest;
@@ -62,7 +63,7 @@ public final class CheckPerf extends V3Command {
               throw Exit.BAD_FEATURE.because(
                   "unknown load option " + loadName + ": use s, m, l or xl");
         };
-    KeyRange all = KeyRange.prefix(prefix);
+    KeyRange all = KeyRange.withPrefix(prefix);
     var count = new RangeRequest().key(all.key()).rangeEnd(all.end()).countOnly(true);
     if (client().call(KvService.RANGE, count).count() > 0) {
       throw Exit.INVALID_INPUT.because(

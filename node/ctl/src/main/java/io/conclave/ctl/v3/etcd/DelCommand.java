@@ -5,6 +5,7 @@ import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.v3.command.Exit;
 import io.conclave.ctl.v3.command.V3Command;
+import io.conclave.keyspace.key.KeyRange;
 import io.conclave.net.grpc.DeleteRangeRequest;
 import io.conclave.net.grpc.KvService;
 import java.util.ArrayList;
@@ -40,7 +41,7 @@ public final class DelCommand extends V3Command implements Operation<DeleteRange
       throw Exit.BAD_ARGUMENTS.because(
           "del command needs one argument as key and an optional argument as range_end");
     }
-    KeyRange range = KeyRange.of(arguments, prefix, fromKey);
+    KeyRange range = Operation.range(arguments, prefix, fromKey);
     return new DeleteRangeRequest().key(range.key()).rangeEnd(range.end()).prevKv(previous);
   }
 

@@ -6,6 +6,7 @@ import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.v3.command.Exit;
 import io.conclave.ctl.v3.command.Printer;
 import io.conclave.ctl.v3.command.V3Command;
+import io.conclave.keyspace.key.KeyRange;
 import io.conclave.net.grpc.KeyValue;
 import io.conclave.net.grpc.KvService;
 import io.conclave.net.grpc.RangeRequest;
@@ -102,7 +103,7 @@ public final class GetCommand extends V3Command implements Operation<RangeReques
       throw Exit.BAD_ARGUMENTS.because(
           "get command needs one argument as key and an optional argument as range_end");
     }
-    KeyRange range = KeyRange.of(arguments, prefix, fromKey);
+    KeyRange range = Operation.range(arguments, prefix, fromKey);
     if (keysOnly && countOnly) {
       throw Exit.BAD_ARGUMENTS.because(
           "`--keys-only` and `--count-only` cannot be set at the same time, choose one");

@@ -7,6 +7,7 @@ import io.conclave.ctl.v3.command.AdminCommand;
 import io.conclave.ctl.v3.command.Exit;
 import io.conclave.ctl.v3.command.GoQuoting;
 import io.conclave.ctl.v3.command.Printer;
+import io.conclave.keyspace.key.KeyRange;
 import io.conclave.net.grpc.AuthRoleAddRequest;
 import io.conclave.net.grpc.AuthRoleDeleteRequest;
 import io.conclave.net.grpc.AuthRoleGetRequest;
@@ -40,8 +41,6 @@ import picocli.CommandLine.Parameters;
 public final class RoleGroup {
   /** The types of permissions, by their numbers in the API. */
   private static final List<String> TYPES = List.of("READ", "WRITE", "READWRITE");
-
-  private static final Bytes OPEN_END = Bytes.adopt(new byte[1]);
 
   /** Reads a role and prints its permissions. */
   static void show(AdminCommand command, String role) throws Failure {
@@ -84,12 +83,15 @@ public final class RoleGroup {
     if (end.isEmpty()) {
       return first;
     }
-    boolean isPrefix = !key.isEmpty() && KeyRange.prefix(key).end().equals(end);
+    boolean isPrefix = !key.isEmpty() && key.prefixEnd().equals(end);
     return interval(first, end) + (isPrefix ? " (prefix " + first + ")" : "");
   }
 
   private static String interval(String first, Bytes end) {
-    return "[" + first + ", " + (end.equals(OPEN_END) ? "<open ended>" : Words.of(end) + ")");
+    return "["
+        + first
+        + ", "
+        + (end.equals(KeyRange.ALL.end()) ? "<open ended>" : Words.of(end) + ")");
   }
 
   /** A command whose only argument is the name of a role. */
@@ -172,11 +174,10 @@ public final class RoleGroup {
       if (prefix && fromKey) {
         throw Exit.BAD_ARGUMENTS.because("--from-key and --prefix flags are mutually exclusive");
       }
-      if (prefix || fromKey) {
-        return prefix ? KeyRange.prefix(key) : KeyRange.from(key);
+      if (key.isEmpty()) {
+        return prefix || fromKey ? KeyRange.ALL : KeyRange.of(KeyRange.ALL.key());
       }
-      return new KeyRange(
-          KeyRange.from(key).key(), hasEnd ? Words.bytes(words.get(1)) : Bytes.EMPTY);
+      return Operation.range(words.stream().map(Words::bytes).toList(), prefix, fromKey);
     }
   }
 

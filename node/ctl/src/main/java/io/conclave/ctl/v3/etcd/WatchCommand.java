@@ -10,6 +10,7 @@ import io.conclave.ctl.v3.command.Exit;
 import io.conclave.ctl.v3.command.GoQuoting;
 import io.conclave.ctl.v3.command.Syntax;
 import io.conclave.ctl.v3.command.V3Command;
+import io.conclave.keyspace.key.KeyRange;
 import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.Event;
 import io.conclave.net.grpc.KeyValue;
@@ -114,7 +115,7 @@ public final class WatchCommand extends V3Command {
     if (prefix && !rangeEnd.isEmpty()) {
       throw Exit.BAD_ARGUMENTS.because("`range_end` and `--prefix` are mutually exclusive");
     }
-    KeyRange range = prefix ? KeyRange.prefix(key) : new KeyRange(key, rangeEnd);
+    KeyRange range = prefix ? KeyRange.withPrefix(key) : new KeyRange(key, rangeEnd);
     return new WatchCreateRequest()
         .key(range.key())
         .rangeEnd(range.end())
