@@ -5,7 +5,6 @@ import io.conclave.ctl.members.MemberSurvey.View;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.v3.command.AdminCommand;
 import io.conclave.ctl.v3.command.Exit;
-import io.conclave.ctl.v3.command.Printer;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.node.flags.InitialCluster;
 import io.conclave.raft.core.Membership;
@@ -35,9 +34,7 @@ public final class MemberSet extends AdminCommand {
   @Override
   public void run() throws Failure {
     var wanted = parse(only(arguments, "member set needs one list: NAME=URL,NAME=URL,..."));
-    if (printer().format() != Printer.Format.SIMPLE) {
-      throw printer().unsupported();
-    }
+    requireSimpleFormat();
     Optional<Rollout> rollout = Rollout.of(console().variables(), wanted);
     if (rollout.isPresent()) {
       prepare(rollout.get());

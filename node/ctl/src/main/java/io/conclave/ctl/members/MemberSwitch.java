@@ -9,11 +9,9 @@ import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.v3.command.AdminCommand;
 import io.conclave.ctl.v3.command.Exit;
-import io.conclave.ctl.v3.command.Printer;
 import io.conclave.net.grpc.MemberDemoteRequest;
 import io.conclave.net.grpc.Status.Code;
 import io.conclave.net.grpc.VotersService;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -53,9 +51,7 @@ public final class MemberSwitch extends AdminCommand {
     if (names.contains("")) {
       throw Exit.BAD_ARGUMENTS.because("the list has an empty name: write NAME,NAME,...");
     }
-    if (printer().format() != Printer.Format.SIMPLE) {
-      throw printer().unsupported();
-    }
+    requireSimpleFormat();
     MemberSurvey survey = MemberSurvey.of(client(), client().endpoints());
     if (survey.views().stream().map(View::clusterId).distinct().count() > 1) {
       throw Exit.ERROR.because("the endpoints belong to different clusters: name those of one");
@@ -75,7 +71,9 @@ public final class MemberSwitch extends AdminCommand {
         return;
       }
       long shownNanos = System.nanoTime();
-      confirm();
+      if (!yes) {
+        confirm("Switch?", "nothing was changed");
+      }
       Duration left = NOTICE.minusNanos(System.nanoTime() - shownNanos);
       Console.pause(left.isNegative() ? Duration.ZERO : left);
       requireFit(cluster, names);
@@ -118,16 +116,6 @@ public final class MemberSwitch extends AdminCommand {
                 + ". Run 'conclavectl doctor' for the remedy");
       }
       Console.pause(CHECK_PAUSE);
-    }
-  }
-
-  private void confirm() throws Failure {
-    try {
-      if (!yes && !console().confirms("Switch?")) {
-        throw Exit.ERROR.because("nothing was changed: answer y, or add --yes");
-      }
-    } catch (IOException broken) {
-      throw Exit.IO.because("cannot read the answer (" + broken.getMessage() + "): add --yes");
     }
   }
 

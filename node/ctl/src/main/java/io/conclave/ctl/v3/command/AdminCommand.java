@@ -3,23 +3,9 @@ package io.conclave.ctl.v3.command;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.process.Words;
 import io.conclave.net.grpc.Message;
-import java.util.List;
 
-/** The argument checks and output that the commands for members, users and roles share. */
+/** The output that the commands for members, users and roles share. */
 public abstract class AdminCommand extends V3Command {
-  /** Returns the only argument, or fails with etcdctl's {@code message}. */
-  public static String only(List<String> arguments, String message) throws Failure {
-    requireCount(arguments, 1, message);
-    return arguments.getFirst();
-  }
-
-  public static void requireCount(List<String> arguments, int count, String message)
-      throws Failure {
-    if (arguments.size() != count) {
-      throw Exit.BAD_ARGUMENTS.because(message);
-    }
-  }
-
   /** Prints a response whose simple form is {@code lines}, and whose fields are its header. */
   public final void print(Message response, String... lines) throws Failure {
     printer().print(response, () -> printLines(lines));

@@ -25,10 +25,8 @@ public final class CompactionCommand extends V3Command {
 
   @Override
   public void run() throws Failure {
-    if (arguments.size() != 1) {
-      throw Exit.BAD_ARGUMENTS.because("compaction command needs 1 argument");
-    }
-    long revision = GoNumbers.parse(arguments.getFirst(), 10, Exit.ERROR, "%s");
+    String number = only(arguments, "compaction command needs 1 argument");
+    long revision = GoNumbers.parse(number, 10, Exit.ERROR, "%s");
     client().call(KvService.COMPACT, new CompactionRequest().revision(revision).physical(physical));
     printer().line("compacted revision " + revision);
   }

@@ -108,13 +108,10 @@ public final class GetCommand extends V3Command implements Operation<RangeReques
       throw Exit.BAD_ARGUMENTS.because(
           "`--keys-only` and `--count-only` cannot be set at the same time, choose one");
     }
-    if (!consistency.equals("l") && !consistency.equals("s")) {
-      throw Exit.BAD_FEATURE.because("unknown consistency flag \"" + consistency + "\"");
-    }
     return new RangeRequest()
         .key(range.key())
         .rangeEnd(range.end())
-        .serializable(consistency.equals("s"))
+        .serializable(isSerializable(consistency))
         .sortOrderNumber(number(order, List.of("", "ASCEND", "DESCEND"), "order"))
         .sortTargetNumber(
             number(sortBy, List.of("KEY", "VERSION", "CREATE", "MODIFY", "VALUE"), "target"))

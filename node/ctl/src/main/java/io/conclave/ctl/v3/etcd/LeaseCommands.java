@@ -40,11 +40,18 @@ import picocli.CommandLine.Parameters;
       LeaseEndSessions.class
     })
 public final class LeaseCommands {
-  private static long id(List<String> arguments, String ifMissing) throws Failure {
-    if (arguments.size() != 1) {
-      throw Exit.BAD_ARGUMENTS.because(ifMissing);
+  /** A command whose only argument is a lease. */
+  abstract static class LeaseCommand extends V3Command {
+    @Parameters(
+        paramLabel = "ID",
+        hideParamSyntax = true,
+        description = "the lease, in hexadecimal")
+    List<String> arguments = new ArrayList<>();
+
+    final long id(String ifMissing) throws Failure {
+      return GoNumbers.parse(
+          only(arguments, ifMissing), 16, "bad lease ID arg (%s), expecting ID in Hex");
     }
-    return GoNumbers.parse(arguments.getFirst(), 16, "bad lease ID arg (%s), expecting ID in Hex");
   }
 
   /**
@@ -99,11 +106,9 @@ public final class LeaseCommands {
 
     @Override
     public void run() throws Failure {
-      if (arguments.size() != 1) {
-        throw Exit.BAD_ARGUMENTS.because("lease grant command needs TTL argument");
-      }
+      String ttl = only(arguments, "lease grant command needs TTL argument");
       LeaseGrantRequest request =
-          new LeaseGrantRequest().ttl(GoNumbers.parse(arguments.getFirst(), 10, "bad TTL (%s)"));
+          new LeaseGrantRequest().ttl(GoNumbers.parse(ttl, 10, "bad TTL (%s)"));
       try {
         Printer printer = printer();
         var response = client().call(LeaseService.LEASE_GRANT, request);
@@ -121,16 +126,11 @@ public final class LeaseCommands {
   }
 
   @Command(name = "revoke", description = "end a lease and delete its keys")
-  static final class Revoke extends V3Command {
-    @Parameters(
-        paramLabel = "ID",
-        hideParamSyntax = true,
-        description = "the lease, in hexadecimal")
-    List<String> arguments = new ArrayList<>();
+  static final class Revoke extends LeaseCommand {
 
     @Override
     public void run() throws Failure {
-      long id = id(arguments, "lease revoke command needs 1 argument");
+      long id = id("lease revoke command needs 1 argument");
       Printer printer = printer();
       try {
         LeaseRevokeResponse response =
@@ -143,19 +143,14 @@ public final class LeaseCommands {
   }
 
   @Command(name = "timetolive", description = "print the remaining time of a lease")
-  static final class TimeToLive extends V3Command {
-    @Parameters(
-        paramLabel = "ID",
-        hideParamSyntax = true,
-        description = "the lease, in hexadecimal")
-    List<String> arguments = new ArrayList<>();
+  static final class TimeToLive extends LeaseCommand {
 
     @Option(names = "--keys", description = "also print the keys of the lease")
     boolean withKeys;
 
     @Override
     public void run() throws Failure {
-      long id = id(arguments, "lease timetolive command needs lease ID as argument");
+      long id = id("lease timetolive command needs lease ID as argument");
       LeaseTimeToLiveResponse response;
       try {
         response =
@@ -232,19 +227,14 @@ public final class LeaseCommands {
   }
 
   @Command(name = "keep-alive", description = "renew a lease until Ctrl-C")
-  static final class KeepAlive extends V3Command {
-    @Parameters(
-        paramLabel = "ID",
-        hideParamSyntax = true,
-        description = "the lease, in hexadecimal")
-    List<String> arguments = new ArrayList<>();
+  static final class KeepAlive extends LeaseCommand {
 
     @Option(names = "--once", description = "renew it once and exit")
     boolean once;
 
     @Override
     public void run() throws Failure {
-      long id = id(arguments, "lease keep-alive command needs lease ID as argument");
+      long id = id("lease keep-alive command needs lease ID as argument");
       try (var renewal = new LeaseRenewal(client(), id)) {
         for (var response = renewal.next(); response.ttl() > 0; response = renewal.next()) {
           printTtl(

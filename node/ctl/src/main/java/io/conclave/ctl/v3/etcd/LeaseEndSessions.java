@@ -26,10 +26,6 @@ import picocli.CommandLine.Command;
     name = "end-sessions",
     description = "after lost writes, show the leases that look like locks, and revoke them")
 final class LeaseEndSessions extends LeaseSweep {
-  @Override
-  String name() {
-    return "lease end-sessions";
-  }
 
   @Override
   void sweep(Printer printer) throws Failure {

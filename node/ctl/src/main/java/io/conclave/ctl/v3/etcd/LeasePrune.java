@@ -28,11 +28,6 @@ final class LeasePrune extends LeaseSweep {
   @Nullable Duration olderThan;
 
   @Override
-  String name() {
-    return "lease prune";
-  }
-
-  @Override
   void sweep(Printer printer) throws Failure {
     if (olderThan != null && olderThan.isNegative()) {
       throw Exit.BAD_ARGUMENTS.because("--older-than must not be negative");

@@ -9,7 +9,6 @@ import io.conclave.net.grpc.BrowseLeasesRequest;
 import io.conclave.net.grpc.BrowseService;
 import io.conclave.net.grpc.BrowsedLease;
 import io.conclave.net.grpc.Status.Code;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Option;
@@ -28,21 +27,15 @@ abstract class LeaseSweep extends V3Command {
 
   abstract void sweep(Printer printer) throws Failure;
 
-  /** Returns the command's name, for an error message. */
-  abstract String name();
-
   @Override
   public final void run() throws Failure {
-    Printer printer = printer();
-    if (printer.format() != Printer.Format.SIMPLE) {
-      throw printer.unsupported();
-    }
+    requireSimpleFormat();
     try {
-      sweep(printer);
+      sweep(printer());
     } catch (CallFailure failure) {
       throw failure.code() == Code.UNIMPLEMENTED
           ? Exit.BAD_FEATURE.because(
-              name() + " needs Conclave: use 'lease revoke' with this server")
+              "lease " + spec.name() + " needs Conclave: use 'lease revoke' with this server")
           : failure;
     }
   }
@@ -62,12 +55,8 @@ abstract class LeaseSweep extends V3Command {
   }
 
   final void confirm(String question) throws Failure {
-    try {
-      if (!yes && !console().confirms(question)) {
-        throw Exit.ERROR.because("no lease was revoked: answer y, or add --yes");
-      }
-    } catch (IOException broken) {
-      throw Exit.IO.because("cannot read the answer (" + broken.getMessage() + "): add --yes");
+    if (!yes) {
+      confirm(question, "no lease was revoked");
     }
   }
 }

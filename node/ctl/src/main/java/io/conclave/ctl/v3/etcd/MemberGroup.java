@@ -26,7 +26,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -177,10 +176,8 @@ public final class MemberGroup {
 
     @Override
     public void run() throws Failure {
-      if (!Set.of("l", "s").contains(consistency)) {
-        throw Exit.BAD_FEATURE.because("unknown consistency flag \"" + consistency + "\"");
-      }
-      MemberListRequest request = new MemberListRequest().linearizable(consistency.equals("l"));
+      MemberListRequest request =
+          new MemberListRequest().linearizable(!isSerializable(consistency));
       MemberListResponse response = client().call(ClusterService.MEMBER_LIST, request);
       Printer printer = printer();
       if (printer.format() == Printer.Format.PROTOBUF) {

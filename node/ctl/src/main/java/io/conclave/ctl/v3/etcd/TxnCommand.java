@@ -53,9 +53,7 @@ public final class TxnCommand extends V3Command {
 
   @Override
   public void run() throws Failure {
-    if (!arguments.isEmpty()) {
-      throw Exit.BAD_ARGUMENTS.because("txn command does not accept argument");
-    }
+    requireCount(arguments, 0, "txn command does not accept argument");
     client(); // a password is read before the transaction
     TxnRequest request =
         new TxnRequest()

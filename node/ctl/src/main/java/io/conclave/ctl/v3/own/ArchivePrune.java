@@ -9,7 +9,6 @@ import io.conclave.ctl.archive.store.StoreOptions;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.v3.command.AdminCommand;
 import io.conclave.ctl.v3.command.Exit;
-import io.conclave.ctl.v3.command.Printer;
 import io.conclave.ctl.v3.etcd.SnapshotGroup;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -46,9 +45,7 @@ final class ArchivePrune extends AdminCommand {
   @Override
   public void run() throws Failure {
     String location = only(arguments, "archive prune needs the directory or target of an archive");
-    if (printer().format() != Printer.Format.SIMPLE) {
-      throw printer().unsupported();
-    }
+    requireSimpleFormat();
     try (ObjectStore store = stores.open(location);
         var scratch = new ScratchDirectory(Path.of(System.getProperty("java.io.tmpdir")))) {
       var archive = new StoredArchive(store, scratch.path());

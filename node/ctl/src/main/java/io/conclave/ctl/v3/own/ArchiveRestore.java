@@ -13,7 +13,6 @@ import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.time.LocalZone;
 import io.conclave.ctl.v3.command.AdminCommand;
 import io.conclave.ctl.v3.command.Exit;
-import io.conclave.ctl.v3.command.Printer;
 import io.conclave.ctl.v3.etcd.PartFile;
 import io.conclave.go.TypedDuration;
 import io.conclave.keyspace.state.Jump;
@@ -69,9 +68,7 @@ final class ArchiveRestore extends AdminCommand {
   @Override
   public void run() throws Failure {
     requireCount(arguments, 2, "archive restore needs the directory of the archive and a file");
-    if (printer().format() != Printer.Format.SIMPLE) {
-      throw printer().unsupported();
-    }
+    requireSimpleFormat();
     Duration ttl = unknownTtl();
     Optional<Moment> moment =
         isGiven("--to") && !to.strip().equalsIgnoreCase("now")

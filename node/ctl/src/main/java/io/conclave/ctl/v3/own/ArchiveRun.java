@@ -194,8 +194,7 @@ final class ArchiveRun extends AdminCommand {
     return path.toFile().getCanonicalFile().toPath();
   }
 
-  private static Optional<Duration> optionalPeriod(String flag, @Nullable String text)
-      throws Failure {
+  static Optional<Duration> optionalPeriod(String flag, @Nullable String text) throws Failure {
     return text == null ? Optional.empty() : Optional.of(period(flag, text));
   }
 

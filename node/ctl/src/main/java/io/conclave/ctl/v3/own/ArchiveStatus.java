@@ -51,15 +51,11 @@ final class ArchiveStatus extends AdminCommand {
   public void run() throws Failure {
     String location =
         only(arguments, "archive status needs the directory of the archive, or its copy");
-    boolean isJson = printer().format() == Printer.Format.JSON;
-    if (!isJson && printer().format() != Printer.Format.SIMPLE) {
-      throw printer().unsupported();
-    }
-    Optional<Duration> limit =
-        maxAge == null ? Optional.empty() : Optional.of(ArchiveRun.period("--max-age", maxAge));
+    requireSimpleFormat(Printer.Format.JSON);
+    Optional<Duration> limit = ArchiveRun.optionalPeriod("--max-age", maxAge);
     try {
       ArchiveReport report = read(location, limit);
-      if (isJson) {
+      if (printer().format() == Printer.Format.JSON) {
         printLines(report.json());
       } else {
         report.lines(LocalZone.forOutput()).forEach(line -> printLines(TerminalText.line(line)));

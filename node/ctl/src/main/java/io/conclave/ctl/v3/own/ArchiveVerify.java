@@ -8,7 +8,6 @@ import io.conclave.ctl.history.TerminalText;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.v3.command.AdminCommand;
 import io.conclave.ctl.v3.command.Exit;
-import io.conclave.ctl.v3.command.Printer;
 import io.conclave.systemd.Priority;
 import io.conclave.systemd.StandardStream;
 import java.io.IOException;
@@ -33,9 +32,7 @@ final class ArchiveVerify extends AdminCommand {
   @Override
   public void run() throws Failure {
     String location = only(arguments, "archive verify needs the directory of the archive");
-    if (printer().format() != Printer.Format.SIMPLE) {
-      throw printer().unsupported();
-    }
+    requireSimpleFormat();
     List<String> problems;
     source.store.reportProgressTo(console().err()::println);
     try (ArchiveFiles files = source.open(location)) {

@@ -127,14 +127,8 @@ public final class DuCommand extends V3Command {
     if (!List.of("l", "s").contains(consistency)) {
       throw Exit.BAD_ARGUMENTS.because("--consistency must be l or s");
     }
-    if (printer().hex()) {
-      throw Exit.BAD_FEATURE.because(
-          "du does not support --hex; it always escapes bytes that are not text");
-    }
-    if (printer().format() == Printer.Format.FIELDS
-        || printer().format() == Printer.Format.PROTOBUF) {
-      throw printer().unsupported();
-    }
+    refuseHex("du");
+    requireSimpleFormat(Printer.Format.JSON, Printer.Format.TABLE);
   }
 
   private UsageGetResponse usage(Bytes prefix) throws Failure {

@@ -54,14 +54,12 @@ public final class DumpCommand extends StoreCommand {
 
   @Override
   void work() throws Failure, StoreFailure, IOException {
-    if (arguments.size() != 1) {
-      throw Exit.BAD_ARGUMENTS.because("dump takes one prefix, such as /app/; '' is all keys");
-    }
+    Bytes prefix = only(arguments, "dump takes one prefix, such as /app/; '' is all keys");
     ArchiveOptions.requireArchive(spec, archive);
     refuseBoth("--snapshot", "--archive");
     refuseBoth("--snapshot", "--to");
     Optional<Moment> moment = moment("--to", to);
-    var dump = new Dump(arguments.getFirst(), writer(), this::remark);
+    var dump = new Dump(prefix, writer(), this::remark);
     if (snapshot != null) {
       dump.ofSnapshot(snapshot);
     } else if (archive != null) {

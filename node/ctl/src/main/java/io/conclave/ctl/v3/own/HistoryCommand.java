@@ -27,10 +27,7 @@ public final class HistoryCommand extends PastCommand {
 
   @Override
   void run(Scope scope) throws Failure, StoreFailure, IOException {
-    Printer.Format format = printer().format();
-    if (format == Printer.Format.FIELDS || format == Printer.Format.PROTOBUF) {
-      throw printer().unsupported();
-    }
+    requireSimpleFormat(Printer.Format.JSON, Printer.Format.TABLE);
     if (limit < 0) {
       throw Exit.BAD_ARGUMENTS.because("--limit must not be negative");
     }
@@ -41,7 +38,7 @@ public final class HistoryCommand extends PastCommand {
             limit,
             oldestFirst,
             diff,
-            format == Printer.Format.JSON);
+            printer().format() == Printer.Format.JSON);
     try (Store store = store(console().err()::println)) {
       if (archive != null) {
         store.listFromArchive(

@@ -72,14 +72,9 @@ public final class LoadCommand extends StoreCommand {
 
   @Override
   void work() throws Failure, StoreFailure, IOException {
-    if (arguments.size() != 1) {
-      throw Exit.BAD_ARGUMENTS.because("load takes one file; - is the standard input");
-    }
+    String name = only(arguments, "load takes one file; - is the standard input");
+    requireSimpleFormat(Printer.Format.JSON);
     boolean printsJson = printer().format() == Printer.Format.JSON;
-    if (!printsJson && printer().format() != Printer.Format.SIMPLE) {
-      throw printer().unsupported();
-    }
-    String name = arguments.getFirst();
     boolean isInput = name.equals("-") || name.equals("/dev/stdin");
     if (isInput && root().flags().promptsForPassword()) {
       throw Exit.BAD_ARGUMENTS.because(

@@ -63,15 +63,12 @@ public final class LsCommand extends V3Command {
     if (arguments.size() > 1) {
       throw Exit.BAD_ARGUMENTS.because("ls takes one directory; quote a name that has spaces");
     }
-    if (!consistency.equals("l") && !consistency.equals("s")) {
-      throw Exit.BAD_FEATURE.because("unknown consistency flag \"" + consistency + "\"");
-    }
+    needsQuorum = !isSerializable(consistency);
     // The variable is meant for the commands that have several formats.
     if (printer().format() != Printer.Format.SIMPLE
         && console().variable("ETCDCTL_WRITE_OUT").isEmpty()) {
       throw Exit.BAD_FEATURE.because("ls prints only names; use 'get --prefix --keys-only'");
     }
-    needsQuorum = consistency.equals("l");
     Bytes key = arguments.isEmpty() ? Bytes.EMPTY : arguments.getFirst();
     if (key.isEmpty() || key.equals(SLASH)) {
       list(key);

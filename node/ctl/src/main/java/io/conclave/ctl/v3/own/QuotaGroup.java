@@ -59,10 +59,7 @@ public final class QuotaGroup {
 
     @Override
     public void run() throws Failure {
-      if (arguments.size() != 2) {
-        throw Exit.BAD_ARGUMENTS.because(
-            "quota set takes a prefix and a size, such as /app/ 500MB");
-      }
+      requireCount(arguments, 2, "quota set takes a prefix and a size, such as /app/ 500MB");
       Bytes prefix = checkedPrefix(arguments.getFirst());
       long limit = parseSize(arguments.getLast());
       var response =
@@ -103,10 +100,7 @@ public final class QuotaGroup {
 
     @Override
     public void run() throws Failure {
-      if (arguments.size() != 1) {
-        throw Exit.BAD_ARGUMENTS.because("quota del takes one prefix");
-      }
-      Bytes prefix = checkedPrefix(arguments.getFirst());
+      Bytes prefix = checkedPrefix(only(arguments, "quota del takes one prefix"));
       print(
           client().call(QuotaService.QUOTA_DELETE, new QuotaDeleteRequest().prefix(prefix)),
           "The quota of %s is removed.".formatted(TerminalText.of(prefix)));
@@ -118,10 +112,7 @@ public final class QuotaGroup {
     @Override
     public void run() throws Failure {
       Printer printer = printer();
-      if (printer.hex()) {
-        throw Exit.BAD_FEATURE.because(
-            "quota list does not support --hex; it always escapes bytes that are not text");
-      }
+      refuseHex("quota list");
       QuotaListResponse response = client().call(QuotaService.QUOTA_LIST, new QuotaListRequest());
       switch (printer.format()) {
         case SIMPLE, TABLE -> QuotaReport.lines(response.quotas()).forEach(printer::line);

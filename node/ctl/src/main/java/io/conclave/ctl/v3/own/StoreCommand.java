@@ -24,10 +24,7 @@ abstract class StoreCommand extends V3Command {
 
   @Override
   public final void run() throws Failure {
-    if (root().flags().hex) {
-      throw Exit.BAD_FEATURE.because(
-          spec.name() + " does not support --hex; it always escapes bytes that are not text");
-    }
+    refuseHex(spec.name());
     try {
       work();
     } catch (StoreFailure failure) {

@@ -11,7 +11,6 @@ import io.conclave.ctl.history.Undo.Consent;
 import io.conclave.ctl.history.Undo.Switch;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.v3.command.Exit;
-import io.conclave.ctl.v3.command.Printer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.EnumSet;
@@ -75,9 +74,7 @@ public final class UndoCommand extends PastCommand {
 
   @Override
   void run(Scope scope) throws Failure, StoreFailure, IOException {
-    if (printer().format() != Printer.Format.SIMPLE) {
-      throw printer().unsupported();
-    }
+    requireSimpleFormat();
     Expiring lifetime = expiring();
     try (Store store = store(console().out()::println)) {
       // The web page names its own address, which may be a proxy that passes on only the JSON
