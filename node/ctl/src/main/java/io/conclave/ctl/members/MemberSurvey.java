@@ -26,9 +26,9 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 
 /** The members as several endpoints see them, read without a quorum and without credentials. */
@@ -65,15 +65,14 @@ record MemberSurvey(List<View> views, List<Problem> problems) {
 
   /** Asks all endpoints in parallel. */
   static MemberSurvey of(Client client, Collection<String> endpoints) {
-    List<CompletableFuture<Result>> pending = new ArrayList<>();
-    for (String endpoint : endpoints) {
-      pending.add(
-          CompletableFuture.supplyAsync(() -> ask(client, endpoint), Thread::startVirtualThread));
-    }
+    List<Result> results =
+        endpoints.stream()
+            .gather(Gatherers.mapConcurrent(Integer.MAX_VALUE, endpoint -> ask(client, endpoint)))
+            .toList();
     List<View> views = new ArrayList<>();
     List<Problem> problems = new ArrayList<>();
-    for (CompletableFuture<Result> result : pending) {
-      switch (result.join()) {
+    for (Result result : results) {
+      switch (result) {
         case View view -> views.add(view);
         case Problem problem -> problems.add(problem);
       }

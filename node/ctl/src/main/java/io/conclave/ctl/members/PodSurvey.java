@@ -1,7 +1,5 @@
 package io.conclave.ctl.members;
 
-import static java.util.Objects.requireNonNull;
-
 import io.conclave.ctl.members.MemberPlan.Entry;
 import io.conclave.ctl.process.Failure;
 import io.conclave.net.http.MemberUrl;
@@ -9,16 +7,16 @@ import java.net.InetSocketAddress;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.regex.Pattern;
+import java.util.stream.Gatherers;
 
 /** Looks at the chart's pods without a certificate or a password, which an upgrade may change. */
 final class PodSurvey {
@@ -54,17 +52,17 @@ final class PodSurvey {
   /** Takes each pod for a voter, which responds if it is ready. */
   private static void survey(Rollout rollout, Function<URI, Optional<String>> probe)
       throws Failure {
-    Map<String, CompletableFuture<Optional<String>>> responses = new TreeMap<>();
-    for (var pod : rollout.wanted().entrySet()) {
-      responses.put(
-          pod.getKey(),
-          CompletableFuture.supplyAsync(
-              () -> metricsIfReady(host(pod.getValue()), probe), Thread::startVirtualThread));
-    }
+    Iterator<Optional<String>> pages =
+        rollout.wanted().values().stream()
+            .gather(
+                Gatherers.mapConcurrent(
+                    Integer.MAX_VALUE, urls -> metricsIfReady(host(urls), probe)))
+            .toList()
+            .iterator();
     List<Entry> members = new ArrayList<>();
     List<String> metrics = new ArrayList<>();
     for (var pod : rollout.wanted().entrySet()) {
-      Optional<String> page = requireNonNull(responses.get(pod.getKey())).join();
+      Optional<String> page = pages.next();
       members.add(new Entry(0, pod.getKey(), pod.getValue(), true, page.isPresent(), false));
       page.ifPresent(metrics::add);
     }

@@ -35,6 +35,7 @@ import java.util.Queue;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
+import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 
 /**
@@ -67,27 +68,17 @@ final class Reports {
   /** Asks all members in parallel, so that the timeouts of unresponsive members do not add up. */
   static Survey ofAll(Cluster cluster) throws Failure {
     Queue<String> refusals = new ConcurrentLinkedQueue<>();
-    List<Json> members = members(cluster);
-    Reply[] replies = new Reply[members.size()];
-    List<Thread> threads = new ArrayList<>();
-    for (int i = 0; i < replies.length; i++) {
-      int at = i;
-      threads.add(
-          Thread.ofVirtual()
-              .start(() -> replies[at] = ask(members.get(at), cluster, refusals::add)));
-    }
-    try {
-      for (Thread thread : threads) {
-        thread.join();
-      }
-    } catch (InterruptedException ended) {
-      throw new Failure(Failure.REFUSED, "interrupted");
-    }
-    boolean anyResponded = Stream.of(replies).anyMatch(reply -> reply.contact().responded());
+    List<Reply> replies =
+        members(cluster).stream()
+            .gather(
+                Gatherers.mapConcurrent(
+                    Integer.MAX_VALUE, member -> ask(member, cluster, refusals::add)))
+            .toList();
+    boolean anyResponded = replies.stream().anyMatch(reply -> reply.contact().responded());
     List<Reply> all =
         anyResponded
-            ? withSecuredEndpoint(List.of(replies), cluster, refusals)
-            : throughEndpoint(List.of(replies), cluster, refusals::add);
+            ? withSecuredEndpoint(replies, cluster, refusals)
+            : throughEndpoint(replies, cluster, refusals::add);
     List<Json> bodies = all.stream().map(Reply::cluster).toList();
     List<Json> named = bodies.stream().filter(ReportedClients::areListed).toList();
     // The members describe the same prefixes, but one that lags may know fewer.
