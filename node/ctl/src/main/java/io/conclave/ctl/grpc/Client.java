@@ -289,6 +289,22 @@ public final class Client implements AutoCloseable {
   }
 
   /**
+   * Like {@link #call(Rpc, Message)}, but returns empty if the cluster responds with {@code
+   * expected}.
+   */
+  public <Q extends Message, R extends Message> Optional<R> callUnless(
+      EtcdError expected, Rpc<Q, R> call, Q request) throws CallFailure {
+    try {
+      return Optional.of(call(call, request));
+    } catch (CallFailure failure) {
+      if (failure.is(expected)) {
+        return Optional.empty();
+      }
+      throw failure;
+    }
+  }
+
+  /**
    * Sends a request that does no harm if it is repeated, and returns its first response. Each
    * endpoint has only the dial timeout to respond, so that a frozen member costs little time.
    */

@@ -57,15 +57,8 @@ public final class Source {
 
   /** Reads a key at a revision. Returns empty if the revision is compacted. */
   static Optional<RangeResponse> read(Client client, Bytes key, long revision) throws CallFailure {
-    try {
-      return Optional.of(
-          client.call(KvService.RANGE, new RangeRequest().key(key).revision(revision)));
-    } catch (CallFailure failure) {
-      if (failure.is(EtcdError.COMPACTED)) {
-        return Optional.empty();
-      }
-      throw failure;
-    }
+    return client.callUnless(
+        EtcdError.COMPACTED, KvService.RANGE, new RangeRequest().key(key).revision(revision));
   }
 
   /** Returns the authentication switch and the revision of the users. etcd 3.4 does not tell. */

@@ -74,13 +74,9 @@ public final class AuthGroup {
     }
 
     private void grantRootRole() throws Failure {
-      try {
-        client().call(AuthService.ROLE_ADD, new AuthRoleAddRequest().name("root"));
-      } catch (CallFailure failure) {
-        if (!failure.is(EtcdError.ROLE_EXISTS)) {
-          throw failure;
-        }
-      }
+      client()
+          .callUnless(
+              EtcdError.ROLE_EXISTS, AuthService.ROLE_ADD, new AuthRoleAddRequest().name("root"));
       AuthUserGrantRoleRequest grant = new AuthUserGrantRoleRequest().user("root").role("root");
       client().call(AuthService.USER_GRANT_ROLE, grant);
     }

@@ -1,7 +1,6 @@
 package io.conclave.ctl.v3.etcd;
 
 import io.conclave.base.Bytes;
-import io.conclave.ctl.grpc.CallFailure;
 import io.conclave.ctl.grpc.Client;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.v3.command.Exit;
@@ -18,11 +17,9 @@ import io.conclave.net.grpc.KvService;
 import io.conclave.net.grpc.MaintenanceService;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.RangeRequest;
-import io.conclave.net.grpc.Rpc;
 import io.conclave.net.grpc.StatusRequest;
 import io.conclave.net.grpc.StatusResponse;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -101,9 +98,11 @@ public final class EndpointGroup {
 
     /** Reads a key through the quorum, and then the alarms. A user needs no permission for it. */
     private static AlarmResponse check(Client endpoint) throws Failure {
-      callIfPermitted(endpoint, KvService.RANGE, new RangeRequest().key("health"));
+      endpoint.callUnless(
+          EtcdError.PERMISSION_DENIED, KvService.RANGE, new RangeRequest().key("health"));
       AlarmResponse alarms =
-          callIfPermitted(endpoint, MaintenanceService.ALARM, new AlarmRequest())
+          endpoint
+              .callUnless(EtcdError.PERMISSION_DENIED, MaintenanceService.ALARM, new AlarmRequest())
               .orElse(new AlarmResponse());
       if (!alarms.alarms().isEmpty()) {
         throw Exit.ERROR.because(
@@ -112,18 +111,6 @@ public final class EndpointGroup {
                 .collect(Collectors.joining("", "Active Alarm(s): ", "")));
       }
       return alarms;
-    }
-
-    private static <Q extends Message, R extends Message> Optional<R> callIfPermitted(
-        Client endpoint, Rpc<Q, R> method, Q request) throws CallFailure {
-      try {
-        return Optional.of(endpoint.call(method, request));
-      } catch (CallFailure failure) {
-        if (failure.is(EtcdError.PERMISSION_DENIED)) {
-          return Optional.empty();
-        }
-        throw failure;
-      }
     }
 
     private static boolean isHealthy(Result<AlarmResponse> result) {

@@ -1,7 +1,6 @@
 package io.conclave.ctl.v3.etcd;
 
 import io.conclave.base.Bytes;
-import io.conclave.ctl.grpc.CallFailure;
 import io.conclave.ctl.history.TerminalText;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.v3.command.Printer;
@@ -82,13 +81,11 @@ final class LeaseEndSessions extends LeaseSweep {
     long revoked = 0;
     try {
       for (long id : leases) {
-        try {
-          client().call(LeaseService.LEASE_REVOKE, new LeaseRevokeRequest().id(id));
+        var request = new LeaseRevokeRequest().id(id);
+        if (client()
+            .callUnless(EtcdError.LEASE_NOT_FOUND, LeaseService.LEASE_REVOKE, request)
+            .isPresent()) {
           revoked++;
-        } catch (CallFailure failure) {
-          if (!failure.is(EtcdError.LEASE_NOT_FOUND)) {
-            throw failure;
-          }
         }
       }
     } finally {

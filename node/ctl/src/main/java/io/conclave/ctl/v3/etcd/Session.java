@@ -176,12 +176,13 @@ final class Session implements AutoCloseable {
     threads.forEach(Thread::interrupt);
     try {
       if (wasAlive) {
-        client.call(LeaseService.LEASE_REVOKE, new LeaseRevokeRequest().id(lease));
+        client.callUnless(
+            EtcdError.LEASE_NOT_FOUND,
+            LeaseService.LEASE_REVOKE,
+            new LeaseRevokeRequest().id(lease));
       }
     } catch (CallFailure failure) {
-      if (!failure.is(EtcdError.LEASE_NOT_FOUND)) {
-        console.err().println("Warning: the lease could not be revoked: " + failure.text());
-      }
+      console.err().println("Warning: the lease could not be revoked: " + failure.text());
     } finally {
       restoreSignals.forEach(Runnable::run);
     }
