@@ -104,7 +104,7 @@ final class ArchiveHistory implements History {
             remarks.accept(
                 "The archive also has changes from before a restore, or of another cluster. To"
                     + " list them, add --until "
-                    + format(earlier.end())));
+                    + LocalZone.format(earlier.end())));
     return history;
   }
 
@@ -173,8 +173,8 @@ final class ArchiveHistory implements History {
     Archive.Position position = StoreFailure.reading(() -> lineage.archive.at(time));
     if (!lineage.timelines.contains(position.timeline())) {
       throw lineage.beginsAnArchive()
-          ? ofOtherArchiver(format(time))
-          : foreign(format(time) + " is before the cluster was restored or replaced");
+          ? ofOtherArchiver(LocalZone.format(time))
+          : foreign(LocalZone.format(time) + " is before the cluster was restored or replaced");
     }
     position.caveat().ifPresent(caveat -> remarks.accept("Warning: " + caveat + "."));
     return position.revision();
@@ -207,7 +207,7 @@ final class ArchiveHistory implements History {
     }
     String unknown =
         "the archive ends at %s, and the cluster does not know its revision at %s"
-            .formatted(end(), format(time));
+            .formatted(end(), LocalZone.format(time));
     if (!isListing) {
       throw new StoreFailure(
           unknown + "; name a revision that history --archive lists, or use --to " + last);
@@ -427,7 +427,7 @@ final class ArchiveHistory implements History {
   @Override
   public String describeStart(long first) {
     return "The archive begins after revision %d (%s)."
-        .formatted(first - 1, format(lineage.oldest().start()));
+        .formatted(first - 1, LocalZone.format(lineage.oldest().start()));
   }
 
   @Override
@@ -436,10 +436,7 @@ final class ArchiveHistory implements History {
   }
 
   private String end() {
-    return "revision %d (%s)".formatted(lineage.newest().last(), format(lineage.newest().end()));
-  }
-
-  private static String format(Instant time) {
-    return Moment.format(time, LocalZone.forOutput());
+    return "revision %d (%s)"
+        .formatted(lineage.newest().last(), LocalZone.format(lineage.newest().end()));
   }
 }

@@ -1,6 +1,7 @@
 package io.conclave.ctl.history;
 
 import io.conclave.base.Bytes;
+import io.conclave.ctl.time.LocalZone;
 import io.conclave.display.ValueDiff;
 import io.conclave.json.JsonFactories;
 import io.conclave.net.grpc.Change;
@@ -46,7 +47,7 @@ public final class ChangeListing {
     this.zone = zone;
     this.out = out;
     this.err = err;
-    this.row = "%-9s %-" + Moment.format(Instant.EPOCH, zone).length() + "s  %-12s %-8s %s%n";
+    this.row = "%-9s %-" + LocalZone.format(Instant.EPOCH, zone).length() + "s  %-12s %-8s %s%n";
   }
 
   public void print() throws StoreFailure, IOException {
@@ -130,7 +131,7 @@ public final class ChangeListing {
     long time = change.time();
     return time == 0
         ? Optional.empty()
-        : Optional.of(Moment.format(Instant.ofEpochMilli(time), zone));
+        : Optional.of(LocalZone.format(Instant.ofEpochMilli(time), zone));
   }
 
   private static List<String> diff(Change change) {

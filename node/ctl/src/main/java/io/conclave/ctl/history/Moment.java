@@ -38,13 +38,8 @@ public sealed interface Moment {
       ZoneId zone = local.orElse(ZoneOffset.UTC);
       throw new IllegalArgumentException(
           "%s is in the future; it is now %s"
-              .formatted(format(time.first(), zone), format(now, zone)));
+              .formatted(LocalZone.format(time.first(), zone), LocalZone.format(now, zone)));
     }
     return new Time(isEnd ? time.last() : time.first());
-  }
-
-  /** Formats a time as RFC 3339 with milliseconds, which {@link #parse} accepts. */
-  static String format(Instant time, ZoneId zone) {
-    return LocalZone.format(time, zone);
   }
 }

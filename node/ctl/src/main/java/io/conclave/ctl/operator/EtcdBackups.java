@@ -1,5 +1,6 @@
 package io.conclave.ctl.operator;
 
+import static io.conclave.ctl.history.TerminalText.count;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import io.conclave.ctl.process.Console;
@@ -191,9 +192,5 @@ final class EtcdBackups {
     }
     V3Auth.exportWarnings(tree.auth()).forEach(warning -> lines.add(warning + "."));
     return lines;
-  }
-
-  private static String count(long number, String noun) {
-    return number + " " + noun + (number == 1 ? "" : "s");
   }
 }

@@ -31,9 +31,9 @@ record LargestPrefix(Bytes prefix, boolean isKey, long keys, long bytes, long to
     return isKey
         ? "the largest key is %s, with %s: 'conclavectl du' lists the others."
             .formatted(name, share)
-        : "the largest prefix is %s, with %d %s and %s. For details, run: conclavectl du %s"
+        : "the largest prefix is %s, with %s and %s. For details, run: conclavectl du %s"
             .formatted(
-                name, keys, keys == 1 ? "key" : "keys", share, TerminalText.shellWord(prefix));
+                name, TerminalText.count(keys, "key"), share, TerminalText.shellWord(prefix));
   }
 
   /** Asks as the user of the command line. Returns empty if that user may read no key. */

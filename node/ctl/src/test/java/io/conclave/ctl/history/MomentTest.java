@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.conclave.ctl.time.LocalZone;
 import java.time.Instant;
 import java.time.ZonedDateTime;
 import java.util.Optional;
@@ -41,7 +42,8 @@ final class MomentTest {
   })
   void timesAreParsedAndPrintedTimesAreAccepted(String text, Instant expected) {
     assertEquals(new Moment.Time(expected), parse(text, false));
-    assertEquals(new Moment.Time(expected), parse(Moment.format(expected, NOW.getZone()), false));
+    assertEquals(
+        new Moment.Time(expected), parse(LocalZone.format(expected, NOW.getZone()), false));
   }
 
   @ParameterizedTest

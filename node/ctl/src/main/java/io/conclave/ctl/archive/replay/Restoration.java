@@ -12,7 +12,6 @@ import io.conclave.ctl.archive.read.Archive;
 import io.conclave.ctl.archive.read.AttributeCoverage;
 import io.conclave.ctl.archive.read.Base;
 import io.conclave.ctl.archive.read.Timeline;
-import io.conclave.ctl.history.Moment;
 import io.conclave.ctl.history.TerminalText;
 import io.conclave.ctl.time.LocalZone;
 import io.conclave.etcd.v3.EtcdExport;
@@ -188,9 +187,7 @@ public final class Restoration {
                 count(auth.v3RoleNames().size(), "role")));
     String snapshot =
         "only as new as the snapshot of %s (revision %d)"
-            .formatted(
-                Moment.format(replay.base().time(), LocalZone.forOutput()),
-                replay.base().revision());
+            .formatted(LocalZone.format(replay.base().time()), replay.base().revision());
     String users = "Users, roles and the authentication switch are ";
     if (replay.isExact()) {
       notes.add("Users, roles, v2 directories and v2 TTLs are those of that moment.");

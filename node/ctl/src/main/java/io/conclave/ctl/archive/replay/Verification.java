@@ -6,7 +6,6 @@ import io.conclave.ctl.archive.read.Archive;
 import io.conclave.ctl.archive.read.ArchiveFiles;
 import io.conclave.ctl.archive.read.Base;
 import io.conclave.ctl.archive.read.Timeline;
-import io.conclave.ctl.history.Moment;
 import io.conclave.ctl.history.TerminalText;
 import io.conclave.ctl.time.LocalZone;
 import io.conclave.etcd.v3.SnapshotReplay;
@@ -14,7 +13,6 @@ import io.conclave.etcd.v3.SnapshotReplay.KeySummary;
 import io.conclave.keyspace.key.Revisions;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -60,15 +58,15 @@ public final class Verification {
   }
 
   private void verify(Timeline timeline) throws IOException {
-    ZoneId zone = LocalZone.forOutput();
+
     report.accept(
         "Timeline %s has the revisions %d to %d, from %s to %s."
             .formatted(
                 timeline.id(),
                 timeline.first(),
                 timeline.last(),
-                Moment.format(timeline.start(), zone),
-                Moment.format(timeline.end(), zone)));
+                LocalZone.format(timeline.start()),
+                LocalZone.format(timeline.end())));
     if (timeline.origin().cause() != Origin.Cause.FIRST) {
       report.accept(
           "  It follows a %s: %s"

@@ -3,7 +3,7 @@ package io.conclave.ctl.v3.own;
 import io.conclave.ctl.archive.copy.CopyState;
 import io.conclave.ctl.archive.read.Coverage;
 import io.conclave.ctl.archive.write.Verifications;
-import io.conclave.ctl.history.Moment;
+import io.conclave.ctl.time.LocalZone;
 import io.conclave.json.JsonFactories;
 import java.io.StringWriter;
 import java.time.Duration;
@@ -66,8 +66,8 @@ record ArchiveReport(
       lines.add(
           "Restorable:   %s to %s, revisions %d to %d of timeline %s, cluster %s"
               .formatted(
-                  Moment.format(period.from(), zone),
-                  Moment.format(period.until(), zone),
+                  LocalZone.format(period.from(), zone),
+                  LocalZone.format(period.until(), zone),
                   period.first(),
                   period.last(),
                   period.timeline().id(),
@@ -77,25 +77,27 @@ record ArchiveReport(
       lines.add(
           "Gap:          %s to %s (%s)"
               .formatted(
-                  Moment.format(gap.from(), zone), Moment.format(gap.until(), zone), gap.reason()));
+                  LocalZone.format(gap.from(), zone),
+                  LocalZone.format(gap.until(), zone),
+                  gap.reason()));
     }
     lines.add("Age:          " + text(age()));
     lines.add(
         "Copy:         " + copy.map(this::describe).orElse("none is made from this location"));
     copy.flatMap(CopyState::oldest)
-        .ifPresent(
-            time -> lines.add("              Its oldest moment is " + Moment.format(time, zone)));
+        .ifPresent(time ->
+            lines.add("              Its oldest moment is " + LocalZone.format(time, zone)));
     expiry()
         .filter(now.plus(EXPIRY_NOTICE)::isAfter)
-        .map(time -> Moment.format(time, zone))
+        .map(time -> LocalZone.format(time, zone))
         .ifPresent(time -> lines.add("Warning:      a key of --encrypt-to expires at " + time));
     lines.add(
         "Verification: "
             + verifications
                 .failed()
-                .map(failed -> "failed at " + Moment.format(failed.time(), zone))
+                .map(failed -> "failed at " + LocalZone.format(failed.time(), zone))
                 .or(() ->
-                    verifications.passed().map(time -> "passed at " + Moment.format(time, zone)))
+                    verifications.passed().map(time -> "passed at " + LocalZone.format(time, zone)))
                 .orElse(
                     recordsVerifications
                         ? "none recorded yet"

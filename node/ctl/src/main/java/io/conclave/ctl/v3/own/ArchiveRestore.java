@@ -162,8 +162,7 @@ final class ArchiveRestore extends AdminCommand {
       };
     }
     Timeline newest = archive.atEnd();
-    String end =
-        "The archive ends at %s".formatted(Moment.format(newest.end(), LocalZone.forOutput()));
+    String end = "The archive ends at %s".formatted(LocalZone.format(newest.end()));
     if (newest.origin().cause() == Origin.Cause.NEW_SOURCE && archive.timelines().size() > 1) {
       end += ". Its source has changed: for the former one, give --to with an earlier time";
     }

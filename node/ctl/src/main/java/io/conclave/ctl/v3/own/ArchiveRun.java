@@ -13,9 +13,9 @@ import io.conclave.ctl.archive.store.DirectoryStore;
 import io.conclave.ctl.archive.store.StoreOptions;
 import io.conclave.ctl.archive.write.ArchiveWriter;
 import io.conclave.ctl.grpc.Client;
-import io.conclave.ctl.history.Moment;
 import io.conclave.ctl.history.TerminalText;
 import io.conclave.ctl.process.Failure;
+import io.conclave.ctl.time.LocalZone;
 import io.conclave.ctl.v3.command.AdminCommand;
 import io.conclave.ctl.v3.command.Exit;
 import io.conclave.ctl.v3.command.Printer;
@@ -156,7 +156,7 @@ final class ArchiveRun extends AdminCommand {
     }
 
     private void print(Priority priority, String line) {
-      String time = Moment.format(Instant.now(), ZoneOffset.UTC);
+      String time = LocalZone.format(Instant.now(), ZoneOffset.UTC);
       err.println(
           StandardStream.ERR.format(priority, time + " " + TerminalText.of(Bytes.utf8(line))));
     }
