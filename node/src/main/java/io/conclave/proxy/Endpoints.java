@@ -25,6 +25,7 @@ import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import tools.jackson.core.JacksonException;
@@ -142,18 +143,13 @@ final class Endpoints implements AutoCloseable {
     return used.getAndSet(false);
   }
 
-  synchronized void moveToEnd(List<MemberUrl> urls) {
-    inOrder =
-        inOrder.stream().sorted(Comparator.comparing(one -> urls.contains(one.url()))).toList();
+  synchronized void moveToEnd(Predicate<Endpoint> selected) {
+    inOrder = inOrder.stream().sorted(Comparator.comparing(selected::test)).toList();
   }
 
   /** Moves a failed endpoint to the end of the order, and triggers an early refresh. */
-  synchronized void failed(Endpoint endpoint) {
-    List<Endpoint> next = new ArrayList<>(inOrder);
-    if (next.remove(endpoint)) {
-      next.add(endpoint);
-      inOrder = List.copyOf(next);
-    }
+  void failed(Endpoint endpoint) {
+    moveToEnd(endpoint::equals);
     failures.release();
   }
 

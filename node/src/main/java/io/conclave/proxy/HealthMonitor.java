@@ -162,7 +162,8 @@ final class HealthMonitor {
         if (passes(urls.get(at), path)) {
           // The first is asked again, because an election may have ended meanwhile.
           if (at > 0 && !passes(first, path)) {
-            endpoints.moveToEnd(urls.subList(0, at));
+            List<MemberUrl> failing = urls.subList(0, at);
+            endpoints.moveToEnd(endpoint -> failing.contains(endpoint.url()));
             LOG.atWarn()
                 .addKeyValue("from", first)
                 .addKeyValue("to", urls.get(at))

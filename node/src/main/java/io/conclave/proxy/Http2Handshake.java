@@ -2,6 +2,7 @@ package io.conclave.proxy;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.conclave.net.tls.ServerTls;
 import io.conclave.proxy.Endpoints.Endpoint;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -9,6 +10,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.util.ReferenceCountUtil;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
@@ -58,7 +60,8 @@ final class Http2Handshake extends ChannelInboundHandlerAdapter {
     handshake.channel =
         pool.open(
             endpoint,
-            handshake,
+            List.of(ServerTls.FORWARDED_HTTP_2, "h2"),
+            member -> member.pipeline().addLast(handshake),
             (member, done) -> {
               if (done.isSuccess()) {
                 member.writeAndFlush(Unpooled.wrappedBuffer(PREFACE));

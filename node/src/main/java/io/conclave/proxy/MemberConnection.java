@@ -3,15 +3,14 @@ package io.conclave.proxy;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import io.conclave.net.tls.LiveTls;
-import io.conclave.net.tls.ServerTls;
 import io.conclave.proxy.Endpoints.Endpoint;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
-import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelPipeline;
 import io.netty.handler.codec.http.HttpObject;
 import io.netty.handler.codec.http.HttpRequestEncoder;
 import io.netty.handler.codec.http.HttpResponse;
@@ -26,9 +25,11 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
@@ -189,41 +190,38 @@ final class MemberConnection extends ChannelInboundHandlerAdapter {
         kept.drop();
       }
       MemberConnection connection = new MemberConnection(this, endpoint);
-      whenSecured(
-          connecting.clone().handler(pipeline(connection)).connect(endpoint.address()),
+      open(
+          endpoint,
+          List.of("http/1.1"),
+          channel -> addHttpHandlers(channel, connection),
           (channel, done) -> reached(done, connection, client));
     }
 
     /**
-     * Opens an unpooled connection for HTTP/2.
+     * Opens a connection.
      *
-     * @param reader handles what the member sends
+     * @param protocols those that TLS offers
+     * @param addHandlers adds the handlers that follow TLS
      * @param then receives the channel and the result of connecting; the channel is usable only
      *     after a success
      * @return the channel that is being connected
      */
-    Channel open(Endpoint endpoint, ChannelHandler reader, BiConsumer<Channel, Future<?>> then) {
+    Channel open(
+        Endpoint endpoint,
+        List<String> protocols,
+        Consumer<Channel> addHandlers,
+        BiConsumer<Channel, Future<?>> then) {
       ChannelInitializer<Channel> pipeline =
           new ChannelInitializer<>() {
             @Override
             protected void initChannel(Channel channel) {
               if (endpoint.url().isHttps()) {
-                secure(channel, endpoint, ServerTls.FORWARDED_HTTP_2, "h2");
+                secure(channel, endpoint, protocols);
               }
-              channel.pipeline().addLast(reader);
+              addHandlers.accept(channel);
             }
           };
       ChannelFuture connected = connecting.clone().handler(pipeline).connect(endpoint.address());
-      whenSecured(connected, then);
-      return connected.channel();
-    }
-
-    /** Returns the timeout for connecting, or zero if there is none. */
-    Duration dialTimeout() {
-      return settings.dialTimeout();
-    }
-
-    private static void whenSecured(ChannelFuture connected, BiConsumer<Channel, Future<?>> then) {
       Channel channel = connected.channel();
       connected.addListener(done -> {
         SslHandler own = channel.pipeline().get(SslHandler.class);
@@ -233,33 +231,25 @@ final class MemberConnection extends ChannelInboundHandlerAdapter {
           then.accept(channel, done);
         }
       });
+      return channel;
     }
 
-    /** Sets up TLS, the timeouts and the HTTP codec between the socket and {@code connection}. */
-    private ChannelInitializer<Channel> pipeline(MemberConnection connection) {
-      return new ChannelInitializer<>() {
-        @Override
-        protected void initChannel(Channel channel) {
-          connection.channel = channel;
-          if (connection.endpoint.url().isHttps()) {
-            secure(channel, connection.endpoint, "http/1.1");
-          }
-          if (!settings.writeTimeout().isZero()) {
-            channel
-                .pipeline()
-                .addLast(new WriteTimeoutHandler(settings.writeTimeout().toMillis(), MILLISECONDS));
-          }
-          if (!settings.readTimeout().isZero()) {
-            channel
-                .pipeline()
-                .addLast(new ReadTimeoutHandler(settings.readTimeout().toMillis(), MILLISECONDS));
-          }
-          channel
-              .pipeline()
-              .addLast(new HttpRequestEncoder(), connection.decoder)
-              .addLast(connection);
-        }
-      };
+    /** Returns the timeout for connecting, or zero if there is none. */
+    Duration dialTimeout() {
+      return settings.dialTimeout();
+    }
+
+    /** Sets up the timeouts and the HTTP codec between the socket and {@code connection}. */
+    private void addHttpHandlers(Channel channel, MemberConnection connection) {
+      connection.channel = channel;
+      ChannelPipeline pipeline = channel.pipeline();
+      if (!settings.writeTimeout().isZero()) {
+        pipeline.addLast(new WriteTimeoutHandler(settings.writeTimeout().toMillis(), MILLISECONDS));
+      }
+      if (!settings.readTimeout().isZero()) {
+        pipeline.addLast(new ReadTimeoutHandler(settings.readTimeout().toMillis(), MILLISECONDS));
+      }
+      pipeline.addLast(new HttpRequestEncoder(), connection.decoder, connection);
     }
 
     private static void reached(Future<?> done, MemberConnection connection, Forwarding client) {
@@ -271,13 +261,13 @@ final class MemberConnection extends ChannelInboundHandlerAdapter {
       }
     }
 
-    private void secure(Channel channel, Endpoint endpoint, String... protocols) {
+    private void secure(Channel channel, Endpoint endpoint, List<String> protocols) {
       SSLEngine engine =
           tls.context().createSSLEngine(endpoint.url().host(), endpoint.address().getPort());
       engine.setUseClientMode(true);
       SSLParameters parameters = engine.getSSLParameters();
       settings.peerTls().policy().configureClient(parameters);
-      parameters.setApplicationProtocols(protocols);
+      parameters.setApplicationProtocols(protocols.toArray(String[]::new));
       engine.setSSLParameters(parameters);
       channel.pipeline().addLast(new SslHandler(engine));
       tls.revocations().watch(channel);
