@@ -23,7 +23,7 @@ import java.util.function.Consumer;
  * <p>A gap is a run of revisions that neither has. A listing names it. An undo passes it by
  * comparing the last state before it with the cluster's current keys.
  */
-final class ArchiveHistory implements History {
+public final class ArchiveHistory implements History {
   private final Store store;
   private final String sourceFlags;
   private final Scope scope;
@@ -75,7 +75,7 @@ final class ArchiveHistory implements History {
   }
 
   /** Opens an archive for a listing, which does without the cluster if it must. */
-  static ArchiveHistory toList(
+  public static ArchiveHistory toList(
       Store store,
       Archive archive,
       String sourceFlags,
@@ -108,7 +108,7 @@ final class ArchiveHistory implements History {
     return history;
   }
 
-  static ArchiveHistory toUndo(
+  public static ArchiveHistory toUndo(
       Store store, Archive archive, String sourceFlags, Scope scope, Consumer<String> remarks)
       throws StoreFailure {
     var history =

@@ -2,7 +2,6 @@ package io.conclave.ctl.history;
 
 import io.conclave.base.Bytes;
 import io.conclave.ctl.archive.feed.Source;
-import io.conclave.ctl.archive.read.Archive;
 import io.conclave.ctl.grpc.CallFailure;
 import io.conclave.ctl.grpc.Client;
 import io.conclave.keyspace.key.KeyRange;
@@ -72,22 +71,9 @@ public final class Store implements Closeable {
     this.client = Optional.of(client);
   }
 
-  /** Takes the changes of a listing from an archive. */
-  public void listFromArchive(
-      Archive archive,
-      String sourceFlags,
-      Scope scope,
-      ChangeFilter filter,
-      Consumer<String> remarks)
-      throws StoreFailure {
-    saved = ArchiveHistory.toList(this, archive, sourceFlags, scope, filter, remarks);
-  }
-
-  /** Takes the changes of an undo from an archive. */
-  public void undoFromArchive(
-      Archive archive, String sourceFlags, Scope scope, Consumer<String> remarks)
-      throws StoreFailure {
-    saved = ArchiveHistory.toUndo(this, archive, sourceFlags, scope, remarks);
+  /** Takes the changes from an archive instead of the cluster's own history. */
+  public void use(ArchiveHistory archive) {
+    saved = archive;
   }
 
   /** Takes the old keys from a snapshot, and returns the filter that leads back to them. */

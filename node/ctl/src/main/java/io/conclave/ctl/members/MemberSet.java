@@ -81,10 +81,8 @@ public final class MemberSet extends AdminCommand {
       printLines("No member runs at the endpoints, so nothing was changed");
       return;
     }
-    if (survey.views().stream().map(View::clusterId).distinct().count() > 1) {
-      throw Exit.ERROR.because("the endpoints belong to different clusters: name those of one");
-    }
-    View first = survey.newest(view -> true);
+
+    View first = survey.newestOfOneCluster();
     if (!MemberPlan.steps(first.members(), wanted).isEmpty()) {
       new MemberSteps(client(), first, this::printLines)
           .converge(view -> MemberPlan.steps(view.members(), wanted));

@@ -84,6 +84,14 @@ record MemberSurvey(List<View> views, List<Problem> problems) {
     return views.isEmpty() && problems.stream().noneMatch(Problem::mayRun);
   }
 
+  /** Returns the most current view, and refuses endpoints of several clusters. */
+  View newestOfOneCluster() throws Failure {
+    if (views.stream().map(View::clusterId).distinct().count() > 1) {
+      throw Exit.ERROR.because("the endpoints belong to different clusters: name those of one");
+    }
+    return newest(view -> true);
+  }
+
   /** Returns the most current of the eligible views, which is the leader's if it has responded. */
   View newest(Predicate<View> isEligible) throws Failure {
     String causes = problems.stream().map(one -> "\n" + one.text()).collect(Collectors.joining());

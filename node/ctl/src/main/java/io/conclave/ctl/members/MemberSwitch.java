@@ -53,10 +53,8 @@ public final class MemberSwitch extends AdminCommand {
     }
     requireSimpleFormat();
     MemberSurvey survey = MemberSurvey.of(client(), client().endpoints());
-    if (survey.views().stream().map(View::clusterId).distinct().count() > 1) {
-      throw Exit.ERROR.because("the endpoints belong to different clusters: name those of one");
-    }
-    var cluster = new MemberSteps(client(), survey.newest(view -> true), this::show);
+
+    var cluster = new MemberSteps(client(), survey.newestOfOneCluster(), this::show);
     View view = cluster.view();
     List<Step> plan = SwitchPlan.steps(view, names);
     requireSupport(view);

@@ -10,7 +10,6 @@ import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.syntax.Arguments;
 import io.conclave.ctl.syntax.Command;
 import io.conclave.ctl.syntax.Option;
-import java.io.IOException;
 import java.util.Optional;
 
 /**
@@ -167,12 +166,7 @@ public final class KeyCommands {
    * @throws Failure if the response is an error, with the message of etcd's client
    */
   public static KeyEvent event(int status, String index, Bytes body) throws Failure {
-    Json json;
-    try {
-      json = Json.parse(body);
-    } catch (IOException noJson) {
-      json = Json.NONE;
-    }
+    Json json = MemberCommands.body(body);
     if (!json.isObject()) {
       throw Failure.error(Failure.SERVER, NO_JSON);
     }

@@ -243,7 +243,7 @@ public final class MemberCommands {
     if (response.status() / 100 != 2) {
       throw refusal(response);
     }
-    return body(response);
+    return body(response.body());
   }
 
   /** Converts an error response to a failure, with the server's message if there is one. */
@@ -254,12 +254,13 @@ public final class MemberCommands {
   }
 
   static String message(Response response) {
-    return body(response).at("message").text();
+    return body(response.body()).at("message").text();
   }
 
-  private static Json body(Response response) {
+  /** Parses the body of a response. One that is not JSON has no fields. */
+  static Json body(Bytes text) {
     try {
-      return Json.parse(response.body());
+      return Json.parse(text);
     } catch (IOException none) {
       return Json.NONE;
     }

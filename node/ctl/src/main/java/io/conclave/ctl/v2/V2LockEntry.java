@@ -7,7 +7,6 @@ import io.conclave.ctl.connection.Json;
 import io.conclave.ctl.grpc.LockQueue;
 import io.conclave.ctl.http.Cluster;
 import io.conclave.ctl.process.Failure;
-import java.io.IOException;
 import java.util.List;
 
 /**
@@ -89,12 +88,8 @@ record V2LockEntry(String key, long index, long ttlSeconds) implements LockEntry
 
   /** Checks the body too, because a server that is not a member may also respond with 404. */
   private static boolean isKeyNotFound(Response response) {
-    try {
-      return response.status() == NOT_FOUND
-          && Json.parse(response.body()).at("errorCode").number() == KEY_NOT_FOUND;
-    } catch (IOException noMember) {
-      return false;
-    }
+    return response.status() == NOT_FOUND
+        && MemberCommands.body(response.body()).at("errorCode").number() == KEY_NOT_FOUND;
   }
 
   @Override

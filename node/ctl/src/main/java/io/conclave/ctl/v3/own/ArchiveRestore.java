@@ -92,32 +92,25 @@ final class ArchiveRestore extends AdminCommand {
     }
   }
 
-  private void restore(ArchiveFiles files, Optional<Moment> moment, Duration ttl) throws Failure {
+  private void restore(ArchiveFiles files, Optional<Moment> moment, Duration ttl)
+      throws Failure, IOException {
     Instant time = moment.orElse(null) instanceof Moment.Time(Instant given) ? given : Instant.MAX;
     Path directory = Path.of(arguments.getFirst());
     Path file = Path.of(arguments.getLast());
     Path parent = file.toAbsolutePath().resolveSibling(".");
-    Archive archive;
-    List<String> choice;
-    Archive.Position position;
-    try {
-      archive = Archive.open(files, source.timeline);
-      position = position(archive, moment);
-      String reason =
-          moment.isEmpty() ? "it is the newest" : "it is the newest that has this moment";
-      choice = archive.explain(position.timeline(), reason, LocalZone::format);
-      position.timeline().requireUnmixed();
-      if (moment.orElse(null) instanceof Moment.Time(Instant given)) {
-        printLines(
-            TimeLookup.neighbours(position.timeline(), position.revision()).describe("at", given));
-      }
-      if (Files.exists(directory)
-          && Files.exists(parent)
-          && parent.toRealPath().startsWith(directory.toRealPath())) {
-        throw Exit.BAD_ARGUMENTS.because(file + " is inside the archive: choose another directory");
-      }
-    } catch (IOException failed) {
-      throw Exit.ERROR.because(String.valueOf(failed.getMessage()));
+    Archive archive = Archive.open(files, source.timeline);
+    Archive.Position position = position(archive, moment);
+    String reason = moment.isEmpty() ? "it is the newest" : "it is the newest that has this moment";
+    List<String> choice = archive.explain(position.timeline(), reason, LocalZone::format);
+    position.timeline().requireUnmixed();
+    if (moment.orElse(null) instanceof Moment.Time(Instant given)) {
+      printLines(
+          TimeLookup.neighbours(position.timeline(), position.revision()).describe("at", given));
+    }
+    if (Files.exists(directory)
+        && Files.exists(parent)
+        && parent.toRealPath().startsWith(directory.toRealPath())) {
+      throw Exit.BAD_ARGUMENTS.because(file + " is inside the archive: choose another directory");
     }
     boolean isRepeatable = founder.dataDirectory.isPresent();
     long revision = revisionOfFile(archive, position);

@@ -1,5 +1,6 @@
 package io.conclave.ctl.v3.own;
 
+import io.conclave.ctl.history.ArchiveHistory;
 import io.conclave.ctl.history.ChangeListing;
 import io.conclave.ctl.history.Scope;
 import io.conclave.ctl.history.Store;
@@ -41,8 +42,14 @@ public final class HistoryCommand extends PastCommand {
             printer().format() == Printer.Format.JSON);
     try (Store store = store(console().err()::println)) {
       if (archive != null) {
-        store.listFromArchive(
-            openArchive(archive), archiveFlags(archive), scope, query.filter(), this::remark);
+        store.use(
+            ArchiveHistory.toList(
+                store,
+                openArchive(archive),
+                archiveFlags(archive),
+                scope,
+                query.filter(),
+                this::remark));
       }
       new ChangeListing(store, query, LocalZone.forOutput(), console().out(), console().err())
           .print();

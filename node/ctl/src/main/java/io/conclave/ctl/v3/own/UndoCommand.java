@@ -1,5 +1,6 @@
 package io.conclave.ctl.v3.own;
 
+import io.conclave.ctl.history.ArchiveHistory;
 import io.conclave.ctl.history.ChangeFilter;
 import io.conclave.ctl.history.Expiring;
 import io.conclave.ctl.history.NamespaceDeletion;
@@ -119,7 +120,9 @@ public final class UndoCommand extends PastCommand {
               + " lists them");
     }
     if (archive != null) {
-      store.undoFromArchive(openArchive(archive), archiveFlags(archive), scope, this::remark);
+      store.use(
+          ArchiveHistory.toUndo(
+              store, openArchive(archive), archiveFlags(archive), scope, this::remark));
     }
     return hasStart
         ? filter
