@@ -91,10 +91,6 @@ final class EtcdStore {
       return childrenOrNull == null ? null : childrenOrNull.get(childName);
     }
 
-    Node parentOrNull() {
-      return parentOrNull;
-    }
-
     private void removeFromParent() {
       parentOrNull.childrenOrNull.remove(name);
       parentOrNull = null;

@@ -36,7 +36,6 @@ public record V2Error(Code code, List<Value> causeParts, long index) {
     REFRESH_VALUE(211, 400, "Value provided on refresh"),
     REFRESH_TTL_REQUIRED(212, 400, "A TTL must be provided on refresh"),
     RAFT_INTERNAL(300, 500, "Raft Internal Error"),
-    WATCHER_CLEARED(400, 400, "watcher is cleared due to etcd recovery"),
     EVENT_INDEX_CLEARED(401, 400, "The event in requested index is outdated and cleared");
 
     private final int number;

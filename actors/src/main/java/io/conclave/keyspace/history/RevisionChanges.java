@@ -47,11 +47,6 @@ public final class RevisionChanges {
     this(revision, revision + parts.size() - 1, parts, origin);
   }
 
-  /** Creates changes whose origin is unknown. */
-  public RevisionChanges(long revision, List<Part> parts) {
-    this(revision, parts, Origin.UNKNOWN);
-  }
-
   /** Only a closed page stores {@code lastIndex}: see {@link PagedHistory#sealed}. */
   public RevisionChanges(long revision, long lastIndex, List<Part> parts, Origin origin) {
     this.origin = origin;

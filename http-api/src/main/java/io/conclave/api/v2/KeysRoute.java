@@ -14,7 +14,6 @@ import io.conclave.api.keys.KeyRequest.Method;
 import io.conclave.api.keys.OpenWatch;
 import io.conclave.api.keys.OpenWatches;
 import io.conclave.api.keys.OpenWatches.Opened;
-import io.conclave.base.Bytes;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.KeyEvent;
 import io.conclave.keyspace.command.Lookup;
@@ -55,7 +54,6 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
 public final class KeysRoute implements RequestHandler {
   private static final String ALLOWED = "HEAD,GET,PUT,POST,DELETE";
   private static final String QUORUM_GET = "QGET";
-  private static final Bytes PREFIX = Bytes.utf8("/v2/keys");
 
   private final AccessControl access;
   private final KeyRequestParser parser;

@@ -30,12 +30,10 @@ public final class RequestBodies {
   private final TransferBudget budget;
   private final LongAdder refusals = new LongAdder();
 
-  /** Creates the reader for one server, whose connections share the budget for bodies. */
-  public RequestBodies(HttpSettings settings) {
-    this(settings, () -> Long.MAX_VALUE);
-  }
-
-  /** Creates a reader whose waiting requests take at most {@code queueRoom}. */
+  /**
+   * Creates the reader for one server, whose connections share the budget for bodies. Its waiting
+   * requests take at most {@code queueRoom}.
+   */
   public RequestBodies(HttpSettings settings, LongSupplier queueRoom) {
     this.formBytesMax = settings.formBytesMax();
     this.budget =

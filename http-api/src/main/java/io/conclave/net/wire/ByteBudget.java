@@ -15,10 +15,6 @@ public final class ByteBudget {
     this.bytesMax = bytesMax;
   }
 
-  public long bytesMax() {
-    return bytesMax;
-  }
-
   /** Reserves {@code bytes}. Returns false, and reserves nothing, if they do not fit. */
   public boolean reserve(long bytes) {
     long before = reserved.get();

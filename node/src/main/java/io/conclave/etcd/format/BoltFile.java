@@ -174,10 +174,6 @@ public final class BoltFile implements Buckets {
     return file;
   }
 
-  public int pageBytes() {
-    return meta.pageBytes;
-  }
-
   /**
    * Whether another process has committed since the file was opened. It may then have reused pages,
    * so that neither the results nor the errors of earlier scans are reliable.

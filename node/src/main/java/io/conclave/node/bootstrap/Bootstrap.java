@@ -144,13 +144,8 @@ public record Bootstrap(
    *
    * @param bootstrap present if the data directory was empty
    * @param forceNewCluster whether to continue without the other members
+   * @param forcing the options of such a forced start
    */
-  public static Founding founding(
-      DataDirectory directory, Optional<Bootstrap> bootstrap, boolean forceNewCluster) {
-    return founding(directory, bootstrap, forceNewCluster, ForcedStart.Options.DEFAULT);
-  }
-
-  /** Returns the {@link Founding} of a member whose forced start has these options. */
   public static Founding founding(
       DataDirectory directory,
       Optional<Bootstrap> bootstrap,
