@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Renders the table of {@link Flag}s as the text of {@code --help} and for the manual. */
+/** Renders the table of {@link Flag}s as the text of {@code --help}. */
 final class FlagHelp {
   /** The column of the help text at which the descriptions of flags begin. */
   private static final int DESCRIPTION_COLUMN = 29;
@@ -44,49 +44,14 @@ final class FlagHelp {
     return usage.toString();
   }
 
-  /**
-   * Returns the generated part of docs/reference/configuration.md: one Markdown table for each
-   * section.
-   */
-  static String tables() {
-    var page = new StringBuilder();
-    for (Flag.Section section : Flag.Section.values()) {
-      page.append("\n### ").append(section.title());
-      page.append("\n\n| Flag | Default | Description |\n|---|---|---|\n");
-      for (Flag flag : flagsOf(section)) {
-        page.append(
-            "| `--%s` | %s | %s |\n"
-                .formatted(flag.flagName(), defaultCell(flag), descriptionCell(flag)));
-      }
-    }
-    return page.toString();
-  }
-
-  private static String defaultCell(Flag flag) {
-    if (!flag.outcome().isObeyed() || flag.defaultText().isEmpty()) {
-      return "";
-    }
-    return flag.defaultText().equals(flag.etcd3DefaultText())
-        ? "`" + flag.defaultText() + "`"
-        : "etcd 2: `%s`<br>etcd 3: `%s`".formatted(flag.defaultText(), flag.etcd3DefaultText());
-  }
-
-  private static String descriptionCell(Flag flag) {
-    String text =
-        description(flag).replaceAll("[<*|_]", "\\\\$0").replaceAll("--[a-z0-9-]+", "`$0`");
-    return flag.choices().isEmpty()
-        ? text
-        : text + " Values: `" + String.join("`, `", flag.choices()) + "`.";
-  }
-
-  private static List<Flag> flagsOf(Flag.Section section) {
+  static List<Flag> flagsOf(Flag.Section section) {
     return Stream.of(Flag.values())
         .filter(flag -> flag.section() == section)
         .sorted(Comparator.comparing(Flag::flagName))
         .toList();
   }
 
-  private static String description(Flag flag) {
+  static String description(Flag flag) {
     String oldNames =
         flag.names().stream().skip(1).map(name -> "--" + name).collect(Collectors.joining(", "));
     return flag.outcome().describe(flag.description())

@@ -133,10 +133,47 @@ final class FlagTableTest {
   @Test
   void theManualShowsTheTable() throws IOException {
     String page = Files.readString(MANUAL);
-    String expected = page.substring(0, page.indexOf(GENERATED)) + GENERATED + FlagHelp.tables();
+    String expected = page.substring(0, page.indexOf(GENERATED)) + GENERATED + tables();
     if (Boolean.getBoolean("conclave.rewrite")) {
       Files.writeString(MANUAL, expected);
     }
     assertEquals(expected, Files.readString(MANUAL), "run ./dev rewrite");
+  }
+
+  /**
+   * Returns the generated part of docs/reference/configuration.md: one Markdown table for each
+   * section.
+   */
+  private static String tables() {
+    var page = new StringBuilder();
+    for (Flag.Section section : Flag.Section.values()) {
+      page.append("\n### ").append(section.title());
+      page.append("\n\n| Flag | Default | Description |\n|---|---|---|\n");
+      for (Flag flag : FlagHelp.flagsOf(section)) {
+        page.append(
+            "| `--%s` | %s | %s |\n"
+                .formatted(flag.flagName(), defaultCell(flag), descriptionCell(flag)));
+      }
+    }
+    return page.toString();
+  }
+
+  private static String defaultCell(Flag flag) {
+    if (!flag.outcome().isObeyed() || flag.defaultText().isEmpty()) {
+      return "";
+    }
+    return flag.defaultText().equals(flag.etcd3DefaultText())
+        ? "`" + flag.defaultText() + "`"
+        : "etcd 2: `%s`<br>etcd 3: `%s`".formatted(flag.defaultText(), flag.etcd3DefaultText());
+  }
+
+  private static String descriptionCell(Flag flag) {
+    String text =
+        FlagHelp.description(flag)
+            .replaceAll("[<*|_]", "\\\\$0")
+            .replaceAll("--[a-z0-9-]+", "`$0`");
+    return flag.choices().isEmpty()
+        ? text
+        : text + " Values: `" + String.join("`, `", flag.choices()) + "`.";
   }
 }
