@@ -67,16 +67,8 @@ public final class Discovery {
   public static final class ClusterIsFull extends Exception {
     private static final long serialVersionUID = 1L;
 
-    private final String members;
-
-    private ClusterIsFull(String members) {
+    private ClusterIsFull() {
       super("discovery: cluster is full");
-      this.members = members;
-    }
-
-    /** Returns the founders in the format of {@code --initial-cluster}. */
-    public String members() {
-      return members;
     }
   }
 
@@ -281,7 +273,7 @@ public final class Discovery {
     List<Registration> founders = listing.registered().stream().limit(listing.size()).toList();
     boolean isFounder = founders.stream().anyMatch(founder -> founder.id().equals(own.id()));
     if (!isFounder && founders.size() == listing.size()) {
-      throw new ClusterIsFull(text(founders));
+      throw new ClusterIsFull();
     }
   }
 

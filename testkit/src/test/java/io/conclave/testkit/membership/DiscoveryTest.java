@@ -78,8 +78,7 @@ final class DiscoveryTest {
       assertTrue(list.contains("m" + number + "=http://127.0.0.1:" + number), list);
     }
     assertEquals(9, told.size(), told::toString);
-    ClusterIsFull full = assertThrows(ClusterIsFull.class, () -> found(token, 4, "m4"));
-    assertEquals(list, full.members());
+    assertThrows(ClusterIsFull.class, () -> found(token, 4, "m4"));
     assertEquals(list, Discovery.at(token, "", told::add).members());
     assertEquals(list, found(token, 2, "m2"), "a start that broke off");
     Files.delete(home.resolve("note-m2"));
