@@ -39,7 +39,10 @@ final class SettingsTest {
     Config bad =
         with("note-interval=0ms, election-timeout=200ms, restarts.max=-1, pending.reads-max=x");
     List<String> problems =
-        assertThrows(InvalidSettings.class, () -> RaftSettings.from(bad)).problems();
+        List.of(
+            assertThrows(InvalidSettings.class, () -> RaftSettings.from(bad))
+                .getMessage()
+                .split("; "));
     for (String key :
         List.of("note-interval", "election-timeout", "restarts.max", "pending.reads-max")) {
       String name = "conclave.raft." + key + " ";

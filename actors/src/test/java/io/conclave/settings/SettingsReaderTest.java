@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 final class SettingsReaderTest {
@@ -32,8 +33,9 @@ final class SettingsReaderTest {
     reader.duration("missing", Duration.ZERO, Duration.ZERO);
     reader.check(false, "wait", "must not be longer than count");
     InvalidSettings invalid = assertThrows(InvalidSettings.class, reader::finish);
-    assertEquals(4, invalid.problems().size());
-    assertEquals("a.b.count must be 8 to 9, is 7", invalid.problems().getFirst());
-    assertEquals("a.b.wait must not be longer than count", invalid.problems().getLast());
+    List<String> problems = List.of(invalid.getMessage().split("; "));
+    assertEquals(4, problems.size());
+    assertEquals("a.b.count must be 8 to 9, is 7", problems.getFirst());
+    assertEquals("a.b.wait must not be longer than count", problems.getLast());
   }
 }

@@ -18,7 +18,10 @@ final class NodeConfigTest {
 
   private List<String> problems(String overridden) {
     Config other = ConfigFactory.parseString(overridden).withFallback(ours);
-    return assertThrows(InvalidSettings.class, () -> NodeConfig.check(other)).problems();
+    return List.of(
+        assertThrows(InvalidSettings.class, () -> NodeConfig.check(other))
+            .getMessage()
+            .split("; "));
   }
 
   @Test

@@ -38,7 +38,7 @@ final class PersistenceSettingsTest {
             () ->
                 PersistenceSettings.from(
                     with("conclave.persistence { engine = rocks, segment-size = 1 }")));
-    assertEquals(3, invalid.problems().size(), invalid.getMessage());
+    assertEquals(3, invalid.getMessage().split("; ").length, invalid.getMessage());
   }
 
   @Test
