@@ -276,19 +276,4 @@ final class BoundedLog<T> {
   public int hashCode() {
     return Objects.hash(limits.eventsMax(), newest, size);
   }
-
-  /** Returns the size of all values that this version references, including dropped ones. */
-  @SuppressWarnings("unchecked") // the arrays hold only appended values
-  long bytesHeld() {
-    long held = 0;
-    for (Chunk chunk : closed) {
-      for (Object value : chunk.values) {
-        held += bytesOf.applyAsLong((T) value);
-      }
-    }
-    for (Object value : tail) {
-      held += bytesOf.applyAsLong((T) value);
-    }
-    return held;
-  }
 }

@@ -209,9 +209,4 @@ public final class EventHistory {
   public int hashCode() {
     return events.hashCode();
   }
-
-  /** Returns the size of all events that this version references, including dropped ones. */
-  public long bytesHeld() {
-    return events.bytesHeld();
-  }
 }

@@ -16,7 +16,9 @@ import io.conclave.keyspace.history.EventHistory;
 import io.conclave.keyspace.history.LiveEvent;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.key.Ttl;
+import java.lang.reflect.Modifier;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.random.RandomGenerator;
@@ -25,6 +27,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.platform.commons.support.ReflectionSupport;
 
 final class EventHistoryTest {
   private static final KeyPath KEY = KeyPath.of("/k");
@@ -210,7 +213,8 @@ final class EventHistoryTest {
       }
       assertEquals(model.size(), history.size(), "seed " + seed + ", event " + index);
       assertEquals(bytes(model), history.bytes(), "seed " + seed + ", event " + index);
-      long forgotten = history.bytesHeld() - history.bytes();
+      long forgotten = bytesHeld(history) - history.bytes();
+      assertTrue(forgotten >= 0, "the measurement has missed events");
       assertTrue(forgotten <= bytesMax / 16 + 300, "seed " + seed + " holds " + forgotten);
     }
     for (int i = 0; i < model.size(); i++) {
@@ -233,5 +237,24 @@ final class EventHistoryTest {
     NodeView node =
         new NodeView(KEY, true, Bytes.utf8(value), false, false, 0, 0, List.of(), index, index);
     return new KeyEvent(Action.SET, node, null, index, false, true);
+  }
+
+  /** Returns the size of all events that a part of a history references, including dropped ones. */
+  private static long bytesHeld(Object part) {
+    return switch (part) {
+      case KeyEvent event -> HistoryLimits.bytesOf(event);
+      case Object[] array -> Arrays.stream(array).mapToLong(EventHistoryTest::bytesHeld).sum();
+      case null -> HistoryLimits.bytesOf((KeyEvent) null);
+      default ->
+          part.getClass().getPackage().equals(EventHistory.class.getPackage())
+              ? Arrays.stream(part.getClass().getDeclaredFields())
+                  .filter(field -> !Modifier.isStatic(field.getModifiers()))
+                  .mapToLong(field ->
+                      bytesHeld(
+                          ReflectionSupport.tryToReadFieldValue(field, part)
+                              .getOrThrow(IllegalStateException::new)))
+                  .sum()
+              : 0;
+    };
   }
 }
