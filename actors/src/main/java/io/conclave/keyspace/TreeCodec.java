@@ -162,17 +162,9 @@ public final class TreeCodec {
    * Like {@link #write(KeySpace, Consumer)}, but without reading the large values, provided that
    * all members can read that format.
    *
+   * @param first large values of the tree, which are passed on before all others, in this order
    * @param large receives each large value once, before the chunks that refer to it. The {@link
    *     Reader} needs the same values in the same order
-   */
-  public static void write(KeySpace tree, Consumer<Bytes> chunks, Consumer<Value> large) {
-    write(tree, List.of(), chunks, large);
-  }
-
-  /**
-   * Like {@link #write(KeySpace, Consumer, Consumer)}.
-   *
-   * @param first large values of the tree, which are passed on before all others, in this order
    */
   public static void write(
       KeySpace tree, List<Value> first, Consumer<Bytes> chunks, Consumer<Value> large) {
@@ -194,7 +186,10 @@ public final class TreeCodec {
     writeRecords(tree, tree.storedNodes(), true, blocks);
   }
 
-  /** Whether {@link #write(KeySpace, Consumer, Consumer)} passes the large values on separately. */
+  /**
+   * Whether {@link #write(KeySpace, List, Consumer, Consumer)} passes the large values on
+   * separately.
+   */
   public static boolean separatesValues(KeySpace tree) {
     return tree.supports(CommandVersion.VALUE_FILES);
   }

@@ -70,7 +70,8 @@ final class CodecGoldenTest {
             KEY, VALUE, false, MINUTE, false, Condition.value(Bytes.utf8("old"))));
     commands.put(
         "swap-index",
-        new Command.CompareAndSwap(KEY, VALUE, false, Ttl.PERMANENT, true, Condition.index(-1)));
+        new Command.CompareAndSwap(
+            KEY, VALUE, false, Ttl.PERMANENT, true, new Condition(false, Bytes.EMPTY, -1)));
     commands.put("delete", new Command.Delete(KEY, false, false));
     commands.put("delete-dir", new Command.Delete(KEY, true, false));
     commands.put("delete-recursive", new Command.Delete(KEY, true, true));
@@ -469,7 +470,8 @@ final class CodecGoldenTest {
     KeySpace tree = treeWithLargeValues(commandVersion);
     Map<String, Bytes> now = new LinkedHashMap<>();
     List<Bytes> chunks = new ArrayList<>();
-    TreeCodec.write(tree, chunks::add, large -> now.put("value-" + now.size(), large.read()));
+    TreeCodec.write(
+        tree, List.of(), chunks::add, large -> now.put("value-" + now.size(), large.read()));
     now.put("tree", chunks.stream().reduce(Bytes.EMPTY, Bytes::concat));
     Map<String, Bytes> golden =
         GoldenValues.read("tree-codec-v3-commands-v" + commandVersion + ".txt");

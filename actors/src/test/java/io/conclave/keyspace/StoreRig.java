@@ -8,6 +8,7 @@ import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.raft.core.Stamp;
+import java.util.List;
 
 /** A key space with a clock, for tests of the limits. */
 final class StoreRig {
@@ -48,7 +49,7 @@ final class StoreRig {
   /** Replaces the tree by one that is read from its snapshot, which shares the large values. */
   void restart() {
     TreeCodec.Reader reader = new TreeCodec.Reader();
-    TreeCodec.write(tree, reader::accept, reader::acceptLarge);
+    TreeCodec.write(tree, List.of(), reader::accept, reader::acceptLarge);
     tree = reader.finish().withHistory(tree.history().limits());
   }
 }

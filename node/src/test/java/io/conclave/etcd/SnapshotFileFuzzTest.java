@@ -101,7 +101,7 @@ final class SnapshotFileFuzzTest {
       assertTrue(allocated < (4 << 20) + ALLOCATION_PER_BYTE * sound.length, "seed " + seed);
       if (tree.isPresent()) {
         TreeCodec.Reader reader = new TreeCodec.Reader();
-        TreeCodec.write(tree.get(), reader::accept, reader::acceptLarge);
+        TreeCodec.write(tree.get(), List.of(), reader::accept, reader::acceptLarge);
         assertEquals(tree.get(), reader.finish(), "seed " + seed);
       }
     }

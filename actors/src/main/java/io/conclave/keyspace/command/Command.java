@@ -19,12 +19,6 @@ public sealed interface Command {
 
   /** The condition of a compare-and-swap or compare-and-delete; both parts must hold. */
   record Condition(boolean hasPrevValue, Bytes prevValue, long prevIndex) {
-    /**
-     * @param prevIndex the expected modifiedIndex, unsigned; 0 for no condition
-     */
-    public static Condition index(long prevIndex) {
-      return new Condition(false, Bytes.EMPTY, prevIndex);
-    }
 
     public static Condition value(Bytes prevValue) {
       return new Condition(true, prevValue, 0);

@@ -67,7 +67,7 @@ final class ChangeSearchTest {
 
     for (int round = 0; round < 2; round++) {
       TreeCodec.Reader reader = new TreeCodec.Reader();
-      TreeCodec.write(tree, reader::accept, reader::acceptLarge);
+      TreeCodec.write(tree, List.of(), reader::accept, reader::acceptLarge);
       assertEquals(tree, reader.finish());
       assertEquals(
           expected,
@@ -166,7 +166,7 @@ final class ChangeSearchTest {
             : new Command.Delete(KeyPath.of(deleted), true, true));
     for (int round = 0; round < 2; round++) {
       TreeCodec.Reader reader = new TreeCodec.Reader();
-      TreeCodec.write(tree, reader::accept, reader::acceptLarge);
+      TreeCodec.write(tree, List.of(), reader::accept, reader::acceptLarge);
       tree = reader.finish();
       assertEquals(
           count,

@@ -255,7 +255,7 @@ final class FlatKeyProperties {
 
   private KeySpace restarted(KeySpace twin, String context) {
     var reader = new TreeCodec.Reader();
-    TreeCodec.write(twin, reader::accept, reader::acceptLarge);
+    TreeCodec.write(twin, List.of(), reader::accept, reader::acceptLarge);
     KeySpace restored = reader.finish().withHistory(tree.history().limits());
     assertEquals(tree, restored, context);
     assertEquals(tree.treeBytes(), restored.treeBytes(), context);

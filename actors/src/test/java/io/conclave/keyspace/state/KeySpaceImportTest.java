@@ -217,7 +217,7 @@ final class KeySpaceImportTest {
 
   private static KeySpace reloaded(KeySpace tree) {
     TreeCodec.Reader reader = new TreeCodec.Reader();
-    TreeCodec.write(tree, reader::accept, reader::acceptLarge);
+    TreeCodec.write(tree, List.of(), reader::accept, reader::acceptLarge);
     return reader.finish();
   }
 

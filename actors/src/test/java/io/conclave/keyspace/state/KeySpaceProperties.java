@@ -117,7 +117,8 @@ final class KeySpaceProperties {
     Ttl ttl = random.nextInt(3) == 0 ? new Ttl.Seconds(random.nextInt(20)) : Ttl.PERMANENT;
     Command.Condition condition =
         switch (random.nextInt(3)) {
-          case 0 -> Command.Condition.index(Math.max(1, index - random.nextInt(15)));
+          case 0 ->
+              new Command.Condition(false, Bytes.EMPTY, Math.max(1, index - random.nextInt(15)));
           case 1 -> Command.Condition.value(Bytes.utf8("v" + random.nextInt(3)));
           default ->
               new Command.Condition(true, Bytes.utf8("v1"), Math.max(1, index - random.nextInt(9)));

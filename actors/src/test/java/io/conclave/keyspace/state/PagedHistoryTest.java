@@ -122,7 +122,7 @@ final class PagedHistoryTest {
   private KeySpace restarted(KeySpace from) {
     int before = reads;
     TreeCodec.Reader snapshot = new TreeCodec.Reader(this::keep);
-    TreeCodec.write(from, snapshot::accept, snapshot::acceptLarge);
+    TreeCodec.write(from, List.of(), snapshot::accept, snapshot::acceptLarge);
     KeySpace restored = snapshot.finish().withHistory(LIMITS);
     assertEquals(before, reads);
     return restored;

@@ -171,6 +171,6 @@ public final class V2Store {
   }
 
   static Command.Condition index(long prevIndex) {
-    return Command.Condition.index(prevIndex);
+    return new Command.Condition(false, Bytes.EMPTY, prevIndex);
   }
 }

@@ -94,7 +94,7 @@ final class FakeMember implements ValueStore {
   /** Returns the tree with all its values, as a backup reads it. */
   Bytes export() {
     List<Bytes> parts = new ArrayList<>();
-    TreeCodec.write(tree, parts::add, large -> parts.add(large.read()));
+    TreeCodec.write(tree, List.of(), parts::add, large -> parts.add(large.read()));
     return Bytes.join(parts);
   }
 

@@ -323,7 +323,8 @@ final class ValueRepairTest implements ValueFetcher.Port {
       assertEquals(self.damaged().size(), survey().unused().size());
       assertEquals(self.tree.changes().first() - 1, self.tree.changes().compacted());
       var reader = new TreeCodec.Reader();
-      TreeCodec.write(self.tree, reader::accept, large -> reader.acceptLarge(large.read()));
+      TreeCodec.write(
+          self.tree, List.of(), reader::accept, large -> reader.acceptLarge(large.read()));
       assertEquals(self.tree.changes(), reader.finish().changes());
     }
   }

@@ -84,7 +84,9 @@ final class KeyRequestParserTest {
   void aConditionMakesACompareAndSwap(String prevExist) {
     assertEquals(
         swap(Command.Condition.value(Bytes.utf8("x"))), put("value=bar&prevValue=x" + prevExist));
-    assertEquals(swap(Command.Condition.index(9)), put("value=bar&prevIndex=9" + prevExist));
+    assertEquals(
+        swap(new Command.Condition(false, Bytes.EMPTY, 9)),
+        put("value=bar&prevIndex=9" + prevExist));
     assertEquals(
         swap(new Command.Condition(true, Bytes.utf8("x"), 9)),
         put("value=bar&prevIndex=9&prevValue=x" + prevExist));
@@ -99,7 +101,8 @@ final class KeyRequestParserTest {
         new Command.Update(KEY, Bytes.EMPTY, false, ttl, true),
         put("refresh=true&ttl=5&prevExist=true"));
     assertEquals(
-        new Command.CompareAndSwap(KEY, Bytes.EMPTY, false, ttl, true, Command.Condition.index(3)),
+        new Command.CompareAndSwap(
+            KEY, Bytes.EMPTY, false, ttl, true, new Command.Condition(false, Bytes.EMPTY, 3)),
         put("refresh=true&ttl=5&prevIndex=3"));
   }
 
@@ -200,7 +203,8 @@ final class KeyRequestParserTest {
   @Test
   void theLargestNumberIsTwoToThe64MinusOne() {
     assertEquals(
-        swap(Command.Condition.index(-1)), put("value=bar&prevIndex=18446744073709551615"));
+        swap(new Command.Condition(false, Bytes.EMPTY, -1)),
+        put("value=bar&prevIndex=18446744073709551615"));
     assertEquals(
         Code.INDEX_NOT_A_NUMBER,
         error(parse(Method.PUT, "/v2/keys/foo?prevIndex=18446744073709551616")).code());

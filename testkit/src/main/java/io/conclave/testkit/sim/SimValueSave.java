@@ -82,6 +82,7 @@ final class SimValueSave {
     temporaryEpoch = values.log.epoch();
     TreeCodec.write(
         snapshot.tree(),
+        List.of(),
         chunk -> unwritten.add(() -> pieces.add(new SimValueSnapshot.Tree(chunk))),
         value -> unwritten.add(() -> pieces.add(pieceOf(value))));
     if (!TreeCodec.separatesValues(snapshot.tree())) {
