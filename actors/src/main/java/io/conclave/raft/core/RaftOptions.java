@@ -16,16 +16,6 @@ public record RaftOptions(
     boolean strictReconfiguration,
     int standbysMax) {
 
-  /** Creates options that allow one standby, like etcd's default. */
-  public RaftOptions(
-      Timing timing, Batching batching, Compaction compaction, boolean strictReconfiguration) {
-    this(timing, batching, compaction, strictReconfiguration, 1);
-  }
-
-  /** The defaults, which give etcd's intervals with a tick of 10 ms. */
-  public static final RaftOptions DEFAULT =
-      new RaftOptions(Timing.DEFAULT, Batching.DEFAULT, Compaction.DEFAULT, true);
-
   /**
    * Intervals, in ticks.
    *
@@ -140,24 +130,11 @@ public record RaftOptions(
       long catchUpBytesMax,
       long logBytesMax,
       long laggingBytesMax) {
-    public static final Compaction DEFAULT =
-        new Compaction(10_000, 64L << 20, 5000, 16L << 20, 96L << 20);
-
     public Compaction {
       require(logBytesMax >= 1, "the size limit of the log must be positive");
       require(snapshotEntries >= 1 && growthBytesMax >= 0, "invalid snapshot thresholds");
       require(
           catchUpEntries >= 0 && catchUpBytesMax >= 0, "the catch-up limits must not be negative");
-    }
-
-    /** Keeps no backlog. */
-    public Compaction(
-        int snapshotEntries,
-        long growthBytesMax,
-        int catchUpEntries,
-        long catchUpBytesMax,
-        long logBytesMax) {
-      this(snapshotEntries, growthBytesMax, catchUpEntries, catchUpBytesMax, logBytesMax, 0);
     }
   }
 }

@@ -17,6 +17,7 @@ import io.conclave.raft.core.LogEntry;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
+import io.conclave.raft.core.NewCore;
 import io.conclave.raft.core.Proposal;
 import io.conclave.raft.core.RaftCore;
 import io.conclave.raft.core.RaftMessage;
@@ -113,8 +114,9 @@ final class DivergingCluster {
           new RaftOptions(
               new RaftOptions.Timing(ELECTION_TICKS, 1),
               RaftOptions.Batching.DEFAULT,
-              RaftOptions.Compaction.DEFAULT,
-              true);
+              NewCore.OPTIONS.compaction(),
+              true,
+              1);
       var log =
           new RecoveredState(first.hardState(), Optional.empty(), first.before(), first.entries());
       core = new RaftCore(id, options, log, random.split());

@@ -35,9 +35,9 @@ import io.conclave.raft.core.JournalEvent;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
+import io.conclave.raft.core.NewCore;
 import io.conclave.raft.core.ProposalTracker.Attached;
 import io.conclave.raft.core.ProposalTracker.Failure;
-import io.conclave.raft.core.RaftOptions;
 import io.conclave.raft.core.RecoveredState;
 import io.conclave.raft.core.SnapshotMeta;
 import io.conclave.raft.core.Stamp;
@@ -164,7 +164,7 @@ final class MemberLoopTest {
     return new MemberLoop(
         new MemberLoop.Settings(
             new MemberIdentity(SELF, 7, "one", List.of("http://a:2379"), versions),
-            RaftOptions.DEFAULT,
+            NewCore.OPTIONS,
             1 << 30,
             HistoryLimits.ofEvents(100),
             CompactionPolicy.NEVER,

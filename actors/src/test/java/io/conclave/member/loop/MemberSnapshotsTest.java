@@ -11,8 +11,8 @@ import io.conclave.member.peer.PeerMessage.SnapshotOffer;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
+import io.conclave.raft.core.NewCore;
 import io.conclave.raft.core.RaftCore;
-import io.conclave.raft.core.RaftOptions;
 import io.conclave.raft.core.RecoveredState;
 import io.conclave.raft.core.SnapshotMeta;
 import io.conclave.raft.core.Stamp;
@@ -36,7 +36,7 @@ final class MemberSnapshotsTest {
       new MemberSnapshots(
           port,
           new RaftCore(
-              leader.id(), RaftOptions.DEFAULT, RecoveredState.NOTHING, new SplittableRandom(1)),
+              leader.id(), NewCore.OPTIONS, RecoveredState.NOTHING, new SplittableRandom(1)),
           leader.directory());
 
   @BeforeEach

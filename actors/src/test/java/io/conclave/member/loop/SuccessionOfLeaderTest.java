@@ -35,10 +35,10 @@ final class SuccessionOfLeaderTest {
   private static final MemberId SELF = new MemberId(1);
   private static final MemberId SECOND = new MemberId(2);
   private static final MemberId THIRD = new MemberId(3);
-  private static final int ELECTION_TICKS = RaftOptions.DEFAULT.timing().electionTicks();
+  private static final int ELECTION_TICKS = RaftOptions.Timing.DEFAULT.electionTicks();
 
   private final List<MemberId> told = new ArrayList<>();
-  private final RaftCore core = NewCore.of(SELF, RaftOptions.DEFAULT, SELF, SECOND, THIRD);
+  private final RaftCore core = NewCore.of(SELF, NewCore.OPTIONS, SELF, SECOND, THIRD);
   private final FitnessExchange exchange = new FitnessExchange((to, report) -> {}, 1);
   private final DelayWindows delays = windowsWithTick(10);
   private final FitnessMonitor monitor =
@@ -219,7 +219,7 @@ final class SuccessionOfLeaderTest {
   }
 
   private static DelayWindows windowsWithTick(int millis) {
-    return new DelayWindows(RaftOptions.DEFAULT.timing(), millis * 1_000_000L, 0);
+    return new DelayWindows(RaftOptions.Timing.DEFAULT, millis * 1_000_000L, 0);
   }
 
   /** Fills the leader's disk, and lets the time pass after which it decides to leave. */

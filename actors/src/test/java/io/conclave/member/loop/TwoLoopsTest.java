@@ -31,6 +31,7 @@ import io.conclave.raft.core.JournalEvent;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
+import io.conclave.raft.core.NewCore;
 import io.conclave.raft.core.Proposal;
 import io.conclave.raft.core.ProposalTracker;
 import io.conclave.raft.core.RaftMessage;
@@ -95,7 +96,7 @@ final class TwoLoopsTest {
   void aFailedHandOverDoesNotWaitForADistantDeadline() {
     Host leader = elect();
     isCut = true;
-    int electionTicks = RaftOptions.DEFAULT.timing().electionTicks();
+    int electionTicks = RaftOptions.Timing.DEFAULT.electionTicks();
     AtomicInteger ends = new AtomicInteger();
     leader.loop.take(
         new Request.HandOver(
@@ -207,7 +208,7 @@ final class TwoLoopsTest {
       var settings =
           new MemberLoop.Settings(
               new MemberIdentity(id, 7, "m" + number, List.of("http://c:" + number), versions),
-              RaftOptions.DEFAULT,
+              NewCore.OPTIONS,
               1 << 30,
               HistoryLimits.ofEvents(100),
               FOR_DISK_SPACE,

@@ -26,7 +26,8 @@ final class BacklogTest {
           RaftOptions.Timing.DEFAULT,
           RaftOptions.Batching.DEFAULT,
           new RaftOptions.Compaction(10_000, 0, 0, 0, 4 << 20, 50 << 20),
-          true);
+          true,
+          1);
 
   private final RaftCore core = NewCore.of(SELF, OPTIONS, SELF, QUICK, SLOW);
   private final BacklogStore store = BacklogStore.inHeap();

@@ -28,7 +28,7 @@ final class DiskSpaceTest {
 
   @BeforeEach
   void follow() {
-    core = NewCore.of(SELF, RaftOptions.DEFAULT, SELF, LEADER, new MemberId(3));
+    core = NewCore.of(SELF, NewCore.OPTIONS, SELF, LEADER, new MemberId(3));
     hear(new Heartbeat(TERM, 1, 1));
   }
 

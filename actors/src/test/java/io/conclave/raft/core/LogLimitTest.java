@@ -26,8 +26,9 @@ final class LogLimitTest {
       new RaftOptions(
           RaftOptions.Timing.DEFAULT,
           RaftOptions.Batching.DEFAULT,
-          new RaftOptions.Compaction(10_000, 64 << 20, 5_000, 64 << 20, LOG_BYTES_MAX),
-          true);
+          new RaftOptions.Compaction(10_000, 64 << 20, 5_000, 64 << 20, LOG_BYTES_MAX, 0),
+          true,
+          1);
 
   private final List<Effect.ProposalRefused> refused = new ArrayList<>();
   private final List<Effect.Send> sent = new ArrayList<>();
@@ -110,7 +111,7 @@ final class LogLimitTest {
 
   @Test
   void aReplayEndsBeforeASnapshotBegins() {
-    assertEquals(30_000, appliedAtFirstSnapshot(RaftOptions.DEFAULT, 30_000));
+    assertEquals(30_000, appliedAtFirstSnapshot(NewCore.OPTIONS, 30_000));
   }
 
   @Test
@@ -162,12 +163,12 @@ final class LogLimitTest {
   @Test
   @Tag("gate")
   void belowAGenerousLimitTheLogFollowsTheSizeOfTheSnapshot() {
-    var compaction = new RaftOptions.Compaction(1_000_000, 1 << 30, 0, 0, 1 << 30);
+    var compaction = new RaftOptions.Compaction(1_000_000, 1 << 30, 0, 0, 1 << 30, 0);
     core =
         NewCore.of(
             SELF,
             new RaftOptions(
-                RaftOptions.Timing.DEFAULT, RaftOptions.Batching.DEFAULT, compaction, true),
+                RaftOptions.Timing.DEFAULT, RaftOptions.Batching.DEFAULT, compaction, true, 1),
             SELF);
     tick(1);
     propose((31 << 20) / ENTRY_BYTES);
@@ -276,7 +277,7 @@ final class LogLimitTest {
   @Test
   void aLargeEntryForTheDeadHoldsUpNobodyElse() {
     MemberId dead = new MemberId(3);
-    core = NewCore.of(SELF, RaftOptions.DEFAULT, SELF, OTHER, dead);
+    core = NewCore.of(SELF, NewCore.OPTIONS, SELF, OTHER, dead);
     while (core.role() == Role.FOLLOWER) {
       tick(1);
     }

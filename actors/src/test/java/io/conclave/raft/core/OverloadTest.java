@@ -10,7 +10,7 @@ final class OverloadTest {
   private static final Bytes URGENT = Bytes.utf8("urgent");
   private static final Bytes ORDINARY = Bytes.utf8("ordinary");
 
-  private final RaftCore core = NewCore.of(SELF, RaftOptions.DEFAULT, SELF);
+  private final RaftCore core = NewCore.of(SELF, NewCore.OPTIONS, SELF);
 
   /** Returns the number of entries that the proposal added to the log. */
   private long propose(Bytes command) {
@@ -28,7 +28,7 @@ final class OverloadTest {
         core.step(new Input.Persisted());
       }
     }
-    for (int i = 0; i < RaftOptions.DEFAULT.batching().uncommittedEntriesMax(); i++) {
+    for (int i = 0; i < RaftOptions.Batching.DEFAULT.uncommittedEntriesMax(); i++) {
       propose(ORDINARY);
     }
     assertEquals(0, propose(ORDINARY));

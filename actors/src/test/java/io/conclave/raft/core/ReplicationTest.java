@@ -29,8 +29,9 @@ final class ReplicationTest {
           RaftOptions.Timing.DEFAULT,
           new RaftOptions.Batching(
               4096, 4 << 20, 1024, MESSAGE_BYTES_MAX, 50, PEER_BYTES_MAX, 65536, 64 << 20, 4096),
-          RaftOptions.Compaction.DEFAULT,
-          true);
+          NewCore.OPTIONS.compaction(),
+          true,
+          1);
 
   /** A message in flight to a follower. */
   private record Sent(AppendEntries message, long bytes) {}

@@ -22,7 +22,7 @@ final class SnapshotsTest {
               new Membership.Member(LEADER, "two", List.of("http://two:2380"), false)));
 
   private final RaftCore core =
-      new RaftCore(SELF, RaftOptions.DEFAULT, recovered(), new SplittableRandom(1));
+      new RaftCore(SELF, NewCore.OPTIONS, recovered(), new SplittableRandom(1));
   private final List<JournalEvent> written = new ArrayList<>();
 
   private static RecoveredState recovered() {
@@ -201,7 +201,7 @@ final class SnapshotsTest {
 
   private static int offersWhileTicking(RaftCore leader, Effect offer) {
     int offers = 0;
-    for (int tick = 0; tick < RaftOptions.DEFAULT.timing().electionTicks(); tick++) {
+    for (int tick = 0; tick < RaftOptions.Timing.DEFAULT.electionTicks(); tick++) {
       leader.step(new Input.Tick());
       offers +=
           hear(leader, new RaftMessage.HeartbeatResponse(leader.term(), 0)).stream()
@@ -217,7 +217,7 @@ final class SnapshotsTest {
     RaftCore leader =
         new RaftCore(
             SELF,
-            RaftOptions.DEFAULT,
+            NewCore.OPTIONS,
             new RecoveredState(
                 new HardState(2, MemberId.NONE, 10),
                 Optional.of(newest),

@@ -80,7 +80,7 @@ record RunPlan(
     int votersMin = kind == Kind.IDENTITY ? 3 : Math.min(voters, 1 + random.nextInt(3));
     RaftOptions options =
         new RaftOptions(
-            timing(kind, random), batching(kind, random), compaction(kind, random), true);
+            timing(kind, random), batching(kind, random), compaction(kind, random), true, 1);
     return new RunPlan(
         kind,
         voters,
@@ -108,7 +108,7 @@ record RunPlan(
         voters,
         0,
         voters,
-        new RaftOptions(timing, batching, compaction, true),
+        new RaftOptions(timing, batching, compaction, true, 1),
         pace(Kind.VALUES, timing, random),
         5,
         0,
@@ -175,14 +175,14 @@ record RunPlan(
   private static Compaction compaction(Kind kind, RandomGenerator random) {
     return switch (kind) {
       case SNAPSHOTS ->
-          new Compaction(3 + random.nextInt(15), 0, random.nextInt(5), 64L << 20, 16L << 10);
+          new Compaction(3 + random.nextInt(15), 0, random.nextInt(5), 64L << 20, 16L << 10, 0);
       case VALUES ->
-          new Compaction(10 + random.nextInt(40), 0, random.nextInt(5), 64L << 20, 96L << 20);
-      case SHORT_REIGNS -> new Compaction(200, 0, 100, 64L << 20, 96L << 20);
+          new Compaction(10 + random.nextInt(40), 0, random.nextInt(5), 64L << 20, 96L << 20, 0);
+      case SHORT_REIGNS -> new Compaction(200, 0, 100, 64L << 20, 96L << 20, 0);
       case BULK ->
-          new Compaction(20 + random.nextInt(40), 0, random.nextInt(4), 64L << 20, 96L << 20);
+          new Compaction(20 + random.nextInt(40), 0, random.nextInt(4), 64L << 20, 96L << 20, 0);
       case MIXED, RECONFIGURATION, IDENTITY, LEASES ->
-          new Compaction(10 + random.nextInt(100), 0, random.nextInt(30), 64L << 20, 96L << 20);
+          new Compaction(10 + random.nextInt(100), 0, random.nextInt(30), 64L << 20, 96L << 20, 0);
     };
   }
 

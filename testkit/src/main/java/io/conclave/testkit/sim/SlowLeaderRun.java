@@ -65,8 +65,9 @@ final class SlowLeaderRun {
         new RaftOptions(
             new RaftOptions.Timing(20, 2),
             RaftOptions.Batching.DEFAULT,
-            RaftOptions.DEFAULT.compaction(),
-            true);
+            new RaftOptions.Compaction(10_000, 64L << 20, 5000, 16L << 20, 96L << 20, 0),
+            true,
+            1);
     var pace = new RunPlan.Pace(TICK, 0, 0, 0, 0, SECOND, SECOND);
     var plan =
         new RunPlan(RunPlan.Kind.MIXED, voters, 0, voters, options, pace, 5, 0, Optional.empty());

@@ -58,7 +58,7 @@ final class MemberRun implements MemberPort, AgreementPort, PeerHandshakes.Effec
       new RaftOptions(
           new RaftOptions.Timing(Machines.TICKS_PER_SECOND, 1),
           RaftOptions.Batching.DEFAULT,
-          new RaftOptions.Compaction(SNAPSHOT_ENTRIES, 0, 2, 1 << 20, 64 << 20),
+          new RaftOptions.Compaction(SNAPSHOT_ENTRIES, 0, 2, 1 << 20, 64 << 20, 0),
           true,
           3);
 

@@ -24,6 +24,15 @@ import java.util.stream.LongStream;
  * wait until the test delivers them, and every event is added to a trace.
  */
 final class CoreCluster {
+  /** Options that give etcd's intervals with a tick of 10 ms, and keep no backlog. */
+  static final RaftOptions OPTIONS =
+      new RaftOptions(
+          RaftOptions.Timing.DEFAULT,
+          RaftOptions.Batching.DEFAULT,
+          new RaftOptions.Compaction(10_000, 64L << 20, 5000, 16L << 20, 96L << 20, 0),
+          true,
+          1);
+
   /** More rounds than any exchange needs; beyond that two members talk for ever. */
   private static final int ROUNDS_MAX = 200;
 

@@ -33,7 +33,7 @@ final class RaftPaperTest {
   private static final MemberId TWO = new MemberId(2);
   private static final MemberId THREE = new MemberId(3);
 
-  private final CoreCluster cluster = new CoreCluster(3, RaftOptions.DEFAULT);
+  private final CoreCluster cluster = new CoreCluster(3, CoreCluster.OPTIONS);
 
   private CoreMember member(long id) {
     return cluster.member(id);
@@ -105,7 +105,7 @@ final class RaftPaperTest {
   void leaderSendsHeartbeatsInEachInterval() {
     cluster.elect(1);
     cluster.takeTrace();
-    member(1).tick(RaftOptions.DEFAULT.timing().heartbeatTicks());
+    member(1).tick(RaftOptions.Timing.DEFAULT.heartbeatTicks());
     List<String> trace = cluster.takeTrace();
     assertTrue(trace.contains("1->2 Heartbeat term=2 round=2 commit=2"), trace::toString);
     assertTrue(trace.contains("1->3 Heartbeat term=2 round=2 commit=2"), trace::toString);
@@ -178,7 +178,7 @@ final class RaftPaperTest {
   /** §5.2: election timeouts are chosen randomly from a fixed interval. */
   @Test
   void electionTimeoutsDiffer() {
-    int ticks = RaftOptions.DEFAULT.timing().electionTicks();
+    int ticks = RaftOptions.Timing.DEFAULT.electionTicks();
     Set<Integer> timeouts = new HashSet<>();
     for (long id = 1; id <= 40; id++) {
       CoreMember member =
@@ -267,7 +267,7 @@ final class RaftPaperTest {
     cluster.stabilize();
     cluster.heal();
     member(1).crash();
-    member(2).tick(RaftOptions.DEFAULT.timing().electionTicks());
+    member(2).tick(RaftOptions.Timing.DEFAULT.electionTicks());
     cluster.loseMessages();
     cluster.campaign(3);
     cluster.stabilize();
@@ -290,7 +290,7 @@ final class RaftPaperTest {
     single.heal();
     single.stabilize();
     single.loseMessages();
-    single.member(3).tick(RaftOptions.DEFAULT.timing().electionTicks());
+    single.member(3).tick(RaftOptions.Timing.DEFAULT.electionTicks());
     single.loseMessages();
     single.campaign(2);
     String copied = "3->2 AppendEntriesResponse term=3 match=3";
@@ -308,9 +308,9 @@ final class RaftPaperTest {
   }
 
   private static RaftOptions oneEntryAMessage() {
-    RaftOptions usual = RaftOptions.DEFAULT;
+    RaftOptions usual = CoreCluster.OPTIONS;
     Batching batching = new Batching(100, 1 << 20, 1, 1 << 20, 100, 1 << 20, 100, 1 << 20, 100);
-    return new RaftOptions(usual.timing(), batching, usual.compaction(), true);
+    return new RaftOptions(usual.timing(), batching, usual.compaction(), true, 1);
   }
 
   /** §5.5: requests are idempotent; entries that arrive twice are there once. */

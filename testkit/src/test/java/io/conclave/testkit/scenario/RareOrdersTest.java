@@ -32,9 +32,9 @@ final class RareOrdersTest {
   private static final MemberId ONE = new MemberId(1);
   private static final MemberId TWO = new MemberId(2);
   private static final MemberId FOUR = new MemberId(4);
-  private static final int ELECTION_TICKS = RaftOptions.DEFAULT.timing().electionTicks();
+  private static final int ELECTION_TICKS = RaftOptions.Timing.DEFAULT.electionTicks();
 
-  private final CoreCluster cluster = new CoreCluster(3, RaftOptions.DEFAULT);
+  private final CoreCluster cluster = new CoreCluster(3, CoreCluster.OPTIONS);
   private final CoreMember leader = cluster.member(1);
   private final CoreMember follower = cluster.member(3);
 
@@ -81,7 +81,7 @@ final class RareOrdersTest {
   /** The removed member has the longer log, so no other one can win (thesis §4.2.2). */
   @Test
   void aMemberCampaignsUntilItsRemovalIsCommitted() {
-    CoreCluster pair = new CoreCluster(2, RaftOptions.DEFAULT);
+    CoreCluster pair = new CoreCluster(2, CoreCluster.OPTIONS);
     pair.elect(1);
     pair.member(1).holdDisk(true);
     pair.member(1).change(new Membership.Change.Remove(TWO));
@@ -99,7 +99,7 @@ final class RareOrdersTest {
 
   @Test
   void aMemberCampaignsUntilItsDemotionIsCommitted() {
-    CoreCluster pair = new CoreCluster(2, RaftOptions.DEFAULT);
+    CoreCluster pair = new CoreCluster(2, CoreCluster.OPTIONS);
     pair.elect(1);
     pair.member(1).holdDisk(true);
     pair.member(1).change(new Membership.Change.Demote(TWO));
@@ -184,10 +184,11 @@ final class RareOrdersTest {
 
   @Test
   void aSilentFollowerIsNotAskedAboutCompactedEntries() {
-    RaftOptions usual = RaftOptions.DEFAULT;
+    RaftOptions usual = CoreCluster.OPTIONS;
     var keepsNothing = new RaftOptions.Compaction(5, 0, 0, 1, 96L << 20, 0);
     var small =
-        new CoreCluster(3, new RaftOptions(usual.timing(), usual.batching(), keepsNothing, true));
+        new CoreCluster(
+            3, new RaftOptions(usual.timing(), usual.batching(), keepsNothing, true, 1));
     small.isolate(3);
     small.elect(1);
     for (int tick = 0; tick < 3 * ELECTION_TICKS; tick++) {
@@ -281,7 +282,7 @@ final class RareOrdersTest {
 
   @Test
   void aLeaderAndOneFollowerOfFiveConfirmNoRead() {
-    CoreCluster five = new CoreCluster(5, RaftOptions.DEFAULT);
+    CoreCluster five = new CoreCluster(5, CoreCluster.OPTIONS);
     five.elect(1);
     five.member(2).read();
     five.stabilize(List.of(ONE, TWO));
@@ -340,7 +341,7 @@ final class RareOrdersTest {
     leader.propose("set a");
     cluster.stabilize();
     cluster.takeTrace();
-    leader.tick(RaftOptions.DEFAULT.timing().heartbeatTicks());
+    leader.tick(RaftOptions.Timing.DEFAULT.heartbeatTicks());
     List<String> trace = cluster.takeTrace();
     assertTrue(trace.stream().anyMatch(line -> line.matches("1->2 Heartbeat .* commit=3")));
     assertTrue(trace.stream().anyMatch(line -> line.matches("1->3 Heartbeat .* commit=2")));

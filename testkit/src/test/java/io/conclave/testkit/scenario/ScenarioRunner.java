@@ -30,7 +30,7 @@ import java.util.Locale;
  * </pre>
  */
 public final class ScenarioRunner {
-  private CoreCluster cluster = new CoreCluster(0, RaftOptions.DEFAULT);
+  private CoreCluster cluster = new CoreCluster(0, CoreCluster.OPTIONS);
 
   /** Runs the scenario, and returns it with the actual trace in place of the expected one. */
   public ScenarioFile run(ScenarioFile scenario) {
@@ -99,8 +99,8 @@ public final class ScenarioRunner {
         default -> throw new IllegalArgumentException("unknown option: " + option);
       }
     }
-    Compaction compaction = new Compaction(snapshotEntries, 0, keptEntries, 1 << 20, 96L << 20);
-    RaftOptions options = new RaftOptions(Timing.DEFAULT, Batching.DEFAULT, compaction, true);
+    Compaction compaction = new Compaction(snapshotEntries, 0, keptEntries, 1 << 20, 96L << 20, 0);
+    RaftOptions options = new RaftOptions(Timing.DEFAULT, Batching.DEFAULT, compaction, true, 1);
     return new CoreCluster(Integer.parseInt(arguments.getFirst()), options);
   }
 
