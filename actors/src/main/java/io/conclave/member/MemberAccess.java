@@ -9,7 +9,6 @@ import io.conclave.member.peer.PeerMessage.LeaseResponse;
 import io.conclave.member.recovery.Conflict;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberId;
-import io.conclave.raft.core.Membership;
 import io.conclave.raft.core.Proposal;
 import io.conclave.raft.core.ProposalTracker.Failure;
 import io.conclave.raft.core.Refusal;
@@ -82,13 +81,10 @@ public final class MemberAccess {
     return propose(new Proposal.Command(command), deadlineNanos, from);
   }
 
-  /** Proposes a configuration change; see {@link Request.Propose}. */
-  public CompletionStage<MemberReply<Outcome>> change(
-      Membership.Change change, long deadlineNanos) {
-    return change(new Proposal.Change(change), deadlineNanos, Requester.PATIENT);
-  }
-
-  /** Proposes a configuration change that may ask the leader for the strict check. */
+  /**
+   * Proposes a configuration change that may ask the leader for the strict check; see {@link
+   * Request.Propose}.
+   */
   public CompletionStage<MemberReply<Outcome>> change(
       Proposal.Change change, long deadlineNanos, Requester from) {
     return propose(change, deadlineNanos, from);

@@ -19,6 +19,7 @@ import io.conclave.member.peer.PinStore;
 import io.conclave.member.peer.Pins;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
+import io.conclave.raft.core.Proposal;
 import io.conclave.watch.EventLog;
 import io.conclave.watch.WatchFeed;
 import io.conclave.watch.WatcherHub;
@@ -224,7 +225,7 @@ final class LoopbackMember implements AutoCloseable {
   }
 
   MemberReply<Outcome> change(Membership.Change change) {
-    return get(access.change(change, deadline()));
+    return get(access.change(new Proposal.Change(change, false), deadline(), Requester.PATIENT));
   }
 
   /** A linearizable read. */

@@ -18,6 +18,7 @@ import io.conclave.raft.core.JournalEvent;
 import io.conclave.raft.core.LogEntry;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.Membership;
+import io.conclave.raft.core.Proposal;
 import io.conclave.raft.core.RecoveredState;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -142,7 +143,9 @@ final class MemberRig {
   }
 
   TestProbe<MemberReply<Outcome>> change(Membership.Change change) {
-    return single.answered(single.access.change(change, deadlineNanos()));
+    return single.answered(
+        single.access.change(
+            new Proposal.Change(change, false), deadlineNanos(), Requester.PATIENT));
   }
 
   private long deadlineNanos() {

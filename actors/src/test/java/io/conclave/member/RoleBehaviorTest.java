@@ -19,6 +19,7 @@ import io.conclave.raft.core.LogEntry;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
+import io.conclave.raft.core.Proposal;
 import io.conclave.raft.core.ProposalTracker.Failure;
 import io.conclave.raft.core.RaftMessage;
 import io.conclave.raft.core.RecoveredState;
@@ -139,7 +140,11 @@ final class RoleBehaviorTest {
   void aLeaderStopsTheReplicatorOfARemovedMember() {
     lead();
     acknowledge();
-    var unused = single.access.change(new Membership.Change.Remove(THIRD), deadlineNanos());
+    var unused =
+        single.access.change(
+            new Proposal.Change(new Membership.Change.Remove(THIRD), false),
+            deadlineNanos(),
+            Requester.PATIENT);
     settle();
     assertEquals(List.of(), named("replicator-" + THIRD));
     assertEquals(2, children.size(), children::toString);

@@ -99,9 +99,5 @@ public sealed interface Input {
   record LeaderSuspected() implements Input {}
 
   /** Reports whether the disk has enough free space for appends, and for a {@link Backlog}. */
-  record DiskSpace(boolean enough, boolean enoughForBacklog) implements Input {
-    public DiskSpace(boolean enough) {
-      this(enough, enough);
-    }
-  }
+  record DiskSpace(boolean enough, boolean enoughForBacklog) implements Input {}
 }

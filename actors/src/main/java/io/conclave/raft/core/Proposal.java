@@ -31,11 +31,7 @@ public record Proposal(RequestId id, Content content) {
    *     voters responds, whatever its own options are. A strict addition is the second step of a
    *     replacement, so the limit on standbys does not apply to it
    */
-  public record Change(Membership.Change change, boolean strict) implements Content {
-    public Change(Membership.Change change) {
-      this(change, false);
-    }
-  }
+  public record Change(Membership.Change change, boolean strict) implements Content {}
 
   /** Creates the proposal of a command. */
   public Proposal(RequestId id, Bytes command) {

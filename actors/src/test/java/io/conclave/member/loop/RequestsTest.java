@@ -59,10 +59,11 @@ final class RequestsTest {
         List.of(
             new Proposal.Change(
                 new Membership.Change.Add(
-                    Membership.Member.standby(other, List.of("http://b:2380")))),
-            new Proposal.Change(new Membership.Change.Promote(other)),
+                    Membership.Member.standby(other, List.of("http://b:2380"))),
+                false),
+            new Proposal.Change(new Membership.Change.Promote(other), false),
             new Proposal.Change(new Membership.Change.Remove(other), true),
-            new Proposal.Change(new Membership.Change.Demote(other)))) {
+            new Proposal.Change(new Membership.Change.Demote(other), false))) {
       requests.propose(new Request.Propose(change, 100, new Client(false, failures)), old);
     }
 

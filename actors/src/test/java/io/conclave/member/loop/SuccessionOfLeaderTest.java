@@ -72,7 +72,7 @@ final class SuccessionOfLeaderTest {
   /** A member with ample space measures it once a second, and reports a change two ticks later. */
   @Test
   void staysIfThePeersReportFullDisksASecondLater() {
-    core.step(new Input.DiskSpace(false));
+    core.step(new Input.DiskSpace(false, false));
     electionTimeout();
     tick();
     tick();
@@ -100,7 +100,7 @@ final class SuccessionOfLeaderTest {
   @ValueSource(ints = {2, 10, 50})
   void theWaitForReportsOfSpaceDoesNotDependOnTheElectionTimeout(int tickMillis) {
     succession = new Succession(core, monitor, windowsWithTick(tickMillis), ELECTION_TICKS);
-    core.step(new Input.DiskSpace(false));
+    core.step(new Input.DiskSpace(false, false));
     heartbeats(1_500 / tickMillis - 1);
     assertEquals(List.of(), told);
     tick();
@@ -110,7 +110,7 @@ final class SuccessionOfLeaderTest {
   @Test
   void stopsTryingWhenThereIsRoomAgain() {
     fillDisk();
-    core.step(new Input.DiskSpace(true));
+    core.step(new Input.DiskSpace(true, true));
     electionTimeout();
     electionTimeout();
     assertEquals(List.of(SECOND), told);
@@ -224,7 +224,7 @@ final class SuccessionOfLeaderTest {
 
   /** Fills the leader's disk, and lets the time pass after which it decides to leave. */
   private void fillDisk() {
-    core.step(new Input.DiskSpace(false));
+    core.step(new Input.DiskSpace(false, false));
     heartbeats(ELECTION_TICKS * 3 / 2 - 1);
     assertEquals(List.of(), told);
     decide();

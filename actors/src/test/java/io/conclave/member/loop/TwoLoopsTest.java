@@ -145,7 +145,7 @@ final class TwoLoopsTest {
     var learner = Membership.Member.named(new MemberId(2), "m2", List.of("http://m:2"));
     leader.loop.take(
         new Request.Propose(
-            new Proposal.Change(new Membership.Change.Add(learner)),
+            new Proposal.Change(new Membership.Change.Add(learner), false),
             Long.MAX_VALUE,
             new MustSucceed()));
     pass(2 * SETTLE_TICKS);

@@ -62,7 +62,8 @@ final class PeerMessageCodecTest {
         new RaftMessage.ForwardedProposals(
             6,
             List.of(
-                new Proposal(REQUEST, new Proposal.Change(new Membership.Change.Remove(ONE))))));
+                new Proposal(
+                    REQUEST, new Proposal.Change(new Membership.Change.Remove(ONE), false)))));
     samples.put(
         "forward-refused",
         new RaftMessage.ForwardRefused(

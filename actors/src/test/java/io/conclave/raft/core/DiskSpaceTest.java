@@ -116,7 +116,7 @@ final class DiskSpaceTest {
   }
 
   private void space(boolean enough) {
-    core.step(new Input.DiskSpace(enough));
+    core.step(new Input.DiskSpace(enough, enough));
     settle();
   }
 
@@ -128,7 +128,8 @@ final class DiskSpaceTest {
   private void change() {
     core.step(
         new Input.Propose(
-            TERM, new Proposal(ID, new Proposal.Change(new Membership.Change.Remove(LEADER)))));
+            TERM,
+            new Proposal(ID, new Proposal.Change(new Membership.Change.Remove(LEADER), false))));
     settle();
   }
 

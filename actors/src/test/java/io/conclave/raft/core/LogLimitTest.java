@@ -210,7 +210,7 @@ final class LogLimitTest {
             core.term(),
             new Proposal(
                 new RequestId(SELF, 1, ++proposed),
-                new Proposal.Change(new Membership.Change.Add(learner)))));
+                new Proposal.Change(new Membership.Change.Add(learner), false))));
     settle();
     assertEquals(List.of(), refused);
     assertTrue(core.membership().isLearner(OTHER));
@@ -228,10 +228,10 @@ final class LogLimitTest {
     tick(5 * OPTIONS.timing().electionTicks());
     assertEquals(2, snapshotsAsked);
     core.step(new Input.SnapshotFailed());
-    core.step(new Input.DiskSpace(false));
+    core.step(new Input.DiskSpace(false, false));
     tick(10 * OPTIONS.timing().electionTicks());
     assertEquals(2, snapshotsAsked, "not while the disk is full");
-    core.step(new Input.DiskSpace(true));
+    core.step(new Input.DiskSpace(true, true));
     tick(5 * OPTIONS.timing().electionTicks());
     assertEquals(3, snapshotsAsked);
   }

@@ -154,7 +154,9 @@ final class Operator {
       long deadline = cluster.clock.nowMicros() + patience / 4 + random.nextLong(patience);
       cluster.changeRequested(deadline);
       host.member()
-          .submit(new Request.Propose(new Proposal.Change(change.get()), deadline * 1000, IGNORED));
+          .submit(
+              new Request.Propose(
+                  new Proposal.Change(change.get(), false), deadline * 1000, IGNORED));
     }
   }
 }

@@ -242,7 +242,8 @@ final class JoinTrial {
   }
 
   private void replaceEntry(int place) {
-    entryAt(place).ifPresent(id -> anyMember().propose(new Proposal.Change(new Change.Remove(id))));
+    entryAt(place)
+        .ifPresent(id -> anyMember().propose(new Proposal.Change(new Change.Remove(id), false)));
     machines.run(1);
     addEntry(place);
   }
@@ -250,7 +251,7 @@ final class JoinTrial {
   private void addEntry(int place) {
     var entry =
         new Membership.Member(new MemberId(nextId++), "", JoiningMachines.urls(place), true);
-    anyMember().propose(new Proposal.Change(new Change.Add(entry)));
+    anyMember().propose(new Proposal.Change(new Change.Add(entry), false));
   }
 
   private Optional<MemberId> entryAt(int place) {

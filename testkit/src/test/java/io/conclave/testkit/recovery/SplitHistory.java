@@ -167,7 +167,7 @@ final class SplitHistory {
     MemberRun other = machines.running.values().iterator().next();
     var entry = Membership.Member.named(id, "m" + place, JoiningMachines.urls(place));
     for (Change change : List.of(new Change.Remove(old.member), new Change.Add(entry))) {
-      other.propose(new Proposal.Change(change));
+      other.propose(new Proposal.Change(change, false));
       machines.run(1);
     }
     machines.start(place);

@@ -74,7 +74,7 @@ final class TakeoverHistory {
       var id = new MemberId(0x100 + place);
       machines.volumes.add(Volume.joiner(machines.volumes.getFirst().clusterId, id, random));
       var entry = Membership.Member.standby(id, JoiningMachines.urls(place));
-      machines.running.get(0).propose(new Proposal.Change(new Change.Add(entry)));
+      machines.running.get(0).propose(new Proposal.Change(new Change.Add(entry), false));
       machines.start(place);
       machines.run(STEP_SECONDS);
     }
@@ -180,7 +180,7 @@ final class TakeoverHistory {
   private void removeAtFirstSite(int place) {
     var removal = new Change.Remove(machines.volumes.get(place).member);
     MemberRun member = machines.running.get(firstPlaceOf(FIRST_SITE));
-    member.propose(new Proposal.Change(removal));
+    member.propose(new Proposal.Change(removal, false));
     run(1);
     require(member.tree().membership().isRemoved(removal.id()), "the story cannot remove");
   }

@@ -111,7 +111,8 @@ final class CoreMember {
 
   void change(Change change) {
     RequestId request = new RequestId(id, 1, nextRequest++);
-    core.step(new Input.Propose(core.term(), new Proposal(request, new Proposal.Change(change))));
+    core.step(
+        new Input.Propose(core.term(), new Proposal(request, new Proposal.Change(change, false))));
   }
 
   void read() {
