@@ -18,7 +18,7 @@ import java.util.zip.CRC32C;
 
 /** Snapshot files in memory, and the one that comes from another member. */
 final class MemorySnapshots implements SnapshotFiles {
-  private final BacklogStore backlog = BacklogStore.inHeap();
+  private final BacklogStore backlog = new HeapBacklog();
 
   private final Map<LogPosition, File> saved = new HashMap<>();
   private final Map<LogPosition, KeySpace> trees = new HashMap<>();

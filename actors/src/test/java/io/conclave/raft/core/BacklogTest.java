@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.base.Bytes;
+import io.conclave.member.HeapBacklog;
 import io.conclave.member.peer.BacklogStore;
 import io.conclave.raft.core.RaftMessage.AppendEntries;
 import io.conclave.raft.core.RaftMessage.AppendEntriesResponse;
@@ -30,7 +31,7 @@ final class BacklogTest {
           1);
 
   private final RaftCore core = NewCore.of(SELF, OPTIONS, SELF, QUICK, SLOW);
-  private final BacklogStore store = BacklogStore.inHeap();
+  private final BacklogStore store = new HeapBacklog();
   private final Deque<AppendEntries> toSlow = new ArrayDeque<>();
   private final List<SnapshotMeta> offers = new ArrayList<>();
   private long proposed;

@@ -49,7 +49,7 @@ final class SimSnapshotFiles implements SnapshotFiles {
   }
 
   private final int kept;
-  private final BacklogStore backlog = BacklogStore.inHeap();
+  private final BacklogStore backlog = new SimBacklog();
 
   private final Tally tally;
 
