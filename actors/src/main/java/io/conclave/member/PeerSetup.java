@@ -26,11 +26,6 @@ public record PeerSetup(
     String address,
     Predicate<String> mayReach,
     BooleanSupplier isMoving) {
-  /** Creates the setup of a member that sends all of its messages. */
-  public PeerSetup(Incarnation incarnation, BootCounter boots, PinStore pins, String address) {
-    this(incarnation, boots, pins, address, to -> true, () -> false);
-  }
-
   /**
    * Counts the starts of the Raft subtree on one data dir. Called once before each of them, also
    * when it starts again under supervision; may block.

@@ -120,7 +120,8 @@ final class LoopbackMember implements AutoCloseable {
             KeySpaceSettings.from(config),
             new MemberIdentity(id, CLUSTER, "m" + id, List.of("http://127.0.0.1:1")),
             new NotedFounding(),
-            new PeerSetup(incarnation, this::boot, pins, "127.0.0.1:" + port.port()),
+            new PeerSetup(
+                incarnation, this::boot, pins, "127.0.0.1:" + port.port(), to -> true, () -> false),
             new NoStreams(),
             published,
             access,

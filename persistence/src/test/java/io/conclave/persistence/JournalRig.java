@@ -150,7 +150,7 @@ abstract class JournalRig {
   void save(LogPosition position, long firstKept) {
     tell(
         new Journal.SaveSnapshot(
-            new MemberPort.Snapshot(meta(position), tree(position.index()), firstKept),
+            new MemberPort.Snapshot(meta(position), tree(position.index()), firstKept, () -> {}),
             member.ref()));
   }
 

@@ -73,7 +73,7 @@ final class RaftJournalExitTest extends JournalRig {
     }
     tell(
         new Journal.SaveSnapshot(
-            new MemberPort.Snapshot(meta(position), batch.seal(), 6), member.ref()));
+            new MemberPort.Snapshot(meta(position), batch.seal(), 6, () -> {}), member.ref()));
     member.expectMessageClass(Journal.SnapshotSaved.class);
     stop();
     launch();

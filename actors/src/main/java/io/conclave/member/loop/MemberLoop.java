@@ -134,12 +134,7 @@ public final class MemberLoop {
    * @param address the address at which other members reach this process
    */
   public record Start(
-      RecoveredState log, KeySpace tree, Pins pins, String address, long restoreFlags) {
-    /** Describes a directory that no {@code --restore-from} has created. */
-    public Start(RecoveredState log, KeySpace tree, Pins pins, String address) {
-      this(log, tree, pins, address, 0);
-    }
-  }
+      RecoveredState log, KeySpace tree, Pins pins, String address, long restoreFlags) {}
 
   /** A tree that has applied exactly up to {@code position}. */
   public record Applied(KeySpace tree, LogPosition position) {}

@@ -54,15 +54,7 @@ public interface MemberPort {
    *     little behind
    * @param onProgress is run, on any thread, whenever the disk has completed a part of the save
    */
-  record Snapshot(SnapshotMeta meta, KeySpace tree, long firstKept, Runnable onProgress) {
-    public Snapshot(SnapshotMeta meta, KeySpace tree, long firstKept) {
-      this(meta, tree, firstKept, () -> {});
-    }
-
-    public LogPosition position() {
-      return meta.position();
-    }
-  }
+  record Snapshot(SnapshotMeta meta, KeySpace tree, long firstKept, Runnable onProgress) {}
 
   /**
    * Returns the tree of a snapshot received from another member. It stays in memory until {@link

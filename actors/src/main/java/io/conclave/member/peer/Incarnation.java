@@ -1,12 +1,7 @@
 package io.conclave.member.peer;
 
-import java.util.random.RandomGenerator;
-
 /** Identifies a data dir: 128 random bits, written when it was created (architecture, "Peers"). */
 public record Incarnation(long high, long low) {
-  public static Incarnation random(RandomGenerator random) {
-    return new Incarnation(random.nextLong(), random.nextLong());
-  }
 
   /**
    * Parses the result of {@link #toString}.

@@ -53,7 +53,7 @@ public final class ValueRepair implements ValueFetcher.Port {
   private long ticksUntilRetry;
 
   /** Learns about damage and its repair. */
-  interface Report {
+  public interface Report {
     default void update(DamageSurvey survey, Remedy remedy) {}
 
     default void repaired(String file) {}
@@ -78,12 +78,7 @@ public final class ValueRepair implements ValueFetcher.Port {
       Supplier<? extends Set<MemberId>> reachable,
       LongConsumer discardHistory) {}
 
-  /** Creates a repair that reports nothing to the operator. */
-  public ValueRepair(Environment member, ScrubPace pace, RandomGenerator random) {
-    this(member, pace, random, new Report() {});
-  }
-
-  ValueRepair(Environment member, ScrubPace pace, RandomGenerator random, Report report) {
+  public ValueRepair(Environment member, ScrubPace pace, RandomGenerator random, Report report) {
     this.member = member;
     this.random = random;
     this.report = report;

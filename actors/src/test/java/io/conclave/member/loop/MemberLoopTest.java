@@ -170,7 +170,7 @@ final class MemberLoopTest {
             CompactionPolicy.NEVER,
             new MemberLoop.Intervals(TICK, 100 * TICK, 100 * TICK, 500 * TICK)),
         new PeerDirectory(new Origin(7, SELF, new Incarnation(1, 1), new Boot(1, 7), 1)),
-        new MemberLoop.Start(log, tree, Pins.NONE, "a:2380"),
+        new MemberLoop.Start(log, tree, Pins.NONE, "a:2380", 0),
         new Clocks(nanos::get, () -> WALL_MILLIS),
         port,
         new Alone(),

@@ -217,7 +217,7 @@ final class TwoLoopsTest {
           new MemberLoop(
               settings,
               directory,
-              new MemberLoop.Start(log, state.tree(), Pins.NONE, "m:" + number),
+              new MemberLoop.Start(log, state.tree(), Pins.NONE, "m:" + number, 0),
               new Clocks(() -> nanos, () -> 77),
               this,
               this,

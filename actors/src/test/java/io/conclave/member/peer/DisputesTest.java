@@ -267,7 +267,7 @@ final class DisputesTest {
   }
 
   private Disk empty(int id) {
-    return new Disk(id, Incarnation.random(random), 0, 0, Pins.NONE);
+    return new Disk(id, new Incarnation(random.nextLong(), random.nextLong()), 0, 0, Pins.NONE);
   }
 
   private Disk stop(int id) {

@@ -138,7 +138,12 @@ final class ValueRepairTest implements ValueFetcher.Port {
     var member =
         new ValueRepair.Environment(
             self, own.directory(), this::tree, () -> true, () -> Set.of(peer.id()), index -> {});
-    new ValueRepair(member, new ScrubPace(1 << 20, Duration.ofHours(1)), random).tick();
+    new ValueRepair(
+            member,
+            new ScrubPace(1 << 20, Duration.ofHours(1)),
+            random,
+            new ValueRepair.Report() {})
+        .tick();
     assertTrue(
         peer.received(PeerLane.VALUES).stream()
             .anyMatch(sent -> sent.message() instanceof ValueRequest));

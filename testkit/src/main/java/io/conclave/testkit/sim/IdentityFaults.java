@@ -129,7 +129,11 @@ final class IdentityFaults {
     for (SimHost host : hosts) {
       former.put(
           host.id,
-          new Pin(Incarnation.random(random), Boot.NONE, Pins.Known.NOTHING, Pins.Known.NOTHING));
+          new Pin(
+              new Incarnation(random.nextLong(), random.nextLong()),
+              Boot.NONE,
+              Pins.Known.NOTHING,
+              Pins.Known.NOTHING));
     }
     former.remove(victim.id);
     victim.disk().save(new Pins(former));

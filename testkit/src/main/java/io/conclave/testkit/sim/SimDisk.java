@@ -37,7 +37,7 @@ final class SimDisk {
 
   static SimDisk empty(RandomGenerator random, Tally tally) {
     return new SimDisk(
-        Incarnation.random(random),
+        new Incarnation(random.nextLong(), random.nextLong()),
         new SimJournalFiles(3 + random.nextInt(20)),
         new SimSnapshotFiles(2 + random.nextInt(3), tally),
         tally);

@@ -108,7 +108,7 @@ final class SimMember implements MemberPort {
             settings(host.id, cluster),
             directory,
             new MemberLoop.Start(
-                recovered.state(), keySpace.tree(), host.disk().pins(), host.address()),
+                recovered.state(), keySpace.tree(), host.disk().pins(), host.address(), 0),
             new Clocks(() -> cluster.clock.nowMicros() * 1000, host::wallMillis),
             this,
             peers,
@@ -341,8 +341,8 @@ final class SimMember implements MemberPort {
   @Override
   public void save(Snapshot snapshot) {
     host.values().ifPresent(unused -> ValueChecks.expectReadable(host, snapshot.tree()));
-    expectSameTree(snapshot.position(), snapshot.tree());
-    cluster.syncs.saves(host.id, snapshot.position());
+    expectSameTree(snapshot.meta().position(), snapshot.tree());
+    cluster.syncs.saves(host.id, snapshot.meta().position());
     journal.save(snapshot, host, this);
   }
 

@@ -32,7 +32,7 @@ final class SimRepair {
             _ -> {
               throw new SafetyViolation(host + " discards history that its peers could repair");
             });
-    this.repair = new ValueRepair(member, SCRUB, host.random());
+    this.repair = new ValueRepair(member, SCRUB, host.random(), new ValueRepair.Report() {});
     scheduleTick();
   }
 

@@ -74,7 +74,7 @@ final class SimValueSave {
   }
 
   private void begin() throws IOException {
-    save = values.log.beginSave(snapshot.position().index(), epoch);
+    save = values.log.beginSave(snapshot.meta().position().index(), epoch);
     then(this::createTemporary);
   }
 
@@ -126,7 +126,7 @@ final class SimValueSave {
       values.log.saveFailed();
       throw new IOException("the volume has no space for a snapshot");
     }
-    host.trace("renames the snapshot at " + snapshot.position());
+    host.trace("renames the snapshot at " + snapshot.meta().position());
     host.disk().snapshots.save(snapshot.meta(), part, owner);
     then(() -> saved(part));
   }

@@ -98,7 +98,11 @@ final class Volume {
                     List.of("http://" + Machines.address(each)),
                     false))
             .toList();
-    var volume = new Volume(source.clusterId, founders.get(place).id(), Incarnation.random(random));
+    var volume =
+        new Volume(
+            source.clusterId,
+            founders.get(place).id(),
+            new Incarnation(random.nextLong(), random.nextLong()));
     volume.restoreFlags = source.flags;
     if (source != Source.NOTHING) {
       Membership membership = Membership.of(founders);
@@ -121,7 +125,7 @@ final class Volume {
 
   /** Returns the directory of a member that has yet to receive its cluster's log. */
   static Volume joiner(long clusterId, MemberId member, SplittableRandom random) {
-    return new Volume(clusterId, member, Incarnation.random(random));
+    return new Volume(clusterId, member, new Incarnation(random.nextLong(), random.nextLong()));
   }
 
   static Command set(String key, String value) {
