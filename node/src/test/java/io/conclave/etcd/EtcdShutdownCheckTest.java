@@ -35,12 +35,12 @@ class EtcdShutdownCheckTest {
   @Test
   void aFileRemembersThatItIsTheEndOfACluster() throws Exception {
     Path file = scratch.resolve("end");
-    EtcdShutdownCheck.backup(data, true).write(file);
+    EtcdShutdownCheck.backup(data, true).write(file, _ -> {});
     Backup end = Backup.read(file);
     assertEquals(Optional.of(data.clusterId()), end.endedCluster());
     assertEquals(data.tree(), end.tree());
     assertFalse(EtcdShutdownCheck.continues(end), "the sample is old");
-    end.asCopy().write(file);
+    end.asCopy().write(file, _ -> {});
     assertEquals(Optional.empty(), Backup.read(file).endedCluster());
   }
 

@@ -16,6 +16,7 @@ import io.conclave.member.loop.MemberPort;
 import io.conclave.member.peer.PeerMessage.SnapshotOffer;
 import io.conclave.member.peer.SnapshotFiles;
 import io.conclave.member.peer.SnapshotFiles.Incoming;
+import io.conclave.metrics.Repairs;
 import io.conclave.persistence.disk.DiskReserve;
 import io.conclave.persistence.disk.PersistenceSettings;
 import io.conclave.persistence.journal.JournalFixture;
@@ -173,7 +174,7 @@ abstract class JournalRig {
                 SnapshotFixture.owner(3, false),
                 pieces -> TreeCodec.write(tree, pieces)));
     TransferredSnapshots sender =
-        new TransferredSnapshots(other, reserve, SnapshotFixture.values(other));
+        new TransferredSnapshots(other, reserve, SnapshotFixture.values(other), new Repairs());
     SnapshotOffer offer = sender.offer(meta(position)).orElseThrow();
     Incoming file = snapshots.open(offer);
     file.append(sender.read(position, 0, (int) offer.sizeBytes()).orElseThrow());

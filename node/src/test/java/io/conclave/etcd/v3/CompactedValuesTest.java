@@ -119,7 +119,7 @@ class CompactedValuesTest {
 
   private String backupFile() throws IOException {
     Path file = scratch.resolve("backup");
-    new Backup(tree, POSITION, "", Optional.empty(), false, ClusterOrigin.NEW).write(file);
+    new Backup(tree, POSITION, "", Optional.empty(), false, ClusterOrigin.NEW).write(file, _ -> {});
     return Files.readString(file, ISO_8859_1);
   }
 

@@ -64,7 +64,7 @@ final class OriginSearchTest {
     var origin = new ClusterOrigin(fromEtcd3, old);
     assertEquals(code, origin.code());
     Path backup = home.resolve("backup");
-    new Backup(TREE, POSITION, "", Optional.empty(), false, origin).write(backup);
+    new Backup(TREE, POSITION, "", Optional.empty(), false, origin).write(backup, _ -> {});
     assertEquals(origin, restore(backup));
     assertEquals(origin, restore(saved(EtcdExport.of(TREE, POSITION, origin, home))));
   }
@@ -74,7 +74,7 @@ final class OriginSearchTest {
     var origin = ClusterOrigin.ETCD_3_WITHOUT_V2;
     assertEquals(ClusterOrigin.ETCD_3.code(), origin.code());
     Path backup = home.resolve("backup");
-    new Backup(TREE, POSITION, "", Optional.empty(), false, origin).write(backup);
+    new Backup(TREE, POSITION, "", Optional.empty(), false, origin).write(backup, _ -> {});
     assertEquals(origin, restore(backup));
     assertEquals(origin, restore(saved(EtcdExport.of(TREE, POSITION, origin, home))));
   }

@@ -138,7 +138,7 @@ final class RestoringTest {
   void aDirectoryOnWhichEtcdHasRunDoesNotJump() throws Exception {
     Restoring elsewhere = begin("--restore-from=" + home.resolve("keys"));
     assertEquals(Jump.NONE, elsewhere.jump());
-    elsewhere.backup().orElseThrow().write(home.resolve("backup"));
+    elsewhere.backup().orElseThrow().write(home.resolve("backup"), _ -> {});
     assertEquals(Jump.NONE, begin("--restore-from=" + home.resolve("backup")).jump());
     data = home.resolve("keys");
     assertEquals(Jump.NONE, begin().jump());
@@ -194,14 +194,14 @@ final class RestoringTest {
   /** Returns a backup like that of a running cluster. */
   private Path copy() throws Exception {
     Path file = home.resolve("copy");
-    begin("--restore-from=" + snapshot).backup().orElseThrow().asCopy().write(file);
+    begin("--restore-from=" + snapshot).backup().orElseThrow().asCopy().write(file, _ -> {});
     return file;
   }
 
   @Test
   void aBackupOfASnapshotJumpsLikeTheSnapshot() throws Exception {
     Path file = home.resolve("backup");
-    begin("--restore-from=" + snapshot).backup().orElseThrow().write(file);
+    begin("--restore-from=" + snapshot).backup().orElseThrow().write(file, _ -> {});
     assertTrue(start("--restore-from=" + file).storage().isJumpDue());
   }
 
@@ -270,7 +270,7 @@ final class RestoringTest {
   void theTermAndTheIndexOfADirectoryContinue() throws Exception {
     Path etcd = home.resolve("keys");
     Backup copied = begin("--restore-from=" + etcd).backup().orElseThrow();
-    copied.asCopy().write(home.resolve("backup"));
+    copied.asCopy().write(home.resolve("backup"), _ -> {});
     data = etcd;
     Restoring inPlace = begin();
     LogPosition end = inPlace.note().orElseThrow().position();

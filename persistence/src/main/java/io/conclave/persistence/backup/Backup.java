@@ -325,11 +325,7 @@ public record Backup(
   }
 
   /** Saves this backup. The file is synced and verified before it is renamed to {@code target}. */
-  public void write(Path target) throws IOException {
-    write(target, file -> {});
-  }
-
-  private void write(Path target, Consumer<String> progress) throws IOException {
+  public void write(Path target, Consumer<String> progress) throws IOException {
     long commit = keepsRevisions ? 0 : position.index(); // the file has no other place for the flag
     HardState end =
         endedCluster

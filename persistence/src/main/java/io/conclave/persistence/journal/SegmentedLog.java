@@ -135,14 +135,10 @@ public final class SegmentedLog implements Closeable {
   /**
    * Makes {@code events} durable, all or none. They must be contiguous and follow {@link #last}.
    *
+   * @param rolledOver is run after the additional sync that ends a full segment
    * @throws NoSpace if nothing was written for lack of disk space; the call may be retried
    * @throws IOException if the events may have been written in part; no further append is allowed
    */
-  public void append(List<Event> events) throws IOException {
-    append(events, () -> {});
-  }
-
-  /** Like {@link #append(List)}, and reports the additional sync that ends a full segment. */
   public void append(List<Event> events, Runnable rolledOver) throws IOException {
     long first = events.getFirst().sequenceNr();
     require(first == last + 1, "event %d does not follow %d", first, last);

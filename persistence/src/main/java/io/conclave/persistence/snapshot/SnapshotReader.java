@@ -73,19 +73,12 @@ public final class SnapshotReader {
   }
 
   /**
-   * Reads all of {@code path} and verifies every byte.
-   *
-   * @throws DamagedData if the file differs from what was written
-   */
-  public static SnapshotFile verify(Path path) throws IOException {
-    return read(path, piece -> {});
-  }
-
-  /**
-   * Like {@link #verify}, but also passes on the encoded tree. The caller may use the tree only
-   * after this method has returned, because the rest of the file is verified afterwards.
+   * Reads all of {@code path}, verifies every byte, and passes on the encoded tree. The caller may
+   * use the tree only after this method has returned, because the rest of the file is verified
+   * afterwards.
    *
    * @param tree receives the parts of the file in order
+   * @throws DamagedData if the file differs from what was written
    */
   public static SnapshotFile read(Path path, Parts tree) throws IOException {
     return read(path, tree, position -> {});

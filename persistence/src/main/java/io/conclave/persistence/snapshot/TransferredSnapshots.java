@@ -63,10 +63,6 @@ public final class TransferredSnapshots implements SnapshotFiles {
     }
   }
 
-  public TransferredSnapshots(Path directory, DiskReserve reserve, ValueLog values) {
-    this(directory, reserve, values, new Repairs());
-  }
-
   /** Creates an instance that counts damaged snapshots in {@code repairs}. */
   public TransferredSnapshots(
       Path directory, DiskReserve reserve, ValueLog values, Repairs repairs) {

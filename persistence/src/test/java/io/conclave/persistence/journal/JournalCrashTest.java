@@ -129,7 +129,8 @@ final class JournalCrashTest {
           try (SegmentedLog log = JournalFixture.open(live)) {
             while (!enough.get()) {
               int count = 1 + random.nextInt(20);
-              log.append(JournalFixture.batch(log.last() + 1, count, 50 + random.nextInt(200)));
+              log.append(
+                  JournalFixture.batch(log.last() + 1, count, 50 + random.nextInt(200)), () -> {});
               acknowledged.set(log.last());
             }
           } catch (IOException e) {

@@ -115,7 +115,8 @@ final class JournalFileCheckTest {
     System.arraycopy(forged, 0, payload, 1_000, forged.length);
     var torn = JournalFixture.settings(temporary.resolve("torn"));
     try (SegmentedLog log = JournalFixture.open(image.settings)) {
-      log.append(List.of(new LeveldbSegment.Event(image.events + 1, EventParts.of(payload))));
+      log.append(
+          List.of(new LeveldbSegment.Event(image.events + 1, EventParts.of(payload))), () -> {});
       JournalFixture.copy(image.settings.directory(), torn.directory());
     }
     Path log = JournalFixture.log(torn, 6);

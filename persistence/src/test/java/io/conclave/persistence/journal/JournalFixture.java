@@ -70,7 +70,7 @@ public final class JournalFixture {
   /** Appends {@code writes} batches of {@code count} events of {@code length} bytes. */
   public static void write(SegmentedLog log, int writes, int count, int length) throws IOException {
     for (int i = 0; i < writes; i++) {
-      log.append(batch(log.last() + 1, count, length));
+      log.append(batch(log.last() + 1, count, length), () -> {});
     }
   }
 

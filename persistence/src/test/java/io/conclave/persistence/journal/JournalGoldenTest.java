@@ -113,7 +113,7 @@ final class JournalGoldenTest {
     SnapshotWriter.save(file, handle, bytes -> {}, Optional.empty());
     assertGolden("snapshot-v1.hex", file);
     Files.write(file, golden("snapshot-v1.hex"));
-    SnapshotFile read = SnapshotReader.verify(file);
+    SnapshotFile read = SnapshotReader.read(file, _ -> {});
     assertEquals(handle.meta(), read.meta());
     assertEquals(handle.owner(), read.owner());
     assertEquals(Bytes.utf8("tree"), SnapshotFixture.tree(file));
@@ -151,7 +151,8 @@ final class JournalGoldenTest {
       assertGolden(name, file);
       if (hasHandles) {
         byte[] whole = golden("snapshot-v1-values.hex");
-        var offer = SnapshotReader.verify(Files.write(directory.resolve("whole"), whole)).offer();
+        var offer =
+            SnapshotReader.read(Files.write(directory.resolve("whole"), whole), _ -> {}).offer();
         try (var export = SnapshotExport.open(file, log)) {
           assertEquals(offer, export.offer());
           int size = (int) offer.sizeBytes();

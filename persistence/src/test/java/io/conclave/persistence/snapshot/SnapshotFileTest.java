@@ -31,7 +31,7 @@ final class SnapshotFileTest {
   void whatIsWrittenIsRead(int treeBytes) throws IOException {
     SnapshotHandle handle = SnapshotFixture.handle(12, 40, true, treeBytes);
     Path file = write("a", handle);
-    SnapshotFile read = SnapshotReader.verify(file);
+    SnapshotFile read = SnapshotReader.read(file, _ -> {});
     assertEquals(handle.meta(), read.meta());
     assertEquals(handle.owner(), read.owner());
     assertEquals(SnapshotFixture.tree(handle), SnapshotFixture.tree(file));
@@ -66,7 +66,7 @@ final class SnapshotFileTest {
       byte[] bad = good.clone();
       bad[at] ^= (byte) (1 << random.nextInt(8));
       Files.write(file, bad);
-      assertThrows(DamagedData.class, () -> SnapshotReader.verify(file), "byte " + at);
+      assertThrows(DamagedData.class, () -> SnapshotReader.read(file, _ -> {}), "byte " + at);
     }
   }
 
@@ -79,10 +79,10 @@ final class SnapshotFileTest {
     for (int i = 0; i < 300; i++) {
       int length = i < 100 ? good.length - 1 - i : random.nextInt(good.length);
       Files.write(file, Arrays.copyOf(good, length));
-      assertThrows(DamagedData.class, () -> SnapshotReader.verify(file), "cut at " + length);
+      assertThrows(DamagedData.class, () -> SnapshotReader.read(file, _ -> {}), "cut at " + length);
     }
     Files.write(file, Arrays.copyOf(good, good.length + 1));
-    assertThrows(DamagedData.class, () -> SnapshotReader.verify(file));
+    assertThrows(DamagedData.class, () -> SnapshotReader.read(file, _ -> {}));
   }
 
   @Test
@@ -96,16 +96,16 @@ final class SnapshotFileTest {
     System.arraycopy(bytes, first, swapped, first + framed, framed);
     System.arraycopy(bytes, first + framed, swapped, first, framed);
     Files.write(file, swapped);
-    DamagedData damage = assertThrows(DamagedData.class, () -> SnapshotReader.verify(file));
+    DamagedData damage = assertThrows(DamagedData.class, () -> SnapshotReader.read(file, _ -> {}));
     assertTrue(damage.getMessage().contains("Piece 1 "), damage.getMessage());
   }
 
   @Test
   void ownersPartIsNotInWhatIsSent() throws IOException {
     SnapshotFile own =
-        SnapshotReader.verify(write("own", SnapshotFixture.handle(12, 40, false, 500_000)));
+        SnapshotReader.read(write("own", SnapshotFixture.handle(12, 40, false, 500_000)), _ -> {});
     SnapshotFile other =
-        SnapshotReader.verify(write("other", SnapshotFixture.handle(12, 77, true, 500_000)));
+        SnapshotReader.read(write("other", SnapshotFixture.handle(12, 77, true, 500_000)), _ -> {});
     assertEquals(own.offer().crc32c(), other.offer().crc32c());
     assertArrayEquals(sent(own), sent(other));
   }

@@ -14,6 +14,7 @@ import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.member.peer.PeerMessage.SnapshotOffer;
 import io.conclave.member.peer.SnapshotFiles.Incoming;
+import io.conclave.metrics.Repairs;
 import io.conclave.persistence.disk.DiskReserve;
 import io.conclave.persistence.disk.DurableFiles;
 import io.conclave.raft.core.LogPosition;
@@ -47,10 +48,13 @@ final class TransferredSnapshotsTest {
   void open() throws IOException {
     sender =
         new TransferredSnapshots(
-            sending, DiskReserve.of(sending, 0), SnapshotFixture.values(sending));
+            sending, DiskReserve.of(sending, 0), SnapshotFixture.values(sending), new Repairs());
     receiver =
         new TransferredSnapshots(
-            receiving, DiskReserve.of(receiving, 0), SnapshotFixture.values(receiving));
+            receiving,
+            DiskReserve.of(receiving, 0),
+            SnapshotFixture.values(receiving),
+            new Repairs());
   }
 
   @Test
@@ -74,7 +78,8 @@ final class TransferredSnapshotsTest {
     first.append(chunk(CHUNK));
     first.close();
     Incoming second =
-        new TransferredSnapshots(receiving, reserve(0), SnapshotFixture.values(receiving))
+        new TransferredSnapshots(
+                receiving, reserve(0), SnapshotFixture.values(receiving), new Repairs())
             .open(offer);
     assertTrue(second.length() > CHUNK && second.length() <= 2 * CHUNK, "has " + second.length());
     second.close();
@@ -211,7 +216,8 @@ final class TransferredSnapshotsTest {
     save(12, 40);
     SnapshotOffer offer = sender.offer(META).orElseThrow();
     var full =
-        new TransferredSnapshots(receiving, reserve(1L << 60), SnapshotFixture.values(receiving));
+        new TransferredSnapshots(
+            receiving, reserve(1L << 60), SnapshotFixture.values(receiving), new Repairs());
     IOException refused = assertThrows(IOException.class, () -> full.open(offer));
     assertTrue(refused.getMessage().startsWith("no space"), refused.getMessage());
   }
@@ -225,7 +231,8 @@ final class TransferredSnapshotsTest {
     }
     SnapshotOffer offer = sender.offer(META).orElseThrow();
     var full =
-        new TransferredSnapshots(receiving, reserve(1L << 60), SnapshotFixture.values(receiving));
+        new TransferredSnapshots(
+            receiving, reserve(1L << 60), SnapshotFixture.values(receiving), new Repairs());
     assertThrows(IOException.class, () -> full.open(offer));
     assertEquals(1, SnapshotDirectory.names(receiving).size());
   }

@@ -77,7 +77,7 @@ final class ValueFilesTest {
       disk = new CountingValueDisk(ValueDirectory.beside(snapshots, reserve));
       values = new ValueLog(disk, new ValueLog.Options(FILE_BYTES, 0, 0), () -> nanos, () -> {});
       saved = new SnapshotDirectory(snapshots, 5, reserve, values);
-      transferred = new TransferredSnapshots(snapshots, reserve, values);
+      transferred = new TransferredSnapshots(snapshots, reserve, values, new Repairs());
       Optional<SnapshotDirectory.Loaded> loaded = saved.load(Long.MAX_VALUE);
       tree =
           loaded
@@ -235,7 +235,7 @@ final class ValueFilesTest {
     for (int i = 0; i < 3; i++) {
       member.save();
     }
-    assertEquals(Set.of(), SnapshotReader.verify(member.newestSnapshot()).values().files());
+    assertEquals(Set.of(), SnapshotReader.read(member.newestSnapshot(), _ -> {}).values().files());
 
     member.upgraded().save();
 
@@ -454,7 +454,7 @@ final class ValueFilesTest {
     follower.save();
     fetch(follower, offer, offer.sizeBytes()).close();
     var tight = new DiskReserve(List.of(new FreeSpace(offer.sizeBytes() / 2)), 0);
-    var files = new TransferredSnapshots(follower.snapshots, tight, follower.values);
+    var files = new TransferredSnapshots(follower.snapshots, tight, follower.values, new Repairs());
 
     assertTrue(files.open(offer).finish());
     assertEquals(hashOfRead(member.tree), hashOfRead(files.receivedTree(offer.meta())));
@@ -701,7 +701,7 @@ final class ValueFilesTest {
     int hash = hashOfRead(member.tree);
     Path backup = directory.resolve("backup");
 
-    Backup.read(member.newestSnapshot()).write(backup);
+    Backup.read(member.newestSnapshot()).write(backup, _ -> {});
     DurableFiles.deleteTree(directory.resolve("a"));
 
     assertEquals(hash, hashOfRead(Backup.read(backup).tree()));

@@ -94,7 +94,7 @@ class SmallHeapTest {
     tree = tree.apply(new Command.Compact(tree.revision()), stamp).after();
     Path file = home.resolve("keys.backup");
     new Backup(tree, new LogPosition(1, 1), "", Optional.empty(), false, ClusterOrigin.NEW)
-        .write(file);
+        .write(file, _ -> {});
     return file;
   }
 

@@ -258,7 +258,7 @@ final class EtcdutlTest {
     KeySpace tree = EtcdData.ofSnapshotFile(snapshot, options()).tree();
     Path file = home.resolve("keys.backup");
     new Backup(tree, new LogPosition(3, 70), "", Optional.empty(), false, ClusterOrigin.ETCD_3)
-        .write(file);
+        .write(file, _ -> {});
     return file;
   }
 
