@@ -276,16 +276,10 @@ public final class KeyGateway {
   }
 
   /**
-   * Proposes a command. The stage always completes with a value; a failed proposal may still be
-   * applied later. The caller may build the response on the completing thread: a large result
-   * completes on a virtual thread of its own, because it must not wait behind large reads.
-   */
-  public CompletionStage<MemberReply<Outcome>> write(Command command) {
-    return write(ClientId.OTHERS, command, Requester.PATIENT);
-  }
-
-  /**
-   * Like {@link #write(Command)}, for a client that may disconnect.
+   * Proposes a command. The stage completes with a value even if the proposal fails, and such a
+   * proposal may still be applied later. The caller may build the response on the completing
+   * thread: a large result completes on a virtual thread of its own, because it must not wait
+   * behind large reads.
    *
    * <p>A member can't apply a transaction that compares the order of a damaged value. So such
    * values are read first, and the stage fails with {@link io.conclave.base.UnreadableValue} if one

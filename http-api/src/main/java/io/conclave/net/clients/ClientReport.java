@@ -42,11 +42,6 @@ public record ClientReport(List<Row> rows, Map<Limit, Use> limits) {
   /** The use of a limit by all clients. It exceeds {@code max} while the reserve is in use. */
   public record Use(long used, long max) {}
 
-  /** Returns the rate of the requests of all clients and APIs. */
-  public double requestsPerSecond() {
-    return rows.stream().mapToDouble(Row::requestsPerSecond).sum();
-  }
-
   /** Returns the part of a limit that a client holds, where 1 is all of it. */
   public double share(Row row, Limit limit) {
     Use use = limits.get(limit);

@@ -117,12 +117,6 @@ public final class ServerTls implements AutoCloseable {
    * @param demandsCertificate whether clients must present a certificate that {@code files} trust
    * @throws UnusableFile for the first problem in any of the files
    */
-  public static ServerTls open(TlsFiles files, boolean demandsCertificate, TlsPolicy policy)
-      throws UnusableFile {
-    return open(files, demandsCertificate, policy, Preferred.HTTP_2);
-  }
-
-  /** Loads the TLS files of a server that may not serve every request over HTTP/2. */
   public static ServerTls open(
       TlsFiles files, boolean demandsCertificate, TlsPolicy policy, Preferred preferred)
       throws UnusableFile {

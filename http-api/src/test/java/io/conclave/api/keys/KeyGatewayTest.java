@@ -7,7 +7,9 @@ import io.conclave.api.v3.V3Server;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.KeyOperation.Put;
+import io.conclave.member.Requester;
 import io.conclave.metrics.Metrics;
+import io.conclave.net.clients.ClientId;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.reading.ReadThreads;
 import java.time.Duration;
@@ -34,10 +36,13 @@ final class KeyGatewayTest {
             new ReadThreads(2));
     Bytes value = Bytes.adopt(new byte[13_000]);
     var put = new Command.Operate(new Put(Bytes.utf8("/k"), value, false, false, true));
-    keys.write(put).toCompletableFuture().get(30, TimeUnit.SECONDS);
+    keys.write(ClientId.OTHERS, put, Requester.PATIENT)
+        .toCompletableFuture()
+        .get(30, TimeUnit.SECONDS);
     for (int round = 0; round < 2_000; round++) {
       CompletableFuture<Thread> handler = new CompletableFuture<>();
-      keys.write(put).thenRun(() -> handler.complete(Thread.currentThread()));
+      keys.write(ClientId.OTHERS, put, Requester.PATIENT)
+          .thenRun(() -> handler.complete(Thread.currentThread()));
       Thread thread = handler.get(30, TimeUnit.SECONDS);
       assertTrue(thread.isVirtual() || thread == Thread.currentThread(), thread.getName());
     }

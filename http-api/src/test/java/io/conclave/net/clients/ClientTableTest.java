@@ -71,7 +71,7 @@ final class ClientTableTest {
     assertEquals(Set.of(Limit.CALLS), row.refusedAt());
     assertEquals(1, table.report().share(row, Limit.CALLS));
     pass(Duration.ofMinutes(1));
-    assertEquals(0, table.report().requestsPerSecond());
+    assertEquals(0, table.report().rows().getFirst().requestsPerSecond());
     assertEquals(Set.of(), table.report().rows().getFirst().refusedAt());
   }
 

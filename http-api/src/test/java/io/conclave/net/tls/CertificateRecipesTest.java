@@ -149,7 +149,8 @@ final class CertificateRecipesTest {
   private static String outcome(
       TlsFiles served, boolean demandsCertificate, SSLContext client, String host)
       throws Exception {
-    try (ServerTls tls = ServerTls.open(served, demandsCertificate, TlsPolicy.DEFAULT)) {
+    try (ServerTls tls =
+        ServerTls.open(served, demandsCertificate, TlsPolicy.DEFAULT, ServerTls.Preferred.HTTP_2)) {
       Channel listening = listen(tls);
       try (Socket socket = new Socket()) {
         socket.setSoTimeout(PATIENCE_MILLIS);

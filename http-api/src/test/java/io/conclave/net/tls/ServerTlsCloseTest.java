@@ -25,7 +25,7 @@ final class ServerTlsCloseTest {
     var files =
         TlsFiles.of(
             directory.resolve("a.crt").toString(), directory.resolve("a.key").toString(), "");
-    ServerTls tls = ServerTls.open(files, false, TlsPolicy.DEFAULT);
+    ServerTls tls = ServerTls.open(files, false, TlsPolicy.DEFAULT, ServerTls.Preferred.HTTP_2);
     var open = new EmbeddedChannel();
     tls.secure(open);
 

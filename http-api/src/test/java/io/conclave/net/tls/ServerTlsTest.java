@@ -213,7 +213,9 @@ final class ServerTlsTest {
 
     static Served at(String urls, boolean demandsCertificate, Certificates own)
         throws UnusableFile {
-      ServerTls tls = ServerTls.open(filesIn(own), demandsCertificate, TlsPolicy.DEFAULT);
+      ServerTls tls =
+          ServerTls.open(
+              filesIn(own), demandsCertificate, TlsPolicy.DEFAULT, ServerTls.Preferred.HTTP_2);
       AtomicInteger handled = new AtomicInteger();
       HttpServer http =
           HttpServer.start(

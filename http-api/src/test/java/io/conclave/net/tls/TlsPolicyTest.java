@@ -171,7 +171,7 @@ final class TlsPolicyTest {
   private record Echo(ServerTls tls, Channel listener) implements AutoCloseable {
     static Echo of(TlsFiles files, boolean demandsCertificate, TlsPolicy policy)
         throws UnusableFile {
-      ServerTls tls = ServerTls.open(files, demandsCertificate, policy);
+      ServerTls tls = ServerTls.open(files, demandsCertificate, policy, ServerTls.Preferred.HTTP_2);
       var echo =
           new ChannelInitializer<Channel>() {
             @Override
