@@ -97,7 +97,7 @@ final class GrpcRehearsal {
     }
     // This request also loads the parser of the JSON gateway.
     Bytes range = Bytes.utf8("{\"key\":\"Lw==\",\"range_end\":\"MA==\"}");
-    call(KvService.RANGE, (RangeRequest) MessageJson.read(RangeRequest.TYPE, range));
+    call(KvService.RANGE, (RangeRequest) new MessageJson(false).first(RangeRequest.TYPE, range));
     call(KvService.DELETE_RANGE, new DeleteRangeRequest().key("/registry/pods/0"));
     call(LeaseService.LEASE_REVOKE, new LeaseRevokeRequest().id(1));
     call(LeaseService.LEASE_REVOKE, new LeaseRevokeRequest().id(1)); // This rehearses an error.

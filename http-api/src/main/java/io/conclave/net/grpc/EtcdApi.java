@@ -28,11 +28,6 @@ public final class EtcdApi {
     return Map.copyOf(BY_NAME);
   }
 
-  /** Returns all calls by their paths at the gateway, behind {@code /v3/}. */
-  public static Map<String, Rpc<?, ?>> gatewayCalls() {
-    return Map.copyOf(BY_PATH);
-  }
-
   /**
    * @param path the gRPC request path, without the leading slash
    */

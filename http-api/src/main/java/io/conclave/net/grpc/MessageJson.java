@@ -47,11 +47,6 @@ public final class MessageJson {
   }
 
   /** Reads the first message of the text. An empty text and {@code null} are empty messages. */
-  public static Message read(MessageType type, Bytes text) throws MalformedMessage {
-    return new MessageJson(false).first(type, text);
-  }
-
-  /** Like {@link #read}, with this parser's rule for enums. */
   public Message first(MessageType type, Bytes text) throws MalformedMessage {
     return first(type, text, new ReadLimits(ReadLimits.VALUES_MAX));
   }
@@ -71,11 +66,6 @@ public final class MessageJson {
   }
 
   /** Reads all of the concatenated messages of a streaming call. */
-  public static List<Message> readAll(MessageType type, Bytes text) throws MalformedMessage {
-    return new MessageJson(false).all(type, text);
-  }
-
-  /** Like {@link #readAll}, with this parser's rule for enums. */
   public List<Message> all(MessageType type, Bytes text) throws MalformedMessage {
     return read(type, text, Integer.MAX_VALUE, new ReadLimits(ReadLimits.VALUES_MAX));
   }

@@ -62,10 +62,6 @@ public final class Protobuf {
     pieces.accept(Bytes.adopt(writer.to));
   }
 
-  public static Message decode(MessageType type, Bytes bytes) throws MalformedMessage {
-    return decode(type, bytes, new ReadLimits(ReadLimits.VALUES_MAX));
-  }
-
   static Message decode(MessageType type, Bytes bytes, ReadLimits limits) throws MalformedMessage {
     return new Reader(bytes, limits, false).readInto(type.create(), bytes.length(), 0);
   }

@@ -97,7 +97,7 @@ final class LongResponsesTest {
   }
 
   private static Message parse(MessageType type, String json) throws MalformedMessage {
-    return MessageJson.read(type, Bytes.utf8(json));
+    return new MessageJson(false).first(type, Bytes.utf8(json));
   }
 
   private static void assertAllValues(List<KeyValue> keys) {

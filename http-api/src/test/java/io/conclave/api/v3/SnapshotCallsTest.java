@@ -148,7 +148,9 @@ final class SnapshotCallsTest {
     for (String line :
         WireConnection.ask(V3.server().clientPort(), "POST", PATH).text().split("\n")) {
       String result = line.substring("{\"result\":".length(), line.length() - 1);
-      messages.add((SnapshotResponse) MessageJson.read(SnapshotResponse.TYPE, Bytes.utf8(result)));
+      messages.add(
+          (SnapshotResponse)
+              new MessageJson(false).first(SnapshotResponse.TYPE, Bytes.utf8(result)));
     }
     assertIsFile(file, messages);
   }

@@ -177,12 +177,13 @@ final class V3AuthorizationTest {
         for (Rpc<?, ?> call : EtcdApi.grpcCalls().values()) {
           check(call, token, byGrpc(client, call), !limits.isEmpty());
         }
-        for (var path : EtcdApi.gatewayCalls().entrySet()) {
-          Rpc<?, ?> call = path.getValue();
+        for (Rpc<?, ?> call : EtcdApi.grpcCalls().values()) {
           String request = ROWS.get(name(call)).request;
-          check(call, token, byJson(server, path.getKey(), token, request), !limits.isEmpty());
-          if (call.streams()) {
-            check(call, token, byJson(server, path.getKey(), token, request.repeat(FLOOD)), true);
+          for (String path : call.gatewayPaths()) {
+            check(call, token, byJson(server, path, token, request), !limits.isEmpty());
+            if (call.streams()) {
+              check(call, token, byJson(server, path, token, request.repeat(FLOOD)), true);
+            }
           }
         }
       }
@@ -226,7 +227,7 @@ final class V3AuthorizationTest {
   }
 
   private static Message parse(Rpc<?, ?> call, String request) throws MalformedMessage {
-    return MessageJson.read(call.request(), Bytes.utf8(request));
+    return new MessageJson(false).first(call.request(), Bytes.utf8(request));
   }
 
   private static String firstInWords(GrpcStream<?> stream) throws IOException {

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 /** Valid but unusual encodings of requests, in protobuf and in JSON. */
 final class MessageReadingTest {
   private static Message decode(MessageType type, String hex) throws MalformedMessage {
-    return Protobuf.decode(type, hex(hex));
+    return Protobuf.decode(type, hex(hex), new ReadLimits(ReadLimits.VALUES_MAX));
   }
 
   private static Bytes hex(String digits) {
@@ -21,7 +21,7 @@ final class MessageReadingTest {
   }
 
   private static Message parse(MessageType type, String json) throws MalformedMessage {
-    return MessageJson.read(type, Bytes.utf8(json));
+    return new MessageJson(false).first(type, Bytes.utf8(json));
   }
 
   private static List<String> setFields(Message message) {
@@ -131,7 +131,7 @@ final class MessageReadingTest {
   @Test
   void jsonNullIsAnEmptyRequest() throws MalformedMessage {
     assertEquals(List.of(), setFields(parse(RangeRequest.TYPE, " null ")));
-    assertEquals(2, MessageJson.readAll(WatchRequest.TYPE, Bytes.utf8("null {}")).size());
+    assertEquals(2, new MessageJson(false).all(WatchRequest.TYPE, Bytes.utf8("null {}")).size());
   }
 
   @Test

@@ -155,7 +155,10 @@ final class ReleasedNamesTest {
     add(names, "figure", Stream.of(MemberStatus.Figure.values()).map(MemberStatus.Figure::key));
     add(names, "client-figure", Stream.of(ClientUse.Column.values()).map(ClientUse.Column::key));
     add(names, "grpc", EtcdApi.grpcCalls().keySet().stream());
-    add(names, "gateway", EtcdApi.gatewayCalls().keySet().stream());
+    add(
+        names,
+        "gateway",
+        EtcdApi.grpcCalls().values().stream().flatMap(call -> call.gatewayPaths().stream()));
     add(
         names,
         "method",

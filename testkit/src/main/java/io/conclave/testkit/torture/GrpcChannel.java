@@ -70,7 +70,8 @@ final class GrpcChannel implements AutoCloseable {
   Call start(WireRequest request, boolean last) throws IOException {
     Rpc<?, ?> method = EtcdApi.ofGateway(request.target().substring("/v3/".length())).orElseThrow();
     try {
-      List<Message> messages = MessageJson.readAll(method.request(), request.body().orElseThrow());
+      List<Message> messages =
+          new MessageJson(false).all(method.request(), request.body().orElseThrow());
       return new Call(client.start(method, messages, last));
     } catch (MalformedMessage e) {
       throw new IllegalArgumentException("the client made a malformed request", e);
