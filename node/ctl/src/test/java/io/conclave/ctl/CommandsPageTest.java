@@ -3,7 +3,7 @@ package io.conclave.ctl;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.conclave.ctl.syntax.Command;
-import io.conclave.ctl.v3.Etcdutl;
+import io.conclave.ctl.v3.EtcdutlCommands;
 import io.conclave.ctl.v3.Root;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -30,7 +30,7 @@ final class CommandsPageTest {
         table("For operators", ofOperators)
             + table("Through v3", commands("", Root.allCommands().getCommandSpec()))
             + table("Through v2", ofV2)
-            + table("etcdutl", commands("", Etcdutl.allCommands().getCommandSpec())));
+            + table("etcdutl", commands("", EtcdutlCommands.all())));
   }
 
   private static Map<String, String> commands(String words, CommandSpec group) {

@@ -11,7 +11,7 @@ import io.conclave.cluster.ClientUse;
 import io.conclave.cluster.MemberStatus;
 import io.conclave.ctl.syntax.Command;
 import io.conclave.ctl.syntax.Option;
-import io.conclave.ctl.v3.Etcdutl;
+import io.conclave.ctl.v3.EtcdutlCommands;
 import io.conclave.ctl.v3.Root;
 import io.conclave.loopback.FreePort;
 import io.conclave.member.DifferenceRecord;
@@ -149,7 +149,7 @@ final class ReleasedNamesTest {
       add(names, "command " + command.words(), command.options().stream().map(Option::spellings));
     }
     addV3(names, "v3-command", Root.allCommands().getCommandSpec());
-    addV3(names, "etcdutl", Etcdutl.allCommands().getCommandSpec());
+    addV3(names, "etcdutl", EtcdutlCommands.all());
     add(names, "file", Stream.of(DataFile.values()).map(file -> file.fileName));
     add(names, "mark", Stream.of(DifferenceRecord.Mark.values()).map(Enum::name));
     add(names, "figure", Stream.of(MemberStatus.Figure.values()).map(MemberStatus.Figure::key));

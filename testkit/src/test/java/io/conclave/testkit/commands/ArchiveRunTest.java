@@ -9,6 +9,7 @@ import io.conclave.ctl.archive.format.Entry;
 import io.conclave.ctl.archive.format.Origin;
 import io.conclave.ctl.archive.format.Query;
 import io.conclave.ctl.archive.read.Archive;
+import io.conclave.ctl.archive.read.LocalFiles;
 import io.conclave.ctl.archive.read.Timeline;
 import io.conclave.ctl.archive.replay.ArchiveCheck;
 import io.conclave.junit.ConclaveCluster;
@@ -31,6 +32,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
@@ -238,7 +240,10 @@ class ArchiveRunTest {
       Origin replaced = archiveUntil(timeline -> timeline.number() == 3).origin();
       assertEquals(Origin.Cause.NEW_SOURCE, replaced.cause());
       assertEquals(gap.clusterId(), replaced.clusterId());
-      assertEquals(List.of(), ArchiveCheck.problems(home.resolve("archive"), line -> {}));
+      assertEquals(
+          List.of(),
+          ArchiveCheck.problems(
+              new LocalFiles(home.resolve("archive")), Optional.empty(), line -> {}));
     } finally {
       etcd.destroyForcibly().waitFor();
     }

@@ -63,7 +63,7 @@ public final class Etcdutl implements Program {
       subcommands = {SnapshotGroup.Status.class, SnapshotRestore.class})
   static final class Snapshot {}
 
-  private Etcdutl(Console console) {
+  Etcdutl(Console console) {
     this.console = console;
   }
 
@@ -86,13 +86,7 @@ public final class Etcdutl implements Program {
     }
   }
 
-  /** Returns the description of all commands. */
-  @SuppressWarnings("NullAway") // these commands are only described, and never run
-  public static CommandLine allCommands() {
-    return new Etcdutl(null).commandLine();
-  }
-
-  private CommandLine commandLine() {
+  CommandLine commandLine() {
     return Syntax.configure(
         new CommandLine(this)
             .addSubcommand("backup", new OmittedCommand("use 'conclavectl backup --data-dir'"))

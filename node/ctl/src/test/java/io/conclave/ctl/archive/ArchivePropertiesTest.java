@@ -8,6 +8,7 @@ import io.conclave.ctl.archive.copy.Copier;
 import io.conclave.ctl.archive.format.Entry;
 import io.conclave.ctl.archive.format.Origin;
 import io.conclave.ctl.archive.read.Archive;
+import io.conclave.ctl.archive.read.Base;
 import io.conclave.ctl.archive.read.Coverage;
 import io.conclave.ctl.archive.read.FetchedFiles;
 import io.conclave.ctl.archive.replay.Restoration;
@@ -15,6 +16,7 @@ import io.conclave.ctl.archive.store.Recipients;
 import io.conclave.ctl.archive.write.ArchiveWriter;
 import io.conclave.etcd.v3.EtcdExport;
 import io.conclave.etcd.v3.ImportOptions;
+import io.conclave.etcd.v3.SnapshotRecords;
 import io.conclave.etcd.v3.V3Import;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.CommandVersion;
@@ -131,7 +133,7 @@ final class ArchivePropertiesTest {
       case 3 -> bucket.isFlaky = !bucket.isFlaky;
       case 4 -> bucket.refusesDeletions = !bucket.refusesDeletions;
       case 5 -> loseObject();
-      case 6 -> writer.addBase(snapshot(), now);
+      case 6 -> writer.addBase(base(snapshot(), now));
       case 7, 8 -> {
         writer.merge(Instant.now().plus(KEEP));
         writer.deleteReplaced(Instant.MAX);
@@ -166,7 +168,7 @@ final class ArchivePropertiesTest {
     round();
     now = now.plusSeconds(40);
     if (!writer.newestBase().orElseThrow().time().isAfter(copier.state().keys().since())) {
-      writer.addBase(snapshot(), now);
+      writer.addBase(base(snapshot(), now));
     }
     writer.commit(tree.revision(), now);
     round();
@@ -276,5 +278,9 @@ final class ArchivePropertiesTest {
       export.writeTo(out);
     }
     return writer.downloadFile();
+  }
+
+  private static Base base(Path snapshot, Instant time) throws IOException {
+    return new Base(snapshot, SnapshotRecords.revision(snapshot), time);
   }
 }

@@ -19,6 +19,7 @@ import io.conclave.ctl.archive.read.Archive;
 import io.conclave.ctl.archive.read.Base;
 import io.conclave.ctl.archive.read.FetchedFiles;
 import io.conclave.ctl.archive.read.Listing;
+import io.conclave.ctl.archive.read.LocalFiles;
 import io.conclave.ctl.archive.read.Timeline;
 import io.conclave.ctl.archive.replay.ArchiveCheck;
 import io.conclave.ctl.archive.store.DirectoryStore;
@@ -344,6 +345,6 @@ final class ArchiveTest {
   }
 
   private List<String> problems() throws IOException {
-    return ArchiveCheck.problems(directory, line -> {});
+    return ArchiveCheck.problems(new LocalFiles(directory), Optional.empty(), line -> {});
   }
 }

@@ -13,6 +13,7 @@ import io.conclave.ctl.archive.format.Query;
 import io.conclave.ctl.archive.read.Archive;
 import io.conclave.ctl.archive.read.Base;
 import io.conclave.ctl.archive.read.Listing;
+import io.conclave.ctl.archive.read.LocalFiles;
 import io.conclave.ctl.archive.read.Timeline;
 import io.conclave.ctl.archive.replay.ArchiveCheck;
 import io.conclave.ctl.archive.store.DirectoryStore;
@@ -122,7 +123,10 @@ final class CopierTest {
     private void changed(String change) throws IOException {
       changes.add(change);
       if (isWhole && !Listing.of(directory).isEmpty()) {
-        assertEquals(List.of(), ArchiveCheck.problems(directory, line -> {}), changes::toString);
+        assertEquals(
+            List.of(),
+            ArchiveCheck.problems(new LocalFiles(directory), Optional.empty(), line -> {}),
+            changes::toString);
       }
       if (killsOneIn > 0 && random.nextInt(killsOneIn) == 0) {
         wasKilled = true;
@@ -295,7 +299,9 @@ final class CopierTest {
     Files.delete(file);
     copyAfter(Duration.ofMinutes(1));
     assertEquals("", copier.state().error());
-    assertEquals(List.of(), ArchiveCheck.problems(target.directory, line -> {}));
+    assertEquals(
+        List.of(),
+        ArchiveCheck.problems(new LocalFiles(target.directory), Optional.empty(), line -> {}));
   }
 
   @Test

@@ -22,6 +22,7 @@ import io.conclave.ctl.archive.read.Archive;
 import io.conclave.ctl.archive.read.Base;
 import io.conclave.ctl.archive.read.Coverage;
 import io.conclave.ctl.archive.read.FetchedFiles;
+import io.conclave.ctl.archive.read.LocalFiles;
 import io.conclave.ctl.archive.read.Timeline;
 import io.conclave.ctl.archive.replay.ArchiveCheck;
 import io.conclave.ctl.archive.store.StoreOptions;
@@ -97,11 +98,14 @@ final class SharedCopyTest {
     assertEquals(
         List.of(withClockAhead, lost, afterClockWasSetBack, fresh),
         Archive.open(copy).timelines().stream().map(Timeline::id).toList());
-    assertEquals(List.of(), ArchiveCheck.problems(copy, line -> {}));
+    assertEquals(
+        List.of(), ArchiveCheck.problems(new LocalFiles(copy), Optional.empty(), line -> {}));
 
     TimelineId absent = fresh.next();
     base(absent.next(), 8, 300, absent, fresh);
-    assertContains(ArchiveCheck.problems(copy, line -> {}).toString(), absent + " are missing");
+    assertContains(
+        ArchiveCheck.problems(new LocalFiles(copy), Optional.empty(), line -> {}).toString(),
+        absent + " are missing");
   }
 
   @Test
@@ -293,9 +297,12 @@ final class SharedCopyTest {
     base(lost, 7, 100);
     Files.createFile(
         copy.resolve(FileName.at(FileName.Kind.PART, lost, 63, Instant.ofEpochSecond(100)).text()));
-    assertEquals(List.of(), ArchiveCheck.problems(copy, line -> {}));
+    assertEquals(
+        List.of(), ArchiveCheck.problems(new LocalFiles(copy), Optional.empty(), line -> {}));
     segment(lost, 66, 67, "/key", 110);
-    assertContains(ArchiveCheck.problems(copy, line -> {}).toString(), "revisions 64 to 65");
+    assertContains(
+        ArchiveCheck.problems(new LocalFiles(copy), Optional.empty(), line -> {}).toString(),
+        "revisions 64 to 65");
   }
 
   @Test

@@ -11,7 +11,6 @@ import io.conclave.ctl.archive.read.Archive;
 import io.conclave.ctl.archive.read.ArchiveFiles;
 import io.conclave.ctl.archive.read.FetchedFiles;
 import io.conclave.ctl.archive.read.Listing;
-import io.conclave.ctl.archive.read.LocalFiles;
 import io.conclave.ctl.archive.read.MixedFiles;
 import io.conclave.ctl.archive.read.Timeline;
 import io.conclave.ctl.archive.write.ArchiveWriter;
@@ -30,12 +29,7 @@ import java.util.function.Consumer;
 public final class ArchiveCheck {
   private ArchiveCheck() {}
 
-  /** Reads all files, and returns one line for each problem. */
-  public static List<String> problems(Path directory, Consumer<String> lines) throws IOException {
-    return problems(new LocalFiles(directory), Optional.empty(), lines);
-  }
-
-  /** Reads the files of the chosen timeline, or else of all. */
+  /** Reads the files of the chosen timeline, or else of all. Returns a line for each problem. */
   public static List<String> problems(
       ArchiveFiles source, Optional<String> choice, Consumer<String> lines) throws IOException {
     List<Listing> timelines = Listing.select(Listing.of(source), choice);

@@ -192,11 +192,6 @@ public final class ArchiveWriter implements Closeable {
   }
 
   /** Moves a further snapshot into the timeline. Its revision must have been committed. */
-  public void addBase(Path snapshot, Instant time) throws IOException {
-    addBase(new Base(snapshot, SnapshotRecords.revision(snapshot), time));
-  }
-
-  /** Like {@link #addBase(Path, Instant)}, but does not read the whole file for its revision. */
   public void addBase(Base base) throws IOException {
     publish(timeline, ancestors, origin.orElseThrow(), base);
   }

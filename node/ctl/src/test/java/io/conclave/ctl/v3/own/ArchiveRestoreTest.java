@@ -10,10 +10,12 @@ import io.conclave.auth.AuthChange;
 import io.conclave.base.Bytes;
 import io.conclave.ctl.archive.format.Entry;
 import io.conclave.ctl.archive.format.Origin;
+import io.conclave.ctl.archive.read.Base;
 import io.conclave.ctl.archive.write.ArchiveWriter;
 import io.conclave.ctl.archive.write.Verifications;
 import io.conclave.etcd.v3.EtcdExport;
 import io.conclave.etcd.v3.ImportOptions;
+import io.conclave.etcd.v3.SnapshotRecords;
 import io.conclave.etcd.v3.V3Import;
 import io.conclave.keyspace.AttributeCodec;
 import io.conclave.keyspace.command.Command;
@@ -165,7 +167,7 @@ class ArchiveRestoreTest {
   void quotasAreThoseOfTheMoment() throws IOException {
     apply(new Command.RaiseVersion(CommandVersion.PREFIX_QUOTA.number));
     setQuota("/a/", 1);
-    writer.addBase(snapshot(), START.plusSeconds(tree.revision()));
+    writer.addBase(base(snapshot(), START.plusSeconds(tree.revision())));
     List<KeySpace> moments = List.of(tree, setQuota("/b/", 2), setQuota("/a/", 0));
     for (KeySpace moment : moments) {
       assertContains(restore(0, "--to=" + moment.revision()), "prefix quota");
@@ -192,11 +194,11 @@ class ArchiveRestoreTest {
 
   @Test
   void verifyFindsALostDelete() throws IOException {
-    writer.addBase(snapshot(), START.plusSeconds(1));
+    writer.addBase(base(snapshot(), START.plusSeconds(1)));
     assertContains(verify(0), "equals the next snapshot");
     apply(new Command.Delete(KeyPath.of(Bytes.utf8("/kept")), false, false));
     writer.commit(tree.revision(), START.plusSeconds(2));
-    writer.addBase(snapshot(), START.plusSeconds(2));
+    writer.addBase(base(snapshot(), START.plusSeconds(2)));
     assertContains(verify(1), "only the replay has the key /kept");
   }
 
@@ -204,7 +206,7 @@ class ArchiveRestoreTest {
   void verifyFindsAWrongValue() throws IOException {
     set("/key", false, Ttl.PERMANENT);
     add(put("/key", tree.revision(), 0), 0);
-    writer.addBase(snapshot(), START.plusSeconds(60));
+    writer.addBase(base(snapshot(), START.plusSeconds(60)));
     assertContains(verify(1), "the key /key has");
     assertEquals(Optional.empty(), Verifications.read(archive).passed());
   }
@@ -413,5 +415,9 @@ class ArchiveRestoreTest {
                 Stream.of("archive", "restore", archive.toString(), file.toString()),
                 Stream.of(flags))
             .toList());
+  }
+
+  private static Base base(Path snapshot, Instant time) throws IOException {
+    return new Base(snapshot, SnapshotRecords.revision(snapshot), time);
   }
 }

@@ -4,8 +4,10 @@ import io.conclave.base.Bytes;
 import io.conclave.ctl.CtlOutput;
 import io.conclave.ctl.archive.copy.CopyState;
 import io.conclave.ctl.archive.format.Origin;
+import io.conclave.ctl.archive.read.Base;
 import io.conclave.ctl.archive.write.ArchiveWriter;
 import io.conclave.etcd.v3.EtcdExport;
+import io.conclave.etcd.v3.SnapshotRecords;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.key.Ttl;
@@ -54,7 +56,7 @@ class ArchiveStatusTest {
   @Test
   void aRecordedGapIsShownAndIsNoProblem() throws IOException {
     writer.commit(7, start.plusSeconds(10));
-    writer.addBase(snapshotAt(7), start.plusSeconds(10));
+    writer.addBase(base(snapshotAt(7), start.plusSeconds(10)));
     writer.begin(
         new Origin(true, 1, Origin.Cause.GAP, "compacted"), snapshotAt(9), start.plusSeconds(60));
     expect("status", 0, "revisions 5 to 7", "revisions 9 to 9", "(compacted)");
@@ -71,7 +73,7 @@ class ArchiveStatusTest {
     for (int revision = 6; revision <= 11; revision++) {
       writer.commit(revision, start.plusSeconds(revision));
     }
-    writer.addBase(snapshotAt(9), start.plusSeconds(9));
+    writer.addBase(base(snapshotAt(9), start.plusSeconds(9)));
     Files.delete(file("*07.changes"));
     Files.delete(file("*11.changes"));
     expect(
@@ -175,5 +177,9 @@ class ArchiveStatusTest {
     List<String> words = new ArrayList<>(List.of(("archive " + command).split(" ", -1)));
     words.add(archive.toString());
     CtlOutput.assertContains(CtlOutput.run(status, words).replace('"', '\''), parts);
+  }
+
+  private static Base base(Path snapshot, Instant time) throws IOException {
+    return new Base(snapshot, SnapshotRecords.revision(snapshot), time);
   }
 }
