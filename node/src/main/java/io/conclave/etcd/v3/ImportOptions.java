@@ -22,20 +22,10 @@ public record ImportOptions(
     Consumer<String> progress,
     boolean retries) {
 
-  /** Creates options with retries. */
-  public ImportOptions(
-      boolean dropV2Data,
-      boolean dropV3Data,
-      Optional<Store> winner,
-      Path scratch,
-      Consumer<String> progress) {
-    this(dropV2Data, dropV3Data, winner, scratch, progress, true);
-  }
-
-  /** Creates options that keep the v2 store. */
+  /** Creates options with retries that keep the v2 store. */
   public ImportOptions(
       boolean dropV3Data, Optional<Store> winner, Path scratch, Consumer<String> progress) {
-    this(false, dropV3Data, winner, scratch, progress);
+    this(false, dropV3Data, winner, scratch, progress, true);
   }
 
   public ImportOptions withDropV2Data(boolean drop) {

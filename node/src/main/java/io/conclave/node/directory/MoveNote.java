@@ -37,11 +37,6 @@ public record MoveNote(
   private static final int LINES = 6;
   private static final int DIGEST_BYTES = 16;
 
-  /** Creates a note without stores. */
-  public MoveNote(String etcdFiles, String token, LogPosition position, String options) {
-    this(etcdFiles, token, position, options, List.of());
-  }
-
   /** Returns a short hash of {@code content}, in hex digits. */
   public static String digest(Bytes content) {
     try {

@@ -77,7 +77,7 @@ final class DataChoiceTest {
 
   @Test
   void dataThatWasImportedWithOtherFlagsIsNotFollowed() throws Exception {
-    var bumped = new MoveNote("", "bumped", new LogPosition(4, 200), "--bump-revision");
+    var bumped = new MoveNote("", "bumped", new LogPosition(4, 200), "--bump-revision", List.of());
     assertEquals("none", choice(waiting(bumped)));
     assertRefused("--bump-revision", formed(bumped, OTHER));
   }
@@ -156,7 +156,7 @@ final class DataChoiceTest {
   }
 
   private static MoveNote note(String token, long term, long index) {
-    return new MoveNote("files", token, new LogPosition(term, index), "");
+    return new MoveNote("files", token, new LogPosition(term, index), "", List.of());
   }
 
   /** Returns the note of a member that has these hashes from revision 1 on. */

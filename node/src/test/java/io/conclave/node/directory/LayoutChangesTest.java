@@ -189,7 +189,7 @@ final class LayoutChangesTest {
 
   private void writeMember(boolean nested) throws Exception {
     DataLayout own = layout.withNesting(nested);
-    var note = new MoveNote(layout.etcdFilesDigest(), "token", etcdEnd, "");
+    var note = new MoveNote(layout.etcdFilesDigest(), "token", etcdEnd, "", List.of());
     write(own.member().resolve("takeover"), note.encode());
     write(own.member().resolve("identity"), IDENTITY.encode());
     write(own.member().resolve("lock"), "");

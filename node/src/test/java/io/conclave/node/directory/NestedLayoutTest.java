@@ -17,7 +17,7 @@ final class NestedLayoutTest {
   private static final LogPosition END = new LogPosition(1, 1);
   private static final String URL = "http://a:2380";
   private static final MoveNote NOTE =
-      new MoveNote("", MoveNote.tokenOf("newer", URL, ""), END, "");
+      new MoveNote("", MoveNote.tokenOf("newer", URL, ""), END, "", List.of());
 
   @Test
   void aRestoreOfAnotherSnapshotIsNotTheSourceOfTheTakeover() {
