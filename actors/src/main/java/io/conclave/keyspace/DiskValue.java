@@ -29,9 +29,7 @@ public interface DiskValue extends Value {
   }
 
   /** Returns {@link #checksumOf} the sound bytes. A member's values know it without a read. */
-  default long checksum() {
-    return checksumOf(read());
-  }
+  long checksum();
 
   @Override
   default int crc32c() {
@@ -43,9 +41,7 @@ public interface DiskValue extends Value {
    * read for each run. The others are left out, and so are those that fail, for which {@link #read}
    * gives the reason. Together, the results keep no more alive than their own bytes. May block.
    */
-  default IdentityHashMap<Value, Bytes> readNeighbours(List<Value> values) {
-    return new IdentityHashMap<>();
-  }
+  IdentityHashMap<Value, Bytes> readNeighbours(List<Value> values);
 
   /**
    * Writes the value again if {@code bytes} have its length and checksum. Never blocks.

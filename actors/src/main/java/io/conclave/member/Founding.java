@@ -29,22 +29,16 @@ public interface Founding {
   Beginning beginning();
 
   /** Returns the {@link Holdings#restoreFlags} of the data directory. */
-  default long restoreFlags() {
-    return 0;
-  }
+  long restoreFlags();
 
   /**
    * Whether the member continues alone because the others are lost for good. It is true at most
    * until {@link #formed} is called, so that members that join later are kept.
    */
-  default boolean forcesNewCluster() {
-    return false;
-  }
+  boolean forcesNewCluster();
 
   /** Returns how the member is forced, if it {@link #forcesNewCluster}. */
-  default ForcedStart.Options forcing() {
-    return ForcedStart.Options.DEFAULT;
-  }
+  ForcedStart.Options forcing();
 
   /**
    * Records that the log exists on disk; durable when it returns. Called before the member sends

@@ -23,14 +23,10 @@ public interface JournalFactory {
   SnapshotFiles snapshots();
 
   /** Returns the store for large values, to which the journal's snapshots refer. */
-  default ValueStore values() {
-    return ValueStore.IN_HEAP;
-  }
+  ValueStore values();
 
   /** Returns how {@link #values} are scrubbed and reported; empty if they are not on disk. */
-  default Optional<RepairSettings> repair() {
-    return Optional.empty();
-  }
+  Optional<RepairSettings> repair();
 
   /**
    * Whether the disk has enough free space for appends. While it has not, writes are refused and
@@ -42,7 +38,5 @@ public interface JournalFactory {
    * Returns the free disk space beyond the reserve as it was last measured. It may be negative,
    * because appends may use most of the reserve.
    */
-  default long spareBytes() {
-    return Long.MAX_VALUE;
-  }
+  long spareBytes();
 }

@@ -1,7 +1,9 @@
 package io.conclave.member;
 
+import io.conclave.keyspace.ValueStore;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.peer.SnapshotFiles;
+import io.conclave.member.repair.RepairSettings;
 import io.conclave.raft.core.HardState;
 import io.conclave.raft.core.JournalEvent;
 import io.conclave.raft.core.JournalFold;
@@ -67,6 +69,21 @@ final class JournalDisk {
       @Override
       public boolean hasSpace() {
         return true;
+      }
+
+      @Override
+      public ValueStore values() {
+        return ValueStore.IN_HEAP;
+      }
+
+      @Override
+      public Optional<RepairSettings> repair() {
+        return Optional.empty();
+      }
+
+      @Override
+      public long spareBytes() {
+        return Long.MAX_VALUE;
       }
     };
   }

@@ -17,6 +17,7 @@ import io.conclave.member.peer.Incarnation;
 import io.conclave.member.peer.NoStreams;
 import io.conclave.member.peer.PinStore;
 import io.conclave.member.peer.Pins;
+import io.conclave.member.recovery.ForcedStart;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
 import io.conclave.raft.core.Proposal;
@@ -268,6 +269,21 @@ final class LoopbackMember implements AutoCloseable {
     @Override
     public void formed() {
       formed = true;
+    }
+
+    @Override
+    public long restoreFlags() {
+      return 0;
+    }
+
+    @Override
+    public boolean forcesNewCluster() {
+      return false;
+    }
+
+    @Override
+    public ForcedStart.Options forcing() {
+      return new ForcedStart.Options(Optional.empty(), false);
     }
   }
 }

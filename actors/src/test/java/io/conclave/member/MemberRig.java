@@ -12,6 +12,7 @@ import io.conclave.member.peer.Incarnation;
 import io.conclave.member.peer.Origin;
 import io.conclave.member.peer.PeerDirectory;
 import io.conclave.member.peer.SnapshotFiles;
+import io.conclave.member.repair.RepairSettings;
 import io.conclave.metrics.Metrics;
 import io.conclave.raft.core.BootstrapEntry;
 import io.conclave.raft.core.JournalEvent;
@@ -92,6 +93,21 @@ final class MemberRig {
     @Override
     public boolean hasSpace() {
       return diskHasSpace.get();
+    }
+
+    @Override
+    public ValueStore values() {
+      return ValueStore.IN_HEAP;
+    }
+
+    @Override
+    public Optional<RepairSettings> repair() {
+      return Optional.empty();
+    }
+
+    @Override
+    public long spareBytes() {
+      return Long.MAX_VALUE;
     }
   }
 

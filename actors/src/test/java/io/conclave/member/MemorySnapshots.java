@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.zip.CRC32C;
 
 /** Snapshot files in memory, and the one that comes from another member. */
@@ -151,5 +152,10 @@ final class MemorySnapshots implements SnapshotFiles {
 
     @Override
     public void close() {}
+  }
+
+  @Override
+  public OptionalLong servedBytes(LogPosition snapshot) {
+    return OptionalLong.empty();
   }
 }

@@ -16,6 +16,7 @@ import io.conclave.member.peer.Incarnation;
 import io.conclave.member.peer.NoStreams;
 import io.conclave.member.peer.PinStore;
 import io.conclave.member.peer.Pins;
+import io.conclave.member.recovery.ForcedStart;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
 import io.conclave.raft.core.Stamp;
@@ -122,6 +123,21 @@ final class SingleMember {
     @Override
     public void formed() {
       formed = true;
+    }
+
+    @Override
+    public long restoreFlags() {
+      return 0;
+    }
+
+    @Override
+    public boolean forcesNewCluster() {
+      return false;
+    }
+
+    @Override
+    public ForcedStart.Options forcing() {
+      return new ForcedStart.Options(Optional.empty(), false);
     }
   }
 

@@ -28,9 +28,7 @@ public interface SnapshotFiles {
   /**
    * Returns the size of a snapshot that peers are reading, if it is known. Only displays use it.
    */
-  default OptionalLong servedBytes(LogPosition snapshot) {
-    return OptionalLong.empty();
-  }
+  OptionalLong servedBytes(LogPosition snapshot);
 
   /**
    * Whether this member may need the offered snapshot: it has none that is as new, and no snapshot

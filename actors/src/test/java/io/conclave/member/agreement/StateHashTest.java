@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import io.conclave.auth.AuthChange;
 import io.conclave.base.Bytes;
+import io.conclave.base.Value;
 import io.conclave.keyspace.CommandCodec;
 import io.conclave.keyspace.DiskValue;
 import io.conclave.keyspace.TreeCodec;
@@ -17,6 +18,7 @@ import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Stamp;
 import java.util.ArrayList;
 import java.util.HexFormat;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -63,6 +65,11 @@ final class StateHashTest {
     @Override
     public Check verify() {
       return Check.DAMAGED;
+    }
+
+    @Override
+    public IdentityHashMap<Value, Bytes> readNeighbours(List<Value> values) {
+      return new IdentityHashMap<>();
     }
   }
 

@@ -19,6 +19,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Random;
 import org.apache.pekko.actor.testkit.typed.javadsl.BehaviorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestInbox;
@@ -254,5 +255,10 @@ final class SnapshotTransferTest {
 
     @Override
     public void close() {}
+
+    @Override
+    public OptionalLong servedBytes(LogPosition snapshot) {
+      return OptionalLong.empty();
+    }
   }
 }

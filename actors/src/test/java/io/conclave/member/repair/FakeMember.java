@@ -12,6 +12,7 @@ import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.state.KeySpaceBatch;
 import io.conclave.raft.core.Stamp;
 import java.util.ArrayList;
+import java.util.IdentityHashMap;
 import java.util.List;
 
 /** A tree whose large values can be damaged. Ten values in a row share a file. */
@@ -82,6 +83,16 @@ final class FakeMember implements ValueStore {
       boolean isNew = flipped && !damaged;
       damaged = flipped;
       return isNew ? Check.DAMAGED : Check.NOTHING_NEW;
+    }
+
+    @Override
+    public long checksum() {
+      return DiskValue.checksumOf(read());
+    }
+
+    @Override
+    public IdentityHashMap<Value, Bytes> readNeighbours(List<Value> values) {
+      return new IdentityHashMap<>();
     }
   }
 

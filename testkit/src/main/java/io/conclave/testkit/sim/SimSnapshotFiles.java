@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.random.RandomGenerator;
 import java.util.zip.CRC32C;
 
@@ -313,5 +314,10 @@ final class SimSnapshotFiles implements SnapshotFiles {
     values.ifPresent(present ->
         present.log.copiedInSnapshots(SimValueSnapshot.decode(named.bytes).containedBytes()));
     return find(meta).orElseThrow();
+  }
+
+  @Override
+  public OptionalLong servedBytes(LogPosition snapshot) {
+    return OptionalLong.empty();
   }
 }
