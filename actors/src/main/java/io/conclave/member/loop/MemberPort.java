@@ -70,9 +70,7 @@ public interface MemberPort {
    * MemberLoop#backlogRead} follows if it has a result. A member whose options allow no backlog
    * never calls this.
    */
-  default void backlog(Effect.OnBacklog task) {
-    throw new UnsupportedOperationException("this member has no store for a backlog");
-  }
+  void backlog(Effect.OnBacklog task);
 
   /**
    * Finds and checks the file of a saved snapshot, which may take long; {@link
@@ -98,32 +96,22 @@ public interface MemberPort {
   long diskSpareBytes();
 
   /** Returns false while a backlog would take disk space that puts into this tree lack. */
-  default boolean backlogHasRoom(KeySpace tree) {
-    return true;
-  }
+  boolean backlogHasRoom(KeySpace tree);
 
   /** Returns this member's alarms, or empty until they are measured. */
-  default Optional<AlarmReport> ownAlarms() {
-    return Optional.empty();
-  }
+  Optional<AlarmReport> ownAlarms();
 
   /** Publishes the latest report of each peer that has sent one lately. */
   default void peerAlarms(Map<MemberId, AlarmReport> reports) {}
 
   /** Whether the journal has finished a sync since the last call. An event can take several. */
-  default boolean takeJournalProgress() {
-    return false;
-  }
+  boolean takeJournalProgress();
 
   /** Returns the state of the link to a peer; empty while it is too early to tell. */
-  default Optional<Fitness.Link> linkTo(MemberId peer) {
-    return Optional.empty();
-  }
+  Optional<Fitness.Link> linkTo(MemberId peer);
 
   /** Returns a count that grows while the connection for entries and snapshots to a peer moves. */
-  default long deliveriesTo(MemberId peer) {
-    return 0;
-  }
+  long deliveriesTo(MemberId peer);
 
   /** Observes that this leader has decided to leave. */
   default void handsOver(HandOver decision) {}
@@ -150,9 +138,7 @@ public interface MemberPort {
   void send(MemberId to, RaftMessage message);
 
   /** Returns the port for the comparison between members. Called once, when the loop is created. */
-  default AgreementPort agreement() {
-    return AgreementPort.NONE;
-  }
+  AgreementPort agreement();
 
   /** Reports that this member has applied its own removal. Called once. */
   void removed();

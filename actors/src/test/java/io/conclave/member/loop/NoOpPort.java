@@ -3,6 +3,9 @@ package io.conclave.member.loop;
 import io.conclave.keyspace.CompactionPolicy;
 import io.conclave.keyspace.Proposer;
 import io.conclave.keyspace.state.KeySpace;
+import io.conclave.member.agreement.AgreementPort;
+import io.conclave.member.peer.Fitness;
+import io.conclave.member.peer.PeerMessage.AlarmReport;
 import io.conclave.raft.core.Effect;
 import io.conclave.raft.core.Input;
 import io.conclave.raft.core.JournalEvent;
@@ -13,6 +16,7 @@ import io.conclave.raft.core.RaftCore;
 import io.conclave.raft.core.RaftMessage;
 import io.conclave.raft.core.SnapshotMeta;
 import java.util.List;
+import java.util.Optional;
 
 /** A {@link MemberPort} that does nothing. Tests override the methods that they need. */
 class NoOpPort implements MemberPort {
@@ -71,4 +75,39 @@ class NoOpPort implements MemberPort {
 
   @Override
   public void drained(List<Effect> effects, RaftCore core) {}
+
+  @Override
+  public void backlog(Effect.OnBacklog task) {
+    throw new UnsupportedOperationException("this member has no store for a backlog");
+  }
+
+  @Override
+  public boolean backlogHasRoom(KeySpace tree) {
+    return true;
+  }
+
+  @Override
+  public Optional<AlarmReport> ownAlarms() {
+    return Optional.empty();
+  }
+
+  @Override
+  public boolean takeJournalProgress() {
+    return false;
+  }
+
+  @Override
+  public Optional<Fitness.Link> linkTo(MemberId peer) {
+    return Optional.empty();
+  }
+
+  @Override
+  public long deliveriesTo(MemberId peer) {
+    return 0;
+  }
+
+  @Override
+  public AgreementPort agreement() {
+    return AgreementPort.NONE;
+  }
 }

@@ -6,6 +6,7 @@ import io.conclave.keyspace.CommandCodec;
 import io.conclave.keyspace.CompactionPolicy;
 import io.conclave.keyspace.Proposer;
 import io.conclave.keyspace.state.KeySpace;
+import io.conclave.member.agreement.AgreementPort;
 import io.conclave.member.loop.Clocks;
 import io.conclave.member.loop.FitnessTable;
 import io.conclave.member.loop.HandOver;
@@ -563,5 +564,20 @@ final class SimMember implements MemberPort {
     if (cluster.promises.wasTransferredTo(host.id, term)) {
       host.count(CountedEvent.LEADERSHIP_HANDED_OVER);
     }
+  }
+
+  @Override
+  public boolean backlogHasRoom(KeySpace tree) {
+    return true;
+  }
+
+  @Override
+  public boolean takeJournalProgress() {
+    return false;
+  }
+
+  @Override
+  public AgreementPort agreement() {
+    return AgreementPort.NONE;
   }
 }

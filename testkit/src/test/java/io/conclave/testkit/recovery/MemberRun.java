@@ -16,6 +16,7 @@ import io.conclave.member.loop.MemberLoop;
 import io.conclave.member.loop.MemberPort;
 import io.conclave.member.loop.Request;
 import io.conclave.member.peer.Boot;
+import io.conclave.member.peer.Fitness;
 import io.conclave.member.peer.IdentityRefusal;
 import io.conclave.member.peer.Lineage;
 import io.conclave.member.peer.Origin;
@@ -338,4 +339,29 @@ final class MemberRun implements MemberPort, AgreementPort, PeerHandshakes.Effec
 
   @Override
   public void refusedBy(MemberId peer, IdentityRefusal why, String text) {}
+
+  @Override
+  public void backlog(Effect.OnBacklog task) {
+    throw new UnsupportedOperationException("this member has no store for a backlog");
+  }
+
+  @Override
+  public boolean backlogHasRoom(KeySpace tree) {
+    return true;
+  }
+
+  @Override
+  public boolean takeJournalProgress() {
+    return false;
+  }
+
+  @Override
+  public Optional<Fitness.Link> linkTo(MemberId peer) {
+    return Optional.empty();
+  }
+
+  @Override
+  public long deliveriesTo(MemberId peer) {
+    return 0;
+  }
 }
