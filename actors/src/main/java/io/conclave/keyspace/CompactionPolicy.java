@@ -14,10 +14,6 @@ import java.util.Optional;
  */
 public record CompactionPolicy(
     Retention retention, TreeLimit limit, long heapBytesMax, long guaranteedBytes) {
-  /** Never compacts. */
-  public static final CompactionPolicy NEVER =
-      new CompactionPolicy(Retention.UNLIMITED, new TreeLimit(-1, 1L << 40), 1L << 60, 1L << 60);
-
   /** A history that exceeds a limit is cut to one step below it, so that compactions are rare. */
   private static final int STEPS = 10;
 

@@ -81,7 +81,11 @@ final class CompactionPolicyTest {
 
   @Test
   void onlyAHistoryFarBeyondItsShareEndangersTheHeap() {
-    overwrite(1000, 100, CompactionPolicy.NEVER, 0);
+    overwrite(
+        1000,
+        100,
+        new CompactionPolicy(Retention.UNLIMITED, new TreeLimit(-1, 1L << 40), 1L << 60, 1L << 60),
+        0);
     long bytes = store.tree.changes().heapBytes();
     var limit = new TreeLimit(-1, bytes);
     assertFalse(

@@ -8,6 +8,8 @@ import io.conclave.keyspace.AppliedTree;
 import io.conclave.keyspace.CommandCodec;
 import io.conclave.keyspace.CompactionPolicy;
 import io.conclave.keyspace.Proposer;
+import io.conclave.keyspace.Retention;
+import io.conclave.keyspace.TreeLimit;
 import io.conclave.keyspace.VersionPolicy;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.CommandVersion;
@@ -167,7 +169,8 @@ final class MemberLoopTest {
             NewCore.OPTIONS,
             1 << 30,
             HistoryLimits.ofEvents(100),
-            CompactionPolicy.NEVER,
+            new CompactionPolicy(
+                Retention.UNLIMITED, new TreeLimit(-1, 1L << 40), 1L << 60, 1L << 60),
             new MemberLoop.Intervals(TICK, 100 * TICK, 100 * TICK, 500 * TICK)),
         new PeerDirectory(new Origin(7, SELF, new Incarnation(1, 1), new Boot(1, 7), 1)),
         new MemberLoop.Start(log, tree, Pins.NONE, "a:2380", 0),

@@ -10,6 +10,7 @@ import io.conclave.keyspace.CommandCodec;
 import io.conclave.keyspace.CompactionPolicy;
 import io.conclave.keyspace.Proposer;
 import io.conclave.keyspace.Retention;
+import io.conclave.keyspace.TreeLimit;
 import io.conclave.keyspace.VersionPolicy;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.HistoryLimits;
@@ -52,7 +53,7 @@ final class TwoLoopsTest {
   private static final long TICK = 10_000_000;
   private static final int SETTLE_TICKS = 500;
   private static final CompactionPolicy FOR_DISK_SPACE =
-      new CompactionPolicy(Retention.UNLIMITED, CompactionPolicy.NEVER.limit(), 1L << 60, 0);
+      new CompactionPolicy(Retention.UNLIMITED, new TreeLimit(-1, 1L << 40), 1L << 60, 0);
 
   private static final int PREVIOUS = CommandCodec.PREVIOUS_RELEASE_VERSION;
 

@@ -4,6 +4,8 @@ import io.conclave.keyspace.AppliedTree;
 import io.conclave.keyspace.CommandCodec;
 import io.conclave.keyspace.CompactionPolicy;
 import io.conclave.keyspace.Proposer;
+import io.conclave.keyspace.Retention;
+import io.conclave.keyspace.TreeLimit;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.agreement.Agreement;
@@ -88,7 +90,8 @@ final class MemberRun implements MemberPort, AgreementPort, PeerHandshakes.Effec
                 OPTIONS,
                 1 << 20,
                 Volume.HISTORY,
-                CompactionPolicy.NEVER,
+                new CompactionPolicy(
+                    Retention.UNLIMITED, new TreeLimit(-1, 1L << 40), 1L << 60, 1L << 60),
                 new MemberLoop.Intervals(Machines.TICK_NANOS, SECOND, SECOND, 3 * SECOND)),
             directory,
             new MemberLoop.Start(
