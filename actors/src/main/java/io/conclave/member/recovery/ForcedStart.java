@@ -56,9 +56,7 @@ public final class ForcedStart {
    *     unless it was the only voter
    * @param joinsAutomatically whether the member has {@code --auto-join}
    */
-  public record Options(Optional<Jump> jump, boolean joinsAutomatically) {
-    public static final Options DEFAULT = new Options(Optional.empty(), false);
-  }
+  public record Options(Optional<Jump> jump, boolean joinsAutomatically) {}
 
   /**
    * What a forced start does.

@@ -44,6 +44,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 final class ForcedStartTest {
+  private static final ForcedStart.Options NO_FLAGS =
+      new ForcedStart.Options(Optional.empty(), false);
   private static final Stamp STAMP = new Stamp(5, Jump.EPOCH_MILLIS + 999_995);
 
   /** The index of the clock at the forced start, 1,010 seconds after its epoch. */
@@ -137,7 +139,7 @@ final class ForcedStartTest {
   void clientsThatNameASkippedRevisionAreToldSoAlsoAfterASnapshot() {
     found(3, 0, CommandVersion.INFERRED_MARKS.number);
     long last = tree().revision();
-    long distance = force(FIRST, false, ForcedStart.Options.DEFAULT).distance();
+    long distance = force(FIRST, false, NO_FLAGS).distance();
     assertTrue(last + distance >= CLOCK && last + distance <= CLOCK + last);
     put();
     var reader = new TreeCodec.Reader();
@@ -199,7 +201,7 @@ final class ForcedStartTest {
   void theMemberServesOnlyAfterItsJump() {
     found(3, 0, CommandCodec.VERSION);
     HardState before = state().hardState();
-    force(FIRST, false, ForcedStart.Options.DEFAULT);
+    force(FIRST, false, NO_FLAGS);
     var hard = new HardState(log.getLast().term(), MemberId.NONE, before.commit());
     var restarted = new RecoveredState(hard, Optional.empty(), LogPosition.ORIGIN, log);
     assertEquals(before.commit() + 2, ForcedStart.pendingJump(restarted));
@@ -209,7 +211,7 @@ final class ForcedStartTest {
   @Test
   void aSoleVoterJumpsOnlyOnRequest() {
     found(1, 1, CommandCodec.VERSION);
-    ForcedStart.Plan plan = force(FIRST, false, ForcedStart.Options.DEFAULT);
+    ForcedStart.Plan plan = force(FIRST, false, NO_FLAGS);
     assertEquals(0, plan.distance());
     assertFalse(plan.mayRepeat());
     long index = tree().index();
@@ -223,7 +225,7 @@ final class ForcedStartTest {
   @Test
   void aHeldMemberJumpsWithTheFormatOfThePreviousRelease() {
     found(3, 0, CommandVersion.INFERRED_MARKS.number);
-    assertTrue(force(FIRST, true, ForcedStart.Options.DEFAULT).distance() > 0);
+    assertTrue(force(FIRST, true, NO_FLAGS).distance() > 0);
     assertEquals(CommandCodec.PREVIOUS_RELEASE_VERSION, tree().commandVersion());
   }
 
@@ -233,7 +235,7 @@ final class ForcedStartTest {
       int version, boolean isHeld, boolean ends) {
     found(3, 0, version);
     append(new Command.Grant(7, 60));
-    assertEquals(ends, force(FIRST, isHeld, ForcedStart.Options.DEFAULT).endsSessions());
+    assertEquals(ends, force(FIRST, isHeld, NO_FLAGS).endsSessions());
     assertEquals(ends, tree().lease(7).isEmpty());
     assertEquals(ends ? CommandCodec.VERSION : version, tree().commandVersion());
   }
@@ -241,7 +243,7 @@ final class ForcedStartTest {
   @Test
   void aHoldThatCameTooLateAllowsTheJump() {
     found(3, 0, CommandCodec.VERSION);
-    assertTrue(force(FIRST, true, ForcedStart.Options.DEFAULT).distance() > 0);
+    assertTrue(force(FIRST, true, NO_FLAGS).distance() > 0);
   }
 
   @Test
@@ -269,7 +271,7 @@ final class ForcedStartTest {
   @Test
   void withoutAutoJoinNoMemberGetsAnEntry() {
     found(3, 3, CommandCodec.VERSION);
-    force(FOURTH, false, ForcedStart.Options.DEFAULT);
+    force(FOURTH, false, NO_FLAGS);
     assertEquals(1, tree().members().size());
   }
 
@@ -296,7 +298,7 @@ final class ForcedStartTest {
   void theEntriesThatAForcedLearnerLacksWereNotReplacedByAnElection() {
     found(3, 1, CommandVersion.INFERRED_MARKS.number);
     var later = new Ancestry.Mark(2, STAMP.wallOffset(), log.size() + 1L, log.size());
-    force(FOURTH, true, ForcedStart.Options.DEFAULT);
+    force(FOURTH, true, NO_FLAGS);
     assertFalse(new Ancestry(List.of(), state()).includes(later));
   }
 

@@ -127,7 +127,7 @@ public final class MemberLog {
                 treeAt(snapshotIndex),
                 self,
                 VersionPolicy.of(false),
-                ForcedStart.Options.DEFAULT,
+                new ForcedStart.Options(Optional.empty(), false),
                 WALL_OFFSET);
         entries.addAll(plan.event().orElseThrow().entries());
         step("restart");
