@@ -36,11 +36,6 @@ public final class DirectoryRules {
       boolean wroteSinceStart,
       boolean servedSinceStart,
       Optional<Ancestry.Mark> inherited) {
-    /** Describes a member whose own log has its newest write. */
-    public Evidence(Holdings data, boolean wroteSinceStart, boolean servedSinceStart) {
-      this(data, wroteSinceStart, servedSinceStart, Optional.empty());
-    }
-
     /** Returns the place of the newest write, or empty if the directory has no writes. */
     public Optional<Ancestry.Mark> mark(Ancestry ancestry) {
       return ancestry.markOf(data).map(own -> inherited.orElse(own));

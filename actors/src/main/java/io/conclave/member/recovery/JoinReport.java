@@ -70,23 +70,6 @@ public sealed interface JoinReport {
       long commitIndex,
       long unwrittenSinceMillis)
       implements JoinReport {
-    /** Creates the report of a voter, without its commit index. */
-    public Running(
-        long clusterId,
-        MemberId self,
-        boolean leads,
-        String plan,
-        List<ClusterMember> members,
-        Set<MemberId> removed,
-        List<Verdict> verdicts,
-        List<List<String>> declared,
-        boolean isBlocked,
-        List<Conflict> conflicts) {
-      this(
-          clusterId, self, leads, plan, members, removed, verdicts, declared, isBlocked, conflicts,
-          false, 0, 0);
-    }
-
     /** Whether this is a member of that cluster, and has removed {@code member}. */
     public boolean hasRemoved(long cluster, MemberId member) {
       return clusterId == cluster && removed.contains(member);

@@ -33,18 +33,7 @@ public final class RejoinRules {
       boolean hasYielded,
       boolean hasServed,
       Supplier<Optional<Conflict>> writes,
-      Supplier<Log> log) {
-    /** Describes a voter. */
-    public Stored(
-        long clusterId,
-        MemberId id,
-        List<String> peerUrls,
-        Set<MemberId> objectors,
-        boolean hasServed,
-        Supplier<Optional<Conflict>> writes) {
-      this(clusterId, id, peerUrls, objectors, false, hasServed, writes, () -> Log.OF_VOTER);
-    }
-  }
+      Supplier<Log> log) {}
 
   /**
    * What a member's log says about it.

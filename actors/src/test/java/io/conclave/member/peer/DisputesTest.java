@@ -327,7 +327,10 @@ final class DisputesTest {
               introduction,
               () ->
                   new DirectoryRules.Evidence(
-                      Holdings.of(written.getOrDefault(id, NewestWrite.NONE)), false, false),
+                      Holdings.of(written.getOrDefault(id, NewestWrite.NONE)),
+                      false,
+                      false,
+                      Optional.empty()),
               new Ancestry(List.of(), RecoveredState.NOTHING),
               new TakeoverTracker(
                   Optional.empty(), new Ancestry(List.of(), RecoveredState.NOTHING)),

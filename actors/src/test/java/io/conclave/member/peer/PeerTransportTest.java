@@ -321,7 +321,9 @@ final class PeerTransportTest {
                     directory,
                     recovered,
                     introduction,
-                    () -> new DirectoryRules.Evidence(Holdings.of(NewestWrite.SOME), false, false),
+                    () ->
+                        new DirectoryRules.Evidence(
+                            Holdings.of(NewestWrite.SOME), false, false, Optional.empty()),
                     new Ancestry(List.of(), RecoveredState.NOTHING),
                     new TakeoverTracker(
                         Optional.empty(), new Ancestry(List.of(), RecoveredState.NOTHING)),

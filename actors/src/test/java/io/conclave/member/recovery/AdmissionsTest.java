@@ -104,7 +104,10 @@ final class AdmissionsTest {
               verdicts,
               List.of(),
               false,
-              List.of());
+              List.of(),
+              false,
+              0,
+              0);
       Map<String, JoinReport> peers = Map.of("m1", report);
       assertEquals(new Step.Join(OLD, report), JoinRules.next(process, false, true, peers));
       for (Empty other : List.of(process("m2", 2, 20), process("m3", 4, 40))) {
@@ -249,7 +252,15 @@ final class AdmissionsTest {
 
   private boolean joinsAgain(Set<MemberId> objectors, Admissions first, Admissions second) {
     return RejoinRules.next(
-            new RejoinRules.Stored(1, OLD, urls(3), objectors, false, Optional::empty),
+            new RejoinRules.Stored(
+                1,
+                OLD,
+                urls(3),
+                objectors,
+                false,
+                false,
+                Optional::empty,
+                () -> RejoinRules.Log.OF_VOTER),
             List.of(report(1, first), report(2, second)))
         == RejoinRules.Step.JOIN;
   }
@@ -265,7 +276,10 @@ final class AdmissionsTest {
         List.of(),
         state.declared(),
         false,
-        List.of());
+        List.of(),
+        false,
+        0,
+        0);
   }
 
   private void assertObjection(String part) {
@@ -343,7 +357,10 @@ final class AdmissionsTest {
               followersVerdicts,
               List.of(),
               false,
-              List.of())
+              List.of(),
+              false,
+              0,
+              0)
           : new JoinReport.Manual(members());
     }
 

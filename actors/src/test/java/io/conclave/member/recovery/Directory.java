@@ -47,6 +47,6 @@ public enum Directory {
 
   /** Returns the evidence of a member that has had no leader since it started on this directory. */
   public Evidence justStarted() {
-    return new Evidence(holdings(), false, false);
+    return new Evidence(holdings(), false, false, Optional.empty());
   }
 }

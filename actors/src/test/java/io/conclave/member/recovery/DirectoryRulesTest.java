@@ -62,7 +62,8 @@ final class DirectoryRulesTest {
   void theDataDecidesTheClaim(
       Objection objection, Directory own, Directory theirs, String facts, Claim claim) {
     var evidence =
-        new Evidence(own.holdings(), facts.equals("wrote"), facts.matches("wrote|served"));
+        new Evidence(
+            own.holdings(), facts.equals("wrote"), facts.matches("wrote|served"), Optional.empty());
     assertEquals(
         claim, DirectoryRules.claim(objection, evidence, theirs.reported(), contact(facts)));
   }

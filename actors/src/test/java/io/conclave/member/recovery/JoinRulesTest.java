@@ -204,7 +204,10 @@ final class JoinRulesTest {
         verdicts,
         List.of(),
         false,
-        List.of());
+        List.of(),
+        false,
+        0,
+        0);
   }
 
   private static Running leaderless(int self, String plan) {
@@ -218,7 +221,10 @@ final class JoinRulesTest {
         List.of(),
         List.of(),
         false,
-        List.of());
+        List.of(),
+        false,
+        0,
+        0);
   }
 
   private static Running stranded(boolean isBlocked, boolean isStandby, long commitIndex) {

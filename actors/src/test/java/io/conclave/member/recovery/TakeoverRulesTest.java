@@ -177,7 +177,9 @@ final class TakeoverRulesTest {
           """)
   void aRemovedMemberContestsATakeoverThatIsNotFinal(
       String own, boolean hadLeader, long writeMillis, boolean votes, String theirs, Claim claim) {
-    var data = new Evidence(Holdings.of(new NewestWrite(writeMillis, 6)), false, hadLeader);
+    var data =
+        new Evidence(
+            Holdings.of(new NewestWrite(writeMillis, 6)), false, hadLeader, Optional.empty());
     Standing standing = side(own + " at=" + writeMillis);
     assertEquals(
         Optional.ofNullable(claim), TakeoverRules.contest(standing, data, votes, side(theirs)));

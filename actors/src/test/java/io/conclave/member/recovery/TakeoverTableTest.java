@@ -154,7 +154,7 @@ final class TakeoverTableTest {
       return continues ? Outcome.FORCED : Outcome.OTHER;
     }
     var newest = new NewestWrite(other.newestMillis(), side.newest());
-    var data = new Evidence(Holdings.of(newest), false, side.serves());
+    var data = new Evidence(Holdings.of(newest), false, side.serves(), Optional.empty());
     if (!TakeoverRules.isRevocable(other, forced)
         || !TakeoverRules.contest(other, data, true, forced).equals(Optional.of(Claim.AHEAD))) {
       return Outcome.FORCED;
