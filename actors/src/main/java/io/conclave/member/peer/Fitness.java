@@ -28,17 +28,6 @@ public record Fitness(
     Departure departure,
     boolean awaitsQuorum,
     OptionalLong behindMillis) {
-  /** Creates the report of a voter whose entries do not wait. */
-  public Fitness(
-      Condition condition,
-      Map<MemberId, Link> links,
-      Set<MemberId> stuck,
-      Set<MemberId> withoutDisk,
-      long commitIndex,
-      Departure departure) {
-    this(condition, links, stuck, withoutDisk, commitIndex, departure, false, OptionalLong.empty());
-  }
-
   /** Why a leader leaves. The ordinals are sent to peers. */
   public enum Reason {
     OPERATOR,

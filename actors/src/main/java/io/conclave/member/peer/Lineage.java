@@ -38,12 +38,8 @@ public record Lineage(
     starts = List.copyOf(starts.subList(Math.max(0, starts.size() - STARTS_MAX), starts.size()));
   }
 
-  public Lineage(List<Start> starts, Optional<ClientWrites.Covered> covered) {
-    this(starts, covered, Optional.empty());
-  }
-
   public Lineage(List<Start> starts) {
-    this(starts, Optional.empty());
+    this(starts, Optional.empty(), Optional.empty());
   }
 
   /** Appends a start. Starts with its counter or a higher one belong to an earlier member. */

@@ -53,18 +53,8 @@ public sealed interface PeerMessage {
       Optional<Holdings> data,
       Optional<Standing> standing)
       implements PeerMessage {
-    /** Creates a refusal without the standing, which only that of a removed member has. */
-    public Refused(
-        Incarnation incarnation,
-        Boot boot,
-        IdentityRefusal why,
-        String text,
-        Optional<Holdings> data) {
-      this(incarnation, boot, why, text, data, Optional.empty());
-    }
-
     public Refused(Incarnation incarnation, Boot boot, IdentityRefusal why, String text) {
-      this(incarnation, boot, why, text, Optional.empty());
+      this(incarnation, boot, why, text, Optional.empty(), Optional.empty());
     }
 
     /**

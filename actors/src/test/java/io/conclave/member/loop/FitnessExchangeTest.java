@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -62,6 +63,8 @@ final class FitnessExchangeTest {
         Set.of(),
         Set.of(),
         0,
-        Fitness.Departure.NONE);
+        Fitness.Departure.NONE,
+        false,
+        OptionalLong.empty());
   }
 }

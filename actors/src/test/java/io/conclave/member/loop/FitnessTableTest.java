@@ -49,6 +49,13 @@ class FitnessTableTest {
 
   private static Fitness report(long commitIndex) {
     return new Fitness(
-        Fitness.Condition.FIT, Map.of(), Set.of(), Set.of(), commitIndex, Fitness.Departure.NONE);
+        Fitness.Condition.FIT,
+        Map.of(),
+        Set.of(),
+        Set.of(),
+        commitIndex,
+        Fitness.Departure.NONE,
+        false,
+        OptionalLong.empty());
   }
 }

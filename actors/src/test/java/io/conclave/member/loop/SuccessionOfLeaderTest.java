@@ -163,7 +163,9 @@ final class SuccessionOfLeaderTest {
             Set.of(),
             Set.of(),
             core.commitIndex(),
-            Fitness.Departure.NONE);
+            Fitness.Departure.NONE,
+            false,
+            OptionalLong.empty());
     exchange.received(THIRD, fit, 0);
     hangDuringAWrite();
     acknowledge();

@@ -405,7 +405,9 @@ final class DisputeCourseTest {
   }
 
   private Dispute dispute(int objector, IdentityRefusal why, Directory theirs, Contact contact) {
-    var refusal = new PeerMessage.Refused(new Incarnation(1, 1), BOOT, why, "", theirs.reported());
+    var refusal =
+        new PeerMessage.Refused(
+            new Incarnation(1, 1), BOOT, why, "", theirs.reported(), Optional.empty());
     return Dispute.opened(id(objector), refusal, contact, peers.now());
   }
 

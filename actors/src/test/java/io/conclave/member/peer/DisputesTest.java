@@ -124,7 +124,8 @@ final class DisputesTest {
                 own.boot(),
                 IdentityRefusal.REMOVED,
                 "gone",
-                Optional.of(Holdings.of(NewestWrite.SOME))));
+                Optional.of(Holdings.of(NewestWrite.SOME)),
+                Optional.empty()));
     for (PeerMessage refusal : refusals) {
       refused.handshakes.received(new PeerEnvelope(objector, own.boot(), 0, refusal));
       run(SETTLE_TICKS);

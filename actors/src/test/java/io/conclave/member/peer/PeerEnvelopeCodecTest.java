@@ -98,7 +98,8 @@ final class PeerEnvelopeCodecTest {
             BOOT,
             IdentityRefusal.OLD_COPY,
             "old",
-            Optional.of(Holdings.of(new NewestWrite(5, 6)))));
+            Optional.of(Holdings.of(new NewestWrite(5, 6))),
+            Optional.empty()));
     messages.put("note-refused-too", new PeerMessage.Note(new HandshakeNote.RefusedToo(ONE)));
     messages.put("note-behind", new PeerMessage.Note(new HandshakeNote.Behind()));
     messages.put("note-overruled", new PeerMessage.Note(new HandshakeNote.Overruled(ONE)));
@@ -107,7 +108,12 @@ final class PeerEnvelopeCodecTest {
     messages.put(
         "refused-by-forced",
         new PeerMessage.Refused(
-            DATA_DIR, BOOT, IdentityRefusal.REMOVED, "gone", Optional.of(forced)));
+            DATA_DIR,
+            BOOT,
+            IdentityRefusal.REMOVED,
+            "gone",
+            Optional.of(forced),
+            Optional.empty()));
     messages.put(
         "note-removal-overruled", new PeerMessage.Note(new HandshakeNote.RemovalOverruled(ONE)));
     messages.put("note-removed-too", new PeerMessage.Note(new HandshakeNote.RemovedToo(ONE)));
@@ -139,7 +145,12 @@ final class PeerEnvelopeCodecTest {
       messages.put(
           "refused-after-" + change,
           new PeerMessage.Refused(
-              DATA_DIR, BOOT, IdentityRefusal.REMOVED, "gone", Optional.of(restored)));
+              DATA_DIR,
+              BOOT,
+              IdentityRefusal.REMOVED,
+              "gone",
+              Optional.of(restored),
+              Optional.empty()));
     }
     var mark = new Ancestry.Mark(4, -5, 300, 6);
     var open = Conflict.open(ONE, -3, "10.0.0.1:2380", mark);
@@ -163,7 +174,9 @@ final class PeerEnvelopeCodecTest {
             Set.of(new MemberId(2)),
             Set.of(),
             7,
-            new Fitness.Departure(9, Fitness.Reason.DISTANCE)));
+            new Fitness.Departure(9, Fitness.Reason.DISTANCE),
+            false,
+            OptionalLong.empty()));
   }
 
   private static PeerMessage reportOfALearnerThatIsBehind() {
@@ -298,7 +311,7 @@ final class PeerEnvelopeCodecTest {
     var covered = new ClientWrites.Covered(300, new NewestWrite(5, 6), true);
     Map<String, Lineage> samples = new LinkedHashMap<>();
     samples.put("one", new Lineage(starts));
-    samples.put("covered", new Lineage(starts, Optional.of(covered)));
+    samples.put("covered", new Lineage(starts, Optional.of(covered), Optional.empty()));
     samples.put("takeover", new Lineage(starts, Optional.empty(), Optional.of(TAKEOVER)));
     samples.put("both", new Lineage(starts, Optional.of(covered), Optional.of(TAKEOVER)));
     Map<String, Bytes> golden = GoldenValues.read("starts-v1.txt");

@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -64,7 +65,15 @@ final class PeerTransportTest {
 
     RaftMessage message = new RaftMessage.HeartbeatResponse(3, 4);
     var fit =
-        new Fitness(Fitness.Condition.FIT, Map.of(), Set.of(), Set.of(), 0, Fitness.Departure.NONE);
+        new Fitness(
+            Fitness.Condition.FIT,
+            Map.of(),
+            Set.of(),
+            Set.of(),
+            0,
+            Fitness.Departure.NONE,
+            false,
+            OptionalLong.empty());
     PeerEnvelope envelope =
         (PeerEnvelope)
             PeerSystem.await(
