@@ -37,45 +37,6 @@ public record MemberReport(
     boolean isStuck,
     Map<String, Link> links,
     OptionalLong behindSeconds) {
-  /** Creates the report of a member whose lag in seconds is unknown. */
-  public MemberReport(
-      String id,
-      String name,
-      boolean isLearner,
-      boolean runs,
-      Optional<KnownStatus> status,
-      Optional<StatusGap> gap,
-      Contact contact,
-      Optional<String> anonymousAccess,
-      boolean isStuck,
-      Map<String, Link> links) {
-    this(
-        id,
-        name,
-        isLearner,
-        runs,
-        status,
-        gap,
-        contact,
-        anonymousAccess,
-        isStuck,
-        links,
-        OptionalLong.empty());
-  }
-
-  /** Creates the report of a member about whose network nothing is known. */
-  public MemberReport(
-      String id,
-      String name,
-      boolean isLearner,
-      boolean runs,
-      Optional<KnownStatus> status,
-      Optional<StatusGap> gap,
-      Contact contact,
-      Optional<String> anonymousAccess) {
-    this(id, name, isLearner, runs, status, gap, contact, anonymousAccess, false, Map.of());
-  }
-
   /**
    * The result of a request to the member's client URLs.
    *

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -97,6 +98,9 @@ final class ClientFindingsTest {
         Optional.of(new KnownStatus(status, Duration.ZERO)),
         Optional.empty(),
         MemberReport.Contact.NONE,
-        Optional.empty());
+        Optional.empty(),
+        false,
+        Map.of(),
+        OptionalLong.empty());
   }
 }

@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -32,7 +33,17 @@ final class DiagnosisTest {
         new Contact("", List.of("alert"), Optional.empty(), List.of("https://a refuses."));
     MemberReport member =
         new MemberReport(
-            "1", "a", false, true, Optional.empty(), Optional.empty(), contact, Optional.empty());
+            "1",
+            "a",
+            false,
+            true,
+            Optional.empty(),
+            Optional.empty(),
+            contact,
+            Optional.empty(),
+            false,
+            Map.of(),
+            OptionalLong.empty());
     assertEquals(List.of("a at https://a refuses."), Diagnosis.of(List.of(member)).findings());
   }
 
@@ -124,7 +135,10 @@ final class DiagnosisTest {
         Optional.empty(),
         Optional.empty(),
         Contact.NONE,
-        Optional.empty());
+        Optional.empty(),
+        false,
+        Map.of(),
+        OptionalLong.empty());
   }
 
   @Test
@@ -228,7 +242,10 @@ final class DiagnosisTest {
         Optional.of(known),
         Optional.empty(),
         Contact.NONE,
-        Optional.empty());
+        Optional.empty(),
+        false,
+        Map.of(),
+        OptionalLong.empty());
   }
 
   private static MemberReport withoutStatus(String id, String name, boolean runs, Contact contact) {
@@ -240,7 +257,10 @@ final class DiagnosisTest {
         Optional.empty(),
         Optional.of(StatusGap.NOT_RECEIVED),
         contact,
-        Optional.empty());
+        Optional.empty(),
+        false,
+        Map.of(),
+        OptionalLong.empty());
   }
 
   private static List<MemberReport> well(int count) {

@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
 class NetworkFindingsTest {
@@ -111,6 +112,7 @@ class NetworkFindingsTest {
         new Contact("http://" + name, List.of(), Optional.empty(), List.of()),
         Optional.empty(),
         isStuck,
-        links);
+        links,
+        OptionalLong.empty());
   }
 }

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -53,6 +54,9 @@ final class RepairFindingsTest {
                 Optional.of(new KnownStatus(status, Duration.ZERO)),
                 Optional.empty(),
                 MemberReport.Contact.NONE,
-                Optional.empty())));
+                Optional.empty(),
+                false,
+                Map.of(),
+                OptionalLong.empty())));
   }
 }

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
 final class RollbackTest {
@@ -27,7 +28,10 @@ final class RollbackTest {
         Optional.of(status),
         Optional.empty(),
         MemberReport.Contact.NONE,
-        Optional.empty());
+        Optional.empty(),
+        false,
+        Map.of(),
+        OptionalLong.empty());
   }
 
   private static MemberReport upgraded(Role role, long holds, long newFormats) {

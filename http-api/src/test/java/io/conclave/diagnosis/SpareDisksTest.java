@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -104,6 +105,9 @@ final class SpareDisksTest {
         Optional.of(status),
         Optional.empty(),
         MemberReport.Contact.NONE,
-        Optional.empty());
+        Optional.empty(),
+        false,
+        Map.of(),
+        OptionalLong.empty());
   }
 }

@@ -12,6 +12,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -114,6 +115,9 @@ final class SurvivorsTest {
         figures.isEmpty() ? Optional.empty() : Optional.of(new KnownStatus(status, Duration.ZERO)),
         Optional.empty(),
         MemberReport.Contact.NONE,
-        Optional.empty());
+        Optional.empty(),
+        false,
+        Map.of(),
+        OptionalLong.empty());
   }
 }
