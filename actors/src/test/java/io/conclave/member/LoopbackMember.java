@@ -5,6 +5,7 @@ import com.typesafe.config.ConfigFactory;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.CommandCodec;
 import io.conclave.keyspace.KeySpaceSettings;
+import io.conclave.keyspace.VersionPolicy;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.Lookup;
 import io.conclave.keyspace.command.Outcome;
@@ -119,7 +120,8 @@ final class LoopbackMember implements AutoCloseable {
         new MemberSetup(
             raft,
             KeySpaceSettings.from(config),
-            new MemberIdentity(id, CLUSTER, "m" + id, List.of("http://127.0.0.1:1")),
+            new MemberIdentity(
+                id, CLUSTER, "m" + id, List.of("http://127.0.0.1:1"), VersionPolicy.DEFAULT),
             new NotedFounding(),
             new PeerSetup(
                 incarnation, this::boot, pins, "127.0.0.1:" + port.port(), to -> true, () -> false),

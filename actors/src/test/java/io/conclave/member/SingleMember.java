@@ -5,6 +5,7 @@ import com.typesafe.config.ConfigFactory;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.CommandCodec;
 import io.conclave.keyspace.KeySpaceSettings;
+import io.conclave.keyspace.VersionPolicy;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.key.KeyPath;
@@ -64,7 +65,7 @@ final class SingleMember {
         new MemberSetup(
             raft,
             KeySpaceSettings.from(config),
-            new MemberIdentity(SELF, 7, "one", List.of("http://a:2379")),
+            new MemberIdentity(SELF, 7, "one", List.of("http://a:2379"), VersionPolicy.DEFAULT),
             founding,
             new PeerSetup(
                 new Incarnation(1, 1),

@@ -17,9 +17,4 @@ public record MemberIdentity(
   public MemberIdentity {
     clientUrls = List.copyOf(clientUrls);
   }
-
-  /** Creates the identity of a member that does not hold the version. */
-  public MemberIdentity(MemberId self, long clusterId, String name, List<String> clientUrls) {
-    this(self, clusterId, name, clientUrls, VersionPolicy.DEFAULT);
-  }
 }

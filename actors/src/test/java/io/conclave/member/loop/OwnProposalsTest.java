@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.CommandCodec;
+import io.conclave.keyspace.VersionPolicy;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.key.KeyPath;
@@ -27,7 +28,10 @@ final class OwnProposalsTest {
       WITHOUT_VERSION.apply(new Command.SetClusterVersion("2.3.0"), Stamp.ZERO).after();
 
   private final OwnProposals own =
-      new OwnProposals(new MemberIdentity(new MemberId(1), 7, "one", List.of("http://a:2379")), 5);
+      new OwnProposals(
+          new MemberIdentity(
+              new MemberId(1), 7, "one", List.of("http://a:2379"), VersionPolicy.DEFAULT),
+          5);
 
   @Test
   void theLeaderPublishesItselfAndThenDecidesTheVersion() {

@@ -5,6 +5,7 @@ import io.conclave.base.UnreadableValue;
 import io.conclave.keyspace.CommandCodec;
 import io.conclave.keyspace.CompactionPolicy;
 import io.conclave.keyspace.Proposer;
+import io.conclave.keyspace.VersionPolicy;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.agreement.AgreementPort;
 import io.conclave.member.loop.Clocks;
@@ -119,7 +120,8 @@ final class SimMember implements MemberPort {
   private static MemberLoop.Settings settings(MemberId id, SimCluster cluster) {
     RunPlan.Pace pace = cluster.plan.pace();
     return new MemberLoop.Settings(
-        new MemberIdentity(id, SimCluster.ID, "m" + id, List.of("http://client-" + id)),
+        new MemberIdentity(
+            id, SimCluster.ID, "m" + id, List.of("http://client-" + id), VersionPolicy.DEFAULT),
         cluster.plan.options(),
         PROPOSAL_BYTES_MAX,
         cluster.plan.history(),

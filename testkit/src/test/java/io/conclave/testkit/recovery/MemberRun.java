@@ -6,6 +6,7 @@ import io.conclave.keyspace.CompactionPolicy;
 import io.conclave.keyspace.Proposer;
 import io.conclave.keyspace.Retention;
 import io.conclave.keyspace.TreeLimit;
+import io.conclave.keyspace.VersionPolicy;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.agreement.Agreement;
@@ -86,7 +87,11 @@ final class MemberRun implements MemberPort, AgreementPort, PeerHandshakes.Effec
         new MemberLoop(
             new MemberLoop.Settings(
                 new MemberIdentity(
-                    volume.member, volume.clusterId, "m" + place, List.of("http://client")),
+                    volume.member,
+                    volume.clusterId,
+                    "m" + place,
+                    List.of("http://client"),
+                    VersionPolicy.DEFAULT),
                 OPTIONS,
                 1 << 20,
                 Volume.HISTORY,
