@@ -1,6 +1,7 @@
 package io.conclave.net.http;
 
 import io.conclave.base.Bytes;
+import io.conclave.net.clients.ClientRequest;
 import io.conclave.net.wire.Exchange;
 import io.conclave.net.wire.PendingBody;
 import io.conclave.net.wire.TransferBudget;
@@ -27,6 +28,7 @@ final class BodyCollector implements Exchange.BodyReader {
 
   private final TransferBudget budget;
   private final PendingBody pending;
+  private final ClientRequest account;
   private final int bufferBytesMax;
   private final Waiter waiter;
   private final Executor loop;
@@ -48,7 +50,7 @@ final class BodyCollector implements Exchange.BodyReader {
   private volatile boolean isWaiting;
 
   /**
-   * @param client see {@link Waiter#client}
+   * @param account counts the bytes as they arrive, and names the {@link Waiter#client}
    * @param connection see {@link Waiter#connection}
    * @param loop the connection's event loop
    */
@@ -56,16 +58,17 @@ final class BodyCollector implements Exchange.BodyReader {
       TransferBudget budget,
       PendingBody pending,
       int bytesMax,
-      Object client,
+      ClientRequest account,
       Object connection,
       BooleanSupplier clientHasGone,
       Executor loop) {
     this.budget = budget;
     this.pending = pending;
+    this.account = account;
     this.bufferBytesMax = pending.bodyBytes() < 0 ? bytesMax : (int) pending.bodyBytes();
     this.waiter =
         new Waiter(
-            client,
+            account.sender().id().tenant(),
             connection,
             Waiter.REQUEST_BYTES + Math.min(bufferBytesMax, pending.waitingBytesMax()),
             () -> whole.isDone() || clientHasGone.getAsBoolean());
@@ -116,6 +119,7 @@ final class BodyCollector implements Exchange.BodyReader {
 
   @Override
   public boolean add(byte[] bytes, int from, int count) {
+    account.countReceivedBytes(count);
     reservation.recordProgress(count);
     if (count > bufferBytesMax - length) {
       release();

@@ -7,7 +7,6 @@ import io.conclave.net.clients.Slots;
 import io.conclave.net.wire.Exchange;
 import io.conclave.net.wire.Exchanges;
 import io.conclave.net.wire.Head;
-import io.conclave.net.wire.PendingBody;
 import io.conclave.net.wire.Response;
 import io.conclave.net.wire.StreamedBody;
 import io.conclave.net.wire.TransferBudget.Holder;
@@ -182,62 +181,12 @@ final class PekkoExchanges implements Exchanges {
     }
     return exchange.bodyBytes() == 0
         ? request
-        : request.addAttribute(RequestBodies.PENDING_BODY, new CountedBody(exchange, account));
+        : request.addAttribute(RequestBodies.PENDING_BODY, exchange);
   }
 
   private static HttpMethod method(String name) {
     HttpMethod known = METHODS.get(name);
     return known != null ? known : org.apache.pekko.http.scaladsl.model.HttpMethod.custom(name);
-  }
-
-  /** A request body that counts for its client as it arrives. */
-  private record CountedBody(PendingBody body, ClientRequest account) implements PendingBody {
-    @Override
-    public long bodyBytes() {
-      return body.bodyBytes();
-    }
-
-    @Override
-    public void pause() {
-      body.pause();
-    }
-
-    @Override
-    public void resume() {
-      body.resume();
-    }
-
-    @Override
-    public int waitingBytesMax() {
-      return body.waitingBytesMax();
-    }
-
-    @Override
-    public boolean waitsForMember() {
-      return body.waitsForMember();
-    }
-
-    @Override
-    public void read(Exchange.BodyReader reader) {
-      body.read(
-          new Exchange.BodyReader() {
-            @Override
-            public boolean add(byte[] bytes, int from, int count) {
-              account.countReceivedBytes(count);
-              return reader.add(bytes, from, count);
-            }
-
-            @Override
-            public void end() {
-              reader.end();
-            }
-
-            @Override
-            public void broken() {
-              reader.broken();
-            }
-          });
-    }
   }
 
   /** A response that counts for its client, and ends the request's account. */

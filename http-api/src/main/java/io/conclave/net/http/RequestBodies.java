@@ -96,7 +96,7 @@ public final class RequestBodies {
             budget,
             pending.get(),
             bytesMax,
-            ClientRequest.of(request).sender().id().tenant(),
+            ClientRequest.of(request),
             ClientAddress.from(request),
             ClientGone.of(request),
             loop);
