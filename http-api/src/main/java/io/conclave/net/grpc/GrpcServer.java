@@ -4,13 +4,13 @@ import io.conclave.net.clients.Client;
 import io.conclave.net.clients.SharedLimit;
 import io.conclave.net.http.OtherProtocol;
 import io.conclave.net.http.ResponseBudget;
-import io.conclave.net.wire.ByteBudget;
 import io.conclave.net.wire.Http2ServerConnection;
 import io.conclave.net.wire.Http2Setup;
 import io.conclave.net.wire.TransferBudget;
 import io.netty.channel.Channel;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
 import java.util.function.BooleanSupplier;
 
 /** Serves gRPC on HTTP/2 connections, and holds the limits and budgets that they share. */
@@ -48,7 +48,7 @@ public final class GrpcServer implements OtherProtocol {
    * @param valuesMax maximum number of values in it
    * @param parsed the budget for large parsed requests, until they are answered
    */
-  public record Limits(int requestBytesMax, long valuesMax, ByteBudget parsed) {
+  public record Limits(int requestBytesMax, long valuesMax, Semaphore parsed) {
     public Limits(int requestBytesMax, long valuesMax) {
       this(requestBytesMax, valuesMax, ReadLimits.newBudget());
     }

@@ -1,7 +1,7 @@
 package io.conclave.net.grpc;
 
-import io.conclave.net.wire.ByteBudget;
 import io.conclave.settings.PlannedHeap;
+import java.util.concurrent.Semaphore;
 
 /**
  * Limits the number of values and the nesting depth of a client's message while it is parsed. An
@@ -23,40 +23,39 @@ public final class ReadLimits {
   /** Keeps all large messages together below about a quarter of the heap. */
   private static final int HEAP_BYTES_PER_VALUE = 256;
 
-  private static final int VALUE_BYTES = 64;
-
-  /** The number of values for which memory is reserved at once. */
+  /** The number of values that one permit of the shared budget covers. */
   private static final int STEP_VALUES = 1024;
 
   /** Allows 256 nested transactions in etcd's log, twice its default, and protects the stack. */
   private static final int TRUSTED_DEPTH_MAX = 515;
 
   private final long valuesMax;
-  private final ByteBudget shared;
-  private long reservedBytes;
+  private final Semaphore shared;
+  private int heldPermits;
   private long values;
   private int depthMax = DEPTH_MAX;
 
   ReadLimits(long valuesMax) {
-    this(valuesMax, new ByteBudget(Long.MAX_VALUE));
+    this(valuesMax, new Semaphore(Integer.MAX_VALUE));
   }
 
   /** Creates limits that charge {@code shared} for the values beyond {@link #VALUES_MAX}. */
-  ReadLimits(long valuesMax, ByteBudget shared) {
+  ReadLimits(long valuesMax, Semaphore shared) {
     this.valuesMax = valuesMax;
     this.shared = shared;
   }
 
   /** Returns a budget for all requests of a server, which admits one of the largest. */
-  static ByteBudget newBudget() {
-    return new ByteBudget(PlannedHeap.maximum() / HEAP_BYTES_PER_VALUE * VALUE_BYTES);
+  static Semaphore newBudget() {
+    long permits = PlannedHeap.maximum() / HEAP_BYTES_PER_VALUE / STEP_VALUES;
+    return new Semaphore(Math.clamp(permits, 0, Integer.MAX_VALUE));
   }
 
   /** Returns the message's memory to the budget, when its call has ended. */
   public void release() {
-    if (reservedBytes > 0) {
-      shared.release(reservedBytes);
-      reservedBytes = 0;
+    if (heldPermits > 0) {
+      shared.release(heldPermits);
+      heldPermits = 0;
     }
   }
 
@@ -85,11 +84,10 @@ public final class ReadLimits {
               + " fields: split it, or raise --max-txn-ops and the heap");
     }
     if (values > VALUES_MAX && values % STEP_VALUES == 0) {
-      long bytes = (long) STEP_VALUES * VALUE_BYTES;
-      if (!shared.reserve(bytes)) {
+      if (!shared.tryAcquire()) {
         throw MalformedMessage.overBudget();
       }
-      reservedBytes += bytes;
+      heldPermits++;
     }
   }
 

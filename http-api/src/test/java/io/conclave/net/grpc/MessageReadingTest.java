@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.base.Bytes;
-import io.conclave.net.wire.ByteBudget;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.Test;
 
 /** Valid but unusual encodings of requests, in protobuf and in JSON. */
@@ -183,7 +183,7 @@ final class MessageReadingTest {
 
   @Test
   void largeRequestsShareOneBudget() throws MalformedMessage {
-    var limits = new GrpcServer.Limits(1 << 20, 100_000, new ByteBudget(1 << 20));
+    var limits = new GrpcServer.Limits(1 << 20, 100_000, new Semaphore(16));
     Bytes wire = Bytes.utf8("\n\0".repeat(60_000)); // empty comparisons
     ReadLimits first = limits.forRequest();
     ReadLimits second = limits.forRequest();
@@ -193,6 +193,6 @@ final class MessageReadingTest {
     assertEquals(EtcdError.TOO_MANY_REQUESTS.status(), refusal.status(EtcdError.INVALID_PLAIN));
     first.release();
     second.release();
-    assertEquals(0, limits.parsed().reserved());
+    assertEquals(16, limits.parsed().availablePermits());
   }
 }
