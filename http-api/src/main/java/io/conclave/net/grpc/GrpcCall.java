@@ -27,7 +27,7 @@ import java.util.concurrent.TimeUnit;
  * call has one request, one response and a status; a {@link StreamedCall} has any number of
  * requests and responses.
  */
-final class GrpcCall implements StreamHandler, IncomingMessages.Receiver {
+final class GrpcCall implements StreamHandler {
 
   private static final AsciiString TOKEN = AsciiString.cached("token");
   private static final AsciiString AUTHORIZATION = AsciiString.cached("authorization");
@@ -284,33 +284,32 @@ final class GrpcCall implements StreamHandler, IncomingMessages.Receiver {
     return requests.isWaiting();
   }
 
-  @Override
-  public boolean streams() {
+  /** Whether the call may have more than one request. */
+  boolean streams() {
     return method.streams();
   }
 
-  @Override
-  public String tenant() {
+  /** Returns the identity under which the call waits for memory. */
+  String tenant() {
     return from.sender().id().tenant();
   }
 
-  @Override
-  public boolean usesGzip() {
+  /** Whether the client has announced that it compresses with gzip. */
+  boolean usesGzip() {
     return usesGzip;
   }
 
-  @Override
-  public void onLastMessage() {
+  /** Reports that the client has finished sending, after its last message. */
+  void onLastMessage() {
     streamed.clientEnds();
     wakeUp();
   }
 
   /**
-   * A request keeps its memory until its reply, so that flow control also limits the writes that
-   * wait for Raft. One that waits for another client does not.
+   * Takes a message, and must release its memory. A request keeps it until its reply, so that flow
+   * control also limits the writes that wait for Raft. One that waits for another client does not.
    */
-  @Override
-  public void onMessage(Bytes whole, Optional<Reservation> memory) {
+  void onMessage(Bytes whole, Optional<Reservation> memory) {
     if (streamed == null) {
       phase = Phase.DISPATCHING;
     }
@@ -489,8 +488,7 @@ final class GrpcCall implements StreamHandler, IncomingMessages.Receiver {
     }
   }
 
-  @Override
-  public void end(Status status) {
+  void end(Status status) {
     if (pathUntilDispatch != null && status.code() != Status.Code.OK) {
       server.calls().onEndedEarly(pathUntilDispatch, from, status);
     }

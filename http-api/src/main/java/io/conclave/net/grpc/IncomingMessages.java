@@ -38,7 +38,7 @@ final class IncomingMessages {
   private final GrpcConnection connection;
   private final ChannelHandlerContext context;
   private final Http2Stream stream;
-  private final Receiver receiver;
+  private final GrpcCall receiver;
 
   private final byte[] prefix = new byte[GrpcResponseWriter.PREFIX_BYTES];
   private int prefixBytes;
@@ -61,32 +61,12 @@ final class IncomingMessages {
   private boolean clientHasEnded;
   private boolean isClosed;
 
-  /** The call that gets the messages. */
-  interface Receiver {
-    /** Whether the call may have more than one request. */
-    boolean streams();
-
-    /** Returns the identity under which the call waits for memory. */
-    String tenant();
-
-    /** Whether the client has announced that it compresses with gzip. */
-    boolean usesGzip();
-
-    /** Takes a message, and must release its memory. */
-    void onMessage(Bytes message, Optional<Reservation> memory);
-
-    /** Reports that the client has finished sending, after its last message. */
-    void onLastMessage();
-
-    void end(Status status);
-  }
-
   IncomingMessages(
       GrpcServer server,
       GrpcConnection connection,
       ChannelHandlerContext context,
       Http2Stream stream,
-      Receiver receiver) {
+      GrpcCall receiver) {
     this.server = server;
     this.connection = connection;
     this.context = context;
