@@ -7,6 +7,7 @@ import io.conclave.net.clients.Client;
 import io.conclave.net.clients.ClientTracking;
 import io.conclave.net.grpc.Status.Code;
 import io.conclave.net.http.OtherProtocol;
+import io.conclave.net.http.PercentEncoding;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.net.transport.SocketFacts;
 import io.conclave.net.wire.StreamedBody;
@@ -23,7 +24,6 @@ import io.netty.handler.codec.http2.Http2Stream;
 import io.netty.handler.codec.http2.ReadOnlyHttp2Headers;
 import io.netty.util.AsciiString;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.function.IntConsumer;
 
@@ -55,6 +55,9 @@ final class GrpcResponseWriter {
    * Long messages are written in pieces of this size, so that a slow reader's progress is visible.
    */
   private static final int PIECE_BYTES_MAX = 64 << 10;
+
+  /** In {@code grpc-message}, all of printable ASCII except the percent sign stays unescaped. */
+  private static final String LITERAL_IN_MESSAGES = " !\"#$&'()*+,-./:;<=>?@[\\]^_`{|}~";
 
   private final GrpcServer server;
   private final GrpcConnection connection;
@@ -431,7 +434,7 @@ final class GrpcResponseWriter {
     }
     end.set(STATUS, Integer.toString(status.code().number()));
     if (status.code() != Code.OK) {
-      end.set(MESSAGE, escaped(status.message()));
+      end.set(MESSAGE, PercentEncoding.encode(Bytes.utf8(status.message()), LITERAL_IN_MESSAGES));
     }
     ChannelFuture written = write(end, true);
     if (clientHasEnded) {
@@ -461,21 +464,5 @@ final class GrpcResponseWriter {
   void close() {
     markEnded(Code.CANCELED);
     closeBody();
-  }
-
-  /**
-   * Escapes text for the {@code grpc-message} header: the percent sign and every byte that is not
-   * printable ASCII become %XX.
-   */
-  private static String escaped(String text) {
-    StringBuilder escaped = new StringBuilder();
-    for (byte each : text.getBytes(StandardCharsets.UTF_8)) {
-      if (each >= ' ' && each <= '~' && each != '%') {
-        escaped.append((char) each);
-      } else {
-        escaped.append("%%%02X".formatted(each));
-      }
-    }
-    return escaped.toString();
   }
 }
