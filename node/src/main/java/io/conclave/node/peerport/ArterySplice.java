@@ -18,7 +18,6 @@ import java.util.Optional;
  */
 final class ArterySplice extends ChannelInboundHandlerAdapter {
   private static final int HELD_BYTES_MAX = 64 << 10;
-  private static final int MAGIC_BYTES = 4;
 
   private final PeerConnection connection;
   private final Channel artery;
@@ -28,8 +27,6 @@ final class ArterySplice extends ChannelInboundHandlerAdapter {
    */
   private final Optional<FrameGuard> guard;
 
-  private int magicLeft = MAGIC_BYTES;
-  private long wholeFrames;
   private ByteBuf held = Unpooled.EMPTY_BUFFER;
 
   ArterySplice(PeerConnection connection, Channel artery, Optional<FrameGuard> guard) {
@@ -51,28 +48,18 @@ final class ArterySplice extends ChannelInboundHandlerAdapter {
   }
 
   private boolean checkFraming(ByteBuf bytes, FrameGuard frames) {
-    int magic = Math.min(magicLeft, bytes.readableBytes());
-    magicLeft -= magic;
-    return switch (frames.inspect(
-        bytes.nioBuffer(bytes.readerIndex() + magic, bytes.readableBytes() - magic))) {
-      case FINE -> true;
-      case UNKNOWN_STREAM -> {
-        connection.refuse(ResetReason.UNKNOWN_STREAM);
-        yield false;
-      }
-      case FRAME_LENGTH -> {
-        connection.refuse(ResetReason.FRAME_LENGTH);
-        yield false;
-      }
-    };
+    Optional<ResetReason> refusal = frames.inspect(bytes.nioBuffer());
+    if (refusal.isPresent()) {
+      connection.refuse(refusal.get());
+    }
+    return refusal.isEmpty();
   }
 
   private void forward(ByteBuf bytes, FrameGuard frames) {
     ByteBuf all = held.isReadable() ? Unpooled.wrappedBuffer(held, bytes) : bytes;
     int partialBytes = Math.min(all.readableBytes(), frames.unfinishedBytes());
     int kept = partialBytes >= HELD_BYTES_MAX ? 0 : partialBytes;
-    connection.received(frames.wholeFrames() > wholeFrames, frames.unfinishedBytes() - kept);
-    wholeFrames = frames.wholeFrames();
+    connection.received(frames.completedFrame(), frames.unfinishedBytes() - kept);
     int whole = all.readableBytes() - kept;
     if (whole > 0) {
       artery.writeAndFlush(all.readRetainedSlice(whole));

@@ -1,26 +1,31 @@
 package io.conclave.node.peerport;
 
+import io.conclave.node.peerport.PeerPort.ResetReason;
 import java.nio.ByteBuffer;
+import java.util.Optional;
 
 /**
- * Follows the framing of one inbound Artery connection behind its magic: one byte with the stream
- * id, then frames of a little-endian length and that many bytes. Artery itself believes any length,
- * so a stranger's claim of 1 GiB would exhaust the heap and one near 2^31 would spin for ever.
+ * Follows the framing of one inbound Artery connection: its magic, which is skipped, one byte with
+ * the stream id, then frames of a little-endian length and that many bytes. Artery itself believes
+ * any length, so a stranger's claim of 1 GiB would exhaust the heap and one near 2^31 would spin
+ * for ever.
  *
  * <p>Holds a few bytes of state and never keeps or changes what passes. Not thread-safe.
  */
 public final class FrameGuard {
+  private static final int MAGIC_BYTES = 4;
   private static final int STREAM_CONTROL = 1;
   private static final int STREAM_LARGE = 3;
 
   private final Limits limits;
+  private int magicLeft = MAGIC_BYTES;
   private int frameBytesMax;
   private int payloadLeft;
   private int unfinishedBytes;
-  private long wholeFrames;
+  private boolean completedFrame;
   private int headerBits;
   private int header;
-  private Verdict verdict = Verdict.FINE;
+  private Optional<ResetReason> refusal = Optional.empty();
 
   /**
    * The longest frames that the receiving system is configured for.
@@ -36,30 +41,26 @@ public final class FrameGuard {
     }
   }
 
-  /** The result of checking the connection so far. Every verdict except {@code FINE} is final. */
-  enum Verdict {
-    FINE,
-    /** The stream id is none of 1 (control), 2 (ordinary) and 3 (large). */
-    UNKNOWN_STREAM,
-    /** A frame claims no bytes, a negative number, or more than its stream allows. */
-    FRAME_LENGTH
-  }
-
   FrameGuard(Limits limits) {
     this.limits = limits;
   }
 
   /**
-   * Checks the next bytes of the connection, from position to limit, without moving either. Unless
-   * the verdict is {@code FINE}, none of the bytes may be forwarded.
+   * Checks the next bytes of the connection, from position to limit, without moving either.
+   *
+   * @return the reason to reset the connection, which is final; none of the bytes may then be
+   *     forwarded
    */
-  Verdict inspect(ByteBuffer bytes) {
-    int at = bytes.position();
+  Optional<ResetReason> inspect(ByteBuffer bytes) {
+    completedFrame = false;
+    int magic = Math.min(magicLeft, bytes.remaining());
+    magicLeft -= magic;
+    int at = bytes.position() + magic;
     int end = bytes.limit();
     if (frameBytesMax == 0 && at < end) {
       readStreamId(bytes.get(at++));
     }
-    while (at < end && verdict == Verdict.FINE) {
+    while (at < end && refusal.isEmpty()) {
       if (payloadLeft > 0) {
         int skipped = Math.min(payloadLeft, end - at);
         payloadLeft -= skipped;
@@ -67,18 +68,19 @@ public final class FrameGuard {
         unfinishedBytes += skipped;
         if (payloadLeft == 0) {
           unfinishedBytes = 0;
-          wholeFrames++;
+          completedFrame = true;
         }
       } else {
         readHeader(bytes.get(at++));
         unfinishedBytes++;
       }
     }
-    return verdict;
+    return refusal;
   }
 
-  long wholeFrames() {
-    return wholeFrames;
+  /** Whether the bytes of the latest {@link #inspect} have completed a frame. */
+  boolean completedFrame() {
+    return completedFrame;
   }
 
   /**
@@ -90,7 +92,7 @@ public final class FrameGuard {
 
   private void readStreamId(int streamId) {
     if (streamId < STREAM_CONTROL || streamId > STREAM_LARGE) {
-      verdict = Verdict.UNKNOWN_STREAM;
+      refusal = Optional.of(ResetReason.UNKNOWN_STREAM);
       return;
     }
     frameBytesMax = streamId == STREAM_LARGE ? limits.largeFrameBytesMax() : limits.frameBytesMax();
@@ -103,7 +105,7 @@ public final class FrameGuard {
       return;
     }
     if (header < 1 || header > frameBytesMax) {
-      verdict = Verdict.FRAME_LENGTH;
+      refusal = Optional.of(ResetReason.FRAME_LENGTH);
     }
     payloadLeft = header;
     header = 0;

@@ -23,8 +23,6 @@ import javax.net.ssl.SSLSession;
  * <p>Used by one thread at a time.
  */
 final class PeerEngine extends SSLEngine {
-  private static final int MAGIC_BYTES = 4;
-
   /** The first byte of our Artery magic. No TLS record begins with it. */
   private static final byte PLAIN = 1;
 
@@ -38,7 +36,6 @@ final class PeerEngine extends SSLEngine {
   private Optional<Boolean> isPlain;
 
   private Optional<PeerTls.Incoming> connection = Optional.empty();
-  private int magicLeft = MAGIC_BYTES;
 
   /** Whether the end of a handshake was reported. Plain text has none, but callers wait for it. */
   private boolean handshakeReported;
@@ -164,20 +161,13 @@ final class PeerEngine extends SSLEngine {
   }
 
   private void inspect(ByteBuffer clear, FrameGuard guard) throws SSLException {
-    int magic = Math.min(magicLeft, clear.remaining());
-    magicLeft -= magic;
-    long whole = guard.wholeFrames();
-    FrameGuard.Verdict verdict = guard.inspect(clear.position(clear.position() + magic));
-    if (verdict != FrameGuard.Verdict.FINE) {
-      ResetReason why =
-          verdict == FrameGuard.Verdict.FRAME_LENGTH
-              ? ResetReason.FRAME_LENGTH
-              : ResetReason.UNKNOWN_STREAM;
+    Optional<ResetReason> refusal = guard.inspect(clear);
+    if (refusal.isPresent()) {
+      ResetReason why = refusal.get();
       connection.ifPresent(one -> one.failed(why, "the peer does not use the members' protocol"));
       throw closeAfter(new SSLException("the peer sent an invalid Artery frame"));
     }
-    boolean hasMore = guard.wholeFrames() > whole;
-    connection.ifPresent(one -> one.received(hasMore, guard.unfinishedBytes()));
+    connection.ifPresent(one -> one.received(guard.completedFrame(), guard.unfinishedBytes()));
   }
 
   private SSLEngineResult copy(ByteBuffer from, ByteBuffer to, boolean closed) {

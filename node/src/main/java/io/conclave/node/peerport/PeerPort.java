@@ -125,6 +125,7 @@ public final class PeerPort implements AutoCloseable {
     TLS,
     /** The connection named an unknown Artery stream, or another boot of this member. */
     UNKNOWN_STREAM,
+    /** A frame claims no bytes, a negative number, or more than its stream allows. */
     FRAME_LENGTH,
     /** The connection was evicted to free its slot for a new one. */
     GAVE_WAY,

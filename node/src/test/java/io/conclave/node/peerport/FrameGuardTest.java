@@ -1,11 +1,14 @@
 package io.conclave.node.peerport;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.conclave.node.peerport.FrameGuard.Verdict;
+import io.conclave.node.peerport.PeerPort.ResetReason;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.util.Optional;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -22,22 +25,22 @@ final class FrameGuardTest {
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 3})
   void framesOfEveryStreamPass(int streamId) {
-    assertEquals(Verdict.FINE, inspect(stream(streamId, 1, 70_000, ORDINARY)));
+    assertEquals(Optional.empty(), inspect(stream(streamId, 1, 70_000, ORDINARY)));
   }
 
   @ParameterizedTest
   @ValueSource(ints = {0, 4, 71, 255})
   void anotherStreamIdIsRefused(int streamId) {
-    assertEquals(Verdict.UNKNOWN_STREAM, inspect(new byte[] {(byte) streamId}));
+    assertEquals(Optional.of(ResetReason.UNKNOWN_STREAM), inspect(stream(streamId)));
   }
 
   @ParameterizedTest
   @CsvSource({
-    "1, 262144, FINE",
+    "1, 262144,",
     "1, 262145, FRAME_LENGTH",
-    "2, 262144, FINE",
+    "2, 262144,",
     "2, 262145, FRAME_LENGTH",
-    "3, 2097152, FINE",
+    "3, 2097152,",
     "3, 2097153, FRAME_LENGTH",
     "2, 0, FRAME_LENGTH",
     "2, -1, FRAME_LENGTH",
@@ -45,21 +48,21 @@ final class FrameGuardTest {
     "3, 2147483647, FRAME_LENGTH",
     "3, -2147483648, FRAME_LENGTH"
   })
-  void aFrameMayNotBeLongerThanItsStreamAllows(int streamId, int length, Verdict expected) {
-    assertEquals(expected, inspect(header(streamId, length)));
+  void aFrameMayNotBeLongerThanItsStreamAllows(int streamId, int length, ResetReason expected) {
+    assertEquals(Optional.ofNullable(expected), inspect(header(streamId, length)));
   }
 
   @Test
   void aBadLengthBehindGoodFramesIsRefused() {
-    assertEquals(Verdict.FINE, inspect(stream(2, 10, 20)));
-    assertEquals(Verdict.FINE, inspect(new byte[] {0, 0, 4}));
-    assertEquals(Verdict.FRAME_LENGTH, inspect(new byte[] {1}));
+    assertEquals(Optional.empty(), inspect(stream(2, 10, 20)));
+    assertEquals(Optional.empty(), inspect(new byte[] {0, 0, 4}));
+    assertEquals(Optional.of(ResetReason.FRAME_LENGTH), inspect(new byte[] {1}));
   }
 
   @Test
   void onceRefusedItStaysRefused() {
     inspect(header(2, -1));
-    assertEquals(Verdict.FRAME_LENGTH, inspect(stream(2, 10)));
+    assertEquals(Optional.of(ResetReason.FRAME_LENGTH), inspect(stream(2, 10)));
   }
 
   @Test
@@ -68,9 +71,21 @@ final class FrameGuardTest {
     byte[] good = stream(3, 1, 2, 3, 4, 5, 300_000, 1, 65_536, 65_531);
     byte[] bad = header(2, LARGE);
     for (int run = 0; run < 200; run++) {
-      assertEquals(Verdict.FINE, inspectInPieces(new FrameGuard(LIMITS), good, random));
-      assertEquals(Verdict.FRAME_LENGTH, inspectInPieces(new FrameGuard(LIMITS), bad, random));
+      assertEquals(Optional.empty(), inspectInPieces(new FrameGuard(LIMITS), good, random));
+      assertEquals(
+          Optional.of(ResetReason.FRAME_LENGTH),
+          inspectInPieces(new FrameGuard(LIMITS), bad, random));
     }
+  }
+
+  @Test
+  void onlyTheBytesThatEndAFrameCompleteIt() {
+    inspect(header(2, 2));
+    assertFalse(guard.completedFrame());
+    inspect(new byte[] {7, 7, 1});
+    assertTrue(guard.completedFrame());
+    inspect(new byte[] {0});
+    assertFalse(guard.completedFrame());
   }
 
   @Test
@@ -78,15 +93,16 @@ final class FrameGuardTest {
     ByteBuffer bytes = ByteBuffer.wrap(stream(2, 10));
     guard.inspect(bytes);
     assertEquals(0, bytes.position());
-    assertEquals(15, bytes.limit());
+    assertEquals(19, bytes.limit());
   }
 
-  private Verdict inspect(byte[] bytes) {
+  private Optional<ResetReason> inspect(byte[] bytes) {
     return guard.inspect(ByteBuffer.wrap(bytes));
   }
 
-  private static Verdict inspectInPieces(FrameGuard guard, byte[] bytes, Random random) {
-    Verdict verdict = Verdict.FINE;
+  private static Optional<ResetReason> inspectInPieces(
+      FrameGuard guard, byte[] bytes, Random random) {
+    Optional<ResetReason> verdict = Optional.empty();
     for (int at = 0; at < bytes.length; ) {
       int length =
           Math.min(bytes.length - at, 1 + random.nextInt(random.nextBoolean() ? 8 : 99_999));
@@ -98,6 +114,7 @@ final class FrameGuardTest {
 
   private static byte[] stream(int streamId, int... lengths) {
     var bytes = new ByteArrayOutputStream();
+    bytes.writeBytes(new byte[] {1, 'c', 'v', '1'});
     bytes.write(streamId);
     for (int length : lengths) {
       bytes.writeBytes(littleEndian(length));
@@ -108,7 +125,7 @@ final class FrameGuardTest {
 
   private static byte[] header(int streamId, int length) {
     var bytes = new ByteArrayOutputStream();
-    bytes.write(streamId);
+    bytes.writeBytes(stream(streamId));
     bytes.writeBytes(littleEndian(length));
     return bytes.toByteArray();
   }
