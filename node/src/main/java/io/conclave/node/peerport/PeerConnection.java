@@ -33,8 +33,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Runs on the connection's event loop. Methods that other threads may call say so.
  */
-final class PeerConnection extends ChannelInboundHandlerAdapter
-    implements ConnectionSlots.Holder, PeerTls.Incoming {
+final class PeerConnection extends ChannelInboundHandlerAdapter implements ConnectionSlots.Holder {
   private static final Logger LOG = LoggerFactory.getLogger(PeerConnection.class);
 
   /** The first bytes of our Artery connections; must equal the setting {@code tcp-magic}. */
@@ -362,13 +361,17 @@ final class PeerConnection extends ChannelInboundHandlerAdapter
   }
 
   /** Resets the connection, so that the remote side notices at once. Any thread may call this. */
-  @Override
-  public void reset() {
+  void reset() {
     EventLoops.reset(channel);
   }
 
-  @Override
-  public void received(boolean wholeFrame, long unfinishedBytes) {
+  /**
+   * Reports that the admitted peer has sent data. With TLS, Artery's threads call this.
+   *
+   * @param wholeFrame whether the data completed a frame
+   * @param unfinishedBytes bytes of an incomplete frame that are now buffered
+   */
+  void received(boolean wholeFrame, long unfinishedBytes) {
     if (wholeFrame) {
       lastReceivedNanos = System.nanoTime();
       frameReceived = true;
@@ -381,10 +384,9 @@ final class PeerConnection extends ChannelInboundHandlerAdapter
 
   /**
    * Only counts the failure. The TLS layer still has to send its alert, and then closes the
-   * connection.
+   * connection. Any thread may call this.
    */
-  @Override
-  public void failed(ResetReason why, String reason) {
+  void failed(ResetReason why, String reason) {
     port.countTls(remote, why, reason);
   }
 }

@@ -4,7 +4,6 @@ import io.conclave.net.tls.HandshakeFailure;
 import io.conclave.node.peerport.PeerPort.ResetReason;
 import java.nio.ByteBuffer;
 import java.util.Optional;
-import java.util.function.Function;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLEngineResult;
 import javax.net.ssl.SSLEngineResult.HandshakeStatus;
@@ -35,7 +34,7 @@ final class PeerEngine extends SSLEngine {
    */
   private Optional<Boolean> isPlain;
 
-  private Optional<PeerTls.Incoming> connection = Optional.empty();
+  private Optional<PeerConnection> connection = Optional.empty();
 
   /** Whether the end of a handshake was reported. Plain text has none, but callers wait for it. */
   private boolean handshakeReported;
@@ -50,14 +49,9 @@ final class PeerEngine extends SSLEngine {
    * The additional state of an accepted connection.
    *
    * @param acceptsPlain whether plain text is allowed
-   * @param lookUp finds the connection that sent a ClientHello; returns null if it is unknown
-   * @param owner checks the peer's certificate
+   * @param owner finds the connection, and checks the peer's certificate
    */
-  private record Server(
-      boolean acceptsPlain,
-      FrameGuard guard,
-      Function<ByteBuffer, PeerTls.Incoming> lookUp,
-      PeerTls owner) {}
+  private record Server(boolean acceptsPlain, FrameGuard guard, PeerTls owner) {}
 
   private PeerEngine(SSLEngine tls, Optional<Server> server, Optional<Boolean> isPlain) {
     this.tls = tls;
@@ -69,13 +63,8 @@ final class PeerEngine extends SSLEngine {
     return isPlain ? new PeerEngine(tls, Optional.empty(), Optional.of(true)) : tls;
   }
 
-  static SSLEngine ofServer(
-      SSLEngine tls,
-      boolean acceptsPlain,
-      FrameGuard guard,
-      Function<ByteBuffer, PeerTls.Incoming> lookUp,
-      PeerTls owner) {
-    Server server = new Server(acceptsPlain, guard, lookUp, owner);
+  static SSLEngine ofServer(SSLEngine tls, boolean acceptsPlain, FrameGuard guard, PeerTls owner) {
+    Server server = new Server(acceptsPlain, guard, owner);
     return new PeerEngine(tls, Optional.of(server), Optional.empty());
   }
 
@@ -119,7 +108,7 @@ final class PeerEngine extends SSLEngine {
       isPlain = Optional.of(true);
     } else if (PeerTls.hasRandom(first)) {
       isPlain = Optional.of(false);
-      connection = Optional.ofNullable(as.lookUp().apply(first));
+      connection = as.owner().senderOf(first);
     }
     return isPlain.isPresent();
   }
@@ -146,7 +135,7 @@ final class PeerEngine extends SSLEngine {
       PeerTls owner = server.orElseThrow().owner();
       owner.watchIncoming(tls, connection);
       owner.checkMember(tls.getSession());
-      owner.addressCheck().require(tls.getSession(), connection.map(PeerTls.Incoming::address));
+      owner.addressCheck().require(tls.getSession(), connection.map(PeerConnection::address));
       peerVerified = true;
     }
   }

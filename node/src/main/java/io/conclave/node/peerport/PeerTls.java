@@ -12,7 +12,6 @@ import io.conclave.net.tls.UnusableFile;
 import io.conclave.net.transport.HandshakeQueue;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslHandler;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.security.cert.CertificateException;
@@ -88,30 +87,11 @@ public final class PeerTls implements AutoCloseable {
   private final boolean demandsCertificate;
   private final AddressCheck addressCheck;
   private final boolean acceptsPlain;
-  private final Map<ByteBuffer, Incoming> incoming = new ConcurrentHashMap<>();
+  private final Map<ByteBuffer, PeerConnection> incoming = new ConcurrentHashMap<>();
   private volatile Predicate<String> isPlain = address -> false;
 
   /** Number of Artery connections opened to each {@code http} peer, by address. */
   private final Map<String, Integer> plainConnects = new ConcurrentHashMap<>();
-
-  /** Callbacks of a connection whose TLS terminates in Artery. Called on Artery's threads. */
-  interface Incoming {
-    /** Returns the address from which the peer connects. */
-    InetAddress address();
-
-    /**
-     * Reports that the admitted peer has sent data.
-     *
-     * @param wholeFrame whether the data completed a frame
-     * @param unfinishedBytes bytes of an incomplete frame that Artery now buffers
-     */
-    void received(boolean wholeFrame, long unfinishedBytes);
-
-    /** Reports why the connection is about to be closed. */
-    void failed(PeerPort.ResetReason why, String reason);
-
-    void reset();
-  }
 
   private PeerTls(
       LiveTls<SSLContext> accepting,
@@ -201,14 +181,14 @@ public final class PeerTls implements AutoCloseable {
    *
    * @param connection empty if the connection has not come through the peer port
    */
-  void watchIncoming(SSLEngine engine, Optional<Incoming> connection) {
+  void watchIncoming(SSLEngine engine, Optional<PeerConnection> connection) {
     accepting
         .revocations()
         .watch(
             engine,
             revoked -> {
               shutDown(revoked);
-              connection.ifPresent(Incoming::reset);
+              connection.ifPresent(PeerConnection::reset);
             });
   }
 
@@ -272,8 +252,13 @@ public final class PeerTls implements AutoCloseable {
   /**
    * Registers a connection that is about to be forwarded to Artery. {@link #forget} must follow.
    */
-  void expect(byte[] hello, Incoming connection) {
+  void expect(byte[] hello, PeerConnection connection) {
     incoming.put(random(ByteBuffer.wrap(hello)), connection);
+  }
+
+  /** Returns the connection that has sent a ClientHello, if it has come through the peer port. */
+  Optional<PeerConnection> senderOf(ByteBuffer hello) {
+    return Optional.ofNullable(incoming.get(random(hello)));
   }
 
   void forget(byte[] hello) {
@@ -398,11 +383,7 @@ public final class PeerTls implements AutoCloseable {
     @Override
     public SSLEngine createServerSSLEngine(String host, int port) {
       return PeerEngine.ofServer(
-          engine(host, port, false, PROTOCOL),
-          acceptsPlain,
-          new FrameGuard(frames),
-          hello -> incoming.get(random(hello)),
-          PeerTls.this);
+          engine(host, port, false, PROTOCOL), acceptsPlain, new FrameGuard(frames), PeerTls.this);
     }
 
     @Override
