@@ -1,13 +1,11 @@
 package io.conclave.node;
 
 import com.typesafe.config.Config;
-import java.util.List;
-import java.util.concurrent.AbstractExecutorService;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ThreadFactory;
-import java.util.concurrent.TimeUnit;
 import org.apache.pekko.dispatch.DispatcherPrerequisites;
 import org.apache.pekko.dispatch.ExecutorServiceConfigurator;
+import org.apache.pekko.dispatch.ExecutorServiceDelegate;
 import org.apache.pekko.dispatch.ExecutorServiceFactory;
 import org.apache.pekko.dispatch.ForkJoinExecutorConfigurator;
 
@@ -32,41 +30,10 @@ public final class SurvivingMailboxes extends ExecutorServiceConfigurator {
     return () -> new NewTasks(pools.createExecutorService());
   }
 
-  private static final class NewTasks extends AbstractExecutorService {
-    private final ExecutorService pool;
-
-    NewTasks(ExecutorService pool) {
-      this.pool = pool;
-    }
-
+  private record NewTasks(ExecutorService executor) implements ExecutorServiceDelegate {
     @Override
     public void execute(Runnable mailbox) {
-      pool.execute(mailbox::run);
-    }
-
-    @Override
-    public void shutdown() {
-      pool.shutdown();
-    }
-
-    @Override
-    public List<Runnable> shutdownNow() {
-      return pool.shutdownNow();
-    }
-
-    @Override
-    public boolean isShutdown() {
-      return pool.isShutdown();
-    }
-
-    @Override
-    public boolean isTerminated() {
-      return pool.isTerminated();
-    }
-
-    @Override
-    public boolean awaitTermination(long timeout, TimeUnit unit) throws InterruptedException {
-      return pool.awaitTermination(timeout, unit);
+      executor.execute(mailbox::run);
     }
   }
 }
