@@ -48,7 +48,7 @@ import org.slf4j.LoggerFactory;
  * Opens and closes all listening sockets of a member: HTTP servers on the client and metrics URLs,
  * and a {@link PeerPort} on the peer URLs.
  */
-final class Listeners {
+record Listeners(HttpServer clients, HttpServer monitoring, HttpServer peers, PeerPort peerPort) {
   private static final Logger LOG = LoggerFactory.getLogger(Listeners.class);
 
   /**
@@ -73,11 +73,6 @@ final class Listeners {
   private static final String ONLY_GRPC =
       "this URL serves only gRPC: send HTTP requests to the member's --listen-client-http-urls";
 
-  private final HttpServer clients;
-  private final HttpServer monitoring;
-  private final HttpServer peers;
-  private final PeerPort peerPort;
-
   /**
    * The handlers for HTTP on each kind of URL, for the clients' other protocol (gRPC), and for the
    * peers' messages.
@@ -89,14 +84,6 @@ final class Listeners {
       Optional<OtherProtocol> other,
       ClientTracking tracking,
       PeerPort.Messages messages) {}
-
-  private Listeners(
-      HttpServer clients, HttpServer monitoring, HttpServer peers, PeerPort peerPort) {
-    this.clients = clients;
-    this.monitoring = monitoring;
-    this.peers = peers;
-    this.peerPort = peerPort;
-  }
 
   /**
    * Listens on all URLs, the peer URLs first, as etcd does. Artery must be running.

@@ -14,15 +14,7 @@ import java.nio.file.Path;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 
 /** An {@link EtcdExport} of a running member, which holds the value files until it is closed. */
-final class RunningExport implements SnapshotFile {
-  private final EtcdExport export;
-  private final Runnable releaseValues;
-
-  private RunningExport(EtcdExport export, Runnable releaseValues) {
-    this.export = export;
-    this.releaseValues = releaseValues;
-  }
-
+record RunningExport(EtcdExport export, Runnable releaseValues) implements SnapshotFile {
   static SnapshotFile open(
       KeySpace tree,
       LogPosition position,

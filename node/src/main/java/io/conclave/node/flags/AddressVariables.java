@@ -18,21 +18,9 @@ import java.util.Set;
  * Limits the effect of etcd 0.4's variables for addresses. Many applications keep their endpoint in
  * {@code ETCD_ADDR}, so such a variable may not be meant for the server at all.
  */
-final class AddressVariables {
+record AddressVariables(
+    Map<Flag, String> given, Set<Flag> onCommandLine, Set<Flag> mentioned, StartupLog log) {
   private static final int PORT_MAX = 65_535;
-
-  private final Map<Flag, String> given;
-  private final Set<Flag> onCommandLine;
-  private final Set<Flag> mentioned;
-  private final StartupLog log;
-
-  private AddressVariables(
-      Map<Flag, String> given, Set<Flag> onCommandLine, Set<Flag> mentioned, StartupLog log) {
-    this.given = given;
-    this.onCommandLine = onCommandLine;
-    this.mentioned = mentioned;
-    this.log = log;
-  }
 
   /** Changes {@code given}, so that no such variable contradicts a setting or widens loopback. */
   static void restrict(
