@@ -1,5 +1,6 @@
 package io.conclave.node;
 
+import io.conclave.log.Causes;
 import io.conclave.persistence.disk.DataFile;
 import io.netty.channel.epoll.Epoll;
 import io.netty.handler.ssl.OpenSsl;
@@ -65,12 +66,8 @@ final class NettyLibraries {
     if (System.getProperty("os.name").equals("Linux") && (!epoll || wantsOpenSsl && !boring)) {
       Throwable cause = epoll ? OpenSsl.unavailabilityCause() : Epoll.unavailabilityCause();
       LOG.atWarn()
-          .addKeyValue("cause", deepest(cause).getMessage())
+          .addKeyValue("cause", Causes.root(cause).getMessage())
           .log("Netty's native code can't be loaded: using the slower Java implementation");
     }
-  }
-
-  private static Throwable deepest(Throwable failure) {
-    return failure.getCause() == null ? failure : deepest(failure.getCause());
   }
 }

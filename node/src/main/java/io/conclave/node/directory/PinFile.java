@@ -1,6 +1,7 @@
 package io.conclave.node.directory;
 
 import io.conclave.base.Bytes;
+import io.conclave.base.Crc32c;
 import io.conclave.base.MalformedData;
 import io.conclave.member.peer.Lineage;
 import io.conclave.member.peer.Pins;
@@ -17,7 +18,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
-import java.util.zip.CRC32C;
 
 /**
  * Stores the {@link Pins}, the identities of the peers that this member has seen, in a file of the
@@ -91,21 +91,15 @@ public record PinFile(DataDirectory directory) {
   private void write(DataFile file, Bytes encoded) throws IOException {
     ByteBuffer body = encoded.asBuffer();
     ByteBuffer content = ByteBuffer.allocate(Integer.BYTES + body.remaining());
-    content.putInt(crc(body.duplicate())).put(body);
+    content.putInt(Crc32c.of(body)).put(body);
     DurableFiles.write(file.in(directory.member()), Bytes.adopt(content.array()));
   }
 
   private static Bytes read(Path file) throws IOException {
     ByteBuffer content = ByteBuffer.wrap(Files.readAllBytes(file));
-    if (content.remaining() < Integer.BYTES || content.getInt() != crc(content.duplicate())) {
+    if (content.remaining() < Integer.BYTES || content.getInt() != Crc32c.of(content)) {
       throw new MalformedData("the CRC does not match");
     }
     return Bytes.copyOf(content);
-  }
-
-  private static int crc(ByteBuffer body) {
-    var crc = new CRC32C();
-    crc.update(body);
-    return (int) crc.getValue();
   }
 }
