@@ -82,26 +82,22 @@ public final class BrowseCalls {
   private final Reads reads;
   private final ResponseBudget budget;
   private final ReplyHeader header;
-  private final ScanThreads threads;
 
   public BrowseCalls(KeyGateway keys, V3Access access, ResponseBudget budget, ReplyHeader header) {
     this.keys = keys;
     this.reads = new Reads(keys, access);
     this.budget = budget;
     this.header = header;
-    this.threads = new ScanThreads(keys.threads(), Pool.BROWSE);
   }
 
   CompletionStage<Reply> handle(Rpc<?, ?> call, Message request, Credentials from) {
-    return reads.filtered(
+    return reads.scan(
         from,
         !(request instanceof BrowseKeysRequest list && list.linearizable()),
         permission(request),
+        Pool.BROWSE,
         (tree, caller, readable) ->
-            keys.readOn(
-                threads.of(from.sender().id(), caller, readable),
-                () -> new Listing(tree, caller, readable).reply((BrowseService.Request) request),
-                why -> new Reply.Failed(EtcdError.of(why))));
+            new Listing(tree, caller, readable).reply((BrowseService.Request) request));
   }
 
   private static Reads.Permission permission(Message request) {

@@ -35,8 +35,6 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
-import java.util.function.Supplier;
 
 /** The service {@code History}, which etcd does not have: who changed which key, and when. */
 public final class HistoryCalls {
@@ -60,7 +58,6 @@ public final class HistoryCalls {
   private final ReplyHeader header;
   private final V3Settings settings;
   private final UsageCalls usage;
-  private final ScanThreads threads;
 
   public HistoryCalls(
       KeyGateway keys,
@@ -74,8 +71,7 @@ public final class HistoryCalls {
     this.budget = budget;
     this.header = header;
     this.settings = settings;
-    this.threads = new ScanThreads(keys.threads(), Pool.HISTORY);
-    this.usage = new UsageCalls(keys, reads, budget, header);
+    this.usage = new UsageCalls(reads, budget, header);
   }
 
   CompletionStage<Reply> handle(Rpc<?, ?> call, Message request, Credentials from) {
@@ -88,12 +84,12 @@ public final class HistoryCalls {
 
   private CompletionStage<Reply> revision(RevisionGetRequest request, Credentials from) {
     long time = Math.clamp(request.time(), 0, TIME_MAX);
-    return reads.filtered(
+    return reads.scan(
         from,
         false,
         Permission.ANY_USER,
-        (tree, caller, readable) ->
-            readOn(threads.of(from.sender().id(), caller, readable), () -> revisionAt(tree, time)));
+        Pool.HISTORY,
+        (tree, caller, readable) -> revisionAt(tree, time));
   }
 
   private CompletionStage<Reply> list(ChangeListRequest request, Credentials from) {
@@ -110,18 +106,12 @@ public final class HistoryCalls {
           EtcdError.REFUSED_PLAIN.reply("attributes and newest_first exclude each other"));
     }
     Permission forKeys = range.isOneKey() ? Permission.toRead(range) : Permission.ANY_USER;
-    return reads.filtered(
+    return reads.scan(
         from,
         request.serializable(),
         request.attributes() ? root : forKeys,
-        (tree, caller, readable) ->
-            readOn(
-                threads.of(from.sender().id(), caller, readable),
-                () -> changes(tree, query(request, range, readable), request)));
-  }
-
-  private CompletionStage<Reply> readOn(Executor executor, Supplier<Reply> read) {
-    return keys.readOn(executor, read, why -> new Reply.Failed(EtcdError.of(why)));
+        Pool.HISTORY,
+        (tree, caller, readable) -> changes(tree, query(request, range, readable), request));
   }
 
   private static ChangeSearch.Query query(

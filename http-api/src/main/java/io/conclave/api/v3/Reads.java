@@ -18,8 +18,11 @@ import io.conclave.net.grpc.Reply;
 import io.conclave.net.grpc.Status;
 import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.ProposalTracker.Failure;
+import io.conclave.reading.ReadThreads;
+import io.conclave.reading.ReadThreads.Pool;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.function.Function;
 
 /**
@@ -49,8 +52,8 @@ final class Reads {
 
   /** A read whose response leaves out the keys that are not {@code readable} for its client. */
   @FunctionalInterface
-  interface FilteredRead {
-    CompletionStage<Reply> apply(ClientView tree, Caller caller, KeyRanges readable);
+  interface FilteredRead<T> {
+    T apply(ClientView tree, Caller caller, KeyRanges readable);
   }
 
   /** Starts a read of the whole store. */
@@ -78,7 +81,10 @@ final class Reads {
 
   /** Reads with the keys that the client may read according to the same tree. */
   CompletionStage<Reply> filtered(
-      Credentials from, boolean isSerializable, Permission needed, FilteredRead read) {
+      Credentials from,
+      boolean isSerializable,
+      Permission needed,
+      FilteredRead<CompletionStage<Reply>> read) {
     Function<KeySpace, CompletionStage<Reply>> check =
         tree ->
             checked(
@@ -91,6 +97,33 @@ final class Reads {
                   return read.apply(tree, caller, readable);
                 });
     return isSerializable ? check.apply(keys.newest()) : withLinearizableTree(from, check);
+  }
+
+  /** Runs a {@linkplain #filtered filtered} read on a thread of {@code pool}. */
+  CompletionStage<Reply> scan(
+      Credentials from,
+      boolean isSerializable,
+      Permission needed,
+      Pool pool,
+      FilteredRead<Reply> read) {
+    return filtered(
+        from,
+        isSerializable,
+        needed,
+        (tree, caller, readable) ->
+            keys.readOn(
+                scanThreads(keys.threads().of(from.sender().id()), pool, caller, readable),
+                () -> read.apply(tree, caller, readable),
+                why -> new Reply.Failed(EtcdError.of(why))));
+  }
+
+  /**
+   * A scan passes over the keys that its caller may not read, so it is expensive even for a user
+   * without any permission. A user who may not read all keys therefore has only one scan in the
+   * pool at a time.
+   */
+  static Executor scanThreads(ReadThreads threads, Pool pool, Caller caller, KeyRanges readable) {
+    return readable.encloses(KeyRange.ALL) ? threads.pool(pool) : threads.serialPool(pool, caller);
   }
 
   private static KeyRanges readable(KeySpace tree, Caller caller) {

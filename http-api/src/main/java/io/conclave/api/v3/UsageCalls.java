@@ -1,6 +1,5 @@
 package io.conclave.api.v3;
 
-import io.conclave.api.keys.KeyGateway;
 import io.conclave.api.v3.response.ReplyHeader;
 import io.conclave.api.v3.response.ResultMemory;
 import io.conclave.base.Bytes;
@@ -15,14 +14,11 @@ import io.conclave.net.grpc.Reply;
 import io.conclave.net.grpc.UsageGetRequest;
 import io.conclave.net.grpc.UsageGetResponse;
 import io.conclave.net.http.ResponseBudget;
-import io.conclave.raft.core.ProposalTracker.Failure;
 import io.conclave.reading.ReadThreads.Pool;
 import io.conclave.settings.PlannedHeap;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Function;
-import java.util.function.Supplier;
 
 /** The call {@code UsageGet}, which etcd does not have: the sizes of the children of a prefix. */
 final class UsageCalls {
@@ -39,38 +35,26 @@ final class UsageCalls {
   /** A sixteenth of the heap, and at most enough to rank a million children exactly. */
   private static final long SKETCH_BYTES_MAX = Math.min(PlannedHeap.maximum() / 16, 16 << 20);
 
-  private final KeyGateway keys;
   private final Reads reads;
   private final ResponseBudget budget;
   private final ReplyHeader header;
 
-  private final ScanThreads historyScans;
-
-  private final ScanThreads liveScans;
-
-  UsageCalls(KeyGateway keys, Reads reads, ResponseBudget budget, ReplyHeader header) {
-    this.keys = keys;
+  UsageCalls(Reads reads, ResponseBudget budget, ReplyHeader header) {
     this.reads = reads;
     this.budget = budget;
     this.header = header;
-    this.liveScans = new ScanThreads(keys.threads(), Pool.USAGE);
-    this.historyScans = new ScanThreads(keys.threads(), Pool.HISTORY_USAGE);
   }
 
   CompletionStage<Reply> handle(UsageGetRequest request, Credentials from) {
     if (!request.after().isEmpty() && !request.byName()) {
       return Reply.now(EtcdError.AFTER_WITHOUT_BY_NAME.reply());
     }
-    Function<Failure, Reply> tooLate = why -> new Reply.Failed(EtcdError.of(why));
-    return reads.filtered(
+    return reads.scan(
         from,
         request.serializable(),
         Reads.Permission.ANY_USER,
-        (tree, caller, readable) -> {
-          Supplier<Reply> read = () -> usage(tree, query(request, readable));
-          ScanThreads threads = request.liveOnly() ? liveScans : historyScans;
-          return keys.readOn(threads.of(from.sender().id(), caller, readable), read, tooLate);
-        });
+        request.liveOnly() ? Pool.USAGE : Pool.HISTORY_USAGE,
+        (tree, caller, readable) -> usage(tree, query(request, readable)));
   }
 
   private static UsageSearch.Query query(UsageGetRequest request, KeyRanges readable) {

@@ -16,11 +16,14 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 final class ScanThreadsTest {
-  private final ScanThreads threads = new ScanThreads(new ReadThreads(2), Pool.BROWSE);
+  private final ReadThreads threads = new ReadThreads(2).of(ClientId.OTHERS);
 
   private Executor of(String user) {
-    return threads.of(
-        ClientId.OTHERS, new Caller.Known(Bytes.utf8(user), Bytes.EMPTY), KeyRanges.of(List.of()));
+    return Reads.scanThreads(
+        threads,
+        Pool.BROWSE,
+        new Caller.Known(Bytes.utf8(user), Bytes.EMPTY),
+        KeyRanges.of(List.of()));
   }
 
   @Test
