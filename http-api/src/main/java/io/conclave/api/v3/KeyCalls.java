@@ -23,6 +23,7 @@ import io.conclave.net.grpc.CompactionRequest;
 import io.conclave.net.grpc.CompactionResponse;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.EtcdError;
+import io.conclave.net.grpc.LongReply.Refused;
 import io.conclave.net.grpc.LongResponses;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.RangeRequest;
@@ -82,7 +83,7 @@ public final class KeyCalls implements Calls {
     KeyOperation operation;
     try {
       operation = new KeyRequests(limits).read(listing.isPresent() ? listing.get() : request);
-    } catch (KeyRequests.Refused refused) {
+    } catch (Refused refused) {
       return Reply.now(new Reply.Failed(refused.status()));
     }
     // The budget for requests counts the bytes of a large one.

@@ -20,11 +20,11 @@ import io.conclave.net.grpc.CompactionRequest;
 import io.conclave.net.grpc.DeleteRangeRequest;
 import io.conclave.net.grpc.EtcdError;
 import io.conclave.net.grpc.KvService;
+import io.conclave.net.grpc.LongReply.Refused;
 import io.conclave.net.grpc.Message;
 import io.conclave.net.grpc.PutRequest;
 import io.conclave.net.grpc.RangeRequest;
 import io.conclave.net.grpc.RequestOp;
-import io.conclave.net.grpc.Status;
 import io.conclave.net.grpc.TxnRequest;
 import io.conclave.settings.PlannedHeap;
 import java.util.ArrayList;
@@ -61,22 +61,6 @@ final class KeyRequests {
 
   KeyRequests(KeyLimits limits) {
     this.limits = limits;
-  }
-
-  /** Thrown for an invalid request. */
-  static final class Refused extends Exception {
-    private static final long serialVersionUID = 1;
-
-    private final transient Status status;
-
-    private Refused(Status status) {
-      super(status.message(), null, false, false);
-      this.status = status;
-    }
-
-    Status status() {
-      return status;
-    }
   }
 
   KeyOperation read(Message request) throws Refused {

@@ -242,14 +242,14 @@ final class LockQueue {
 
   @FunctionalInterface
   private interface Validation {
-    KeyOperation run() throws KeyRequests.Refused;
+    KeyOperation run() throws Refused;
   }
 
   /** Builds an operation within the limits of the KV service. */
   private static KeyOperation validated(Validation validation) throws Refused {
     try {
       return validation.run();
-    } catch (KeyRequests.Refused why) {
+    } catch (Refused why) {
       throw refused(why.status().message());
     }
   }
