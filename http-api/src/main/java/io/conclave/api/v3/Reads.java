@@ -56,12 +56,6 @@ final class Reads {
     T apply(ClientView tree, Caller caller, KeyRanges readable);
   }
 
-  /** Starts a read of the whole store. */
-  @FunctionalInterface
-  interface WholeRead {
-    void start(Latest latest) throws Refused;
-  }
-
   Reads(KeyGateway keys, V3Access access) {
     this.keys = keys;
     this.access = access;
@@ -150,27 +144,20 @@ final class Reads {
   /**
    * Starts a read from the {@linkplain KeyGateway#latest latest} tree, if the client is root in it.
    *
+   * @param start starts the read, or returns why it cannot
    * @return why the read was refused, or empty if it has started
    */
-  CompletionStage<Optional<Status>> latestForRoot(Credentials from, WholeRead read) {
+  CompletionStage<Optional<Status>> latestForRoot(
+      Credentials from, Function<Latest, Optional<Status>> start) {
     return keys.latest()
         .thenApply(reply ->
             switch (reply) {
               case MemberReply.Done(Latest latest, LogPosition position) ->
-                  access.rootRefusal(from, latest.tree()).or(() -> start(read, latest));
+                  access.rootRefusal(from, latest.tree()).or(() -> start.apply(latest));
               case MemberReply.Failed(Failure.DiskFull full) ->
                   Optional.of(EtcdError.SNAPSHOT_AT_FULL_DISK.status());
               case MemberReply.Failed(Failure why) -> Optional.of(EtcdError.of(why));
             });
-  }
-
-  private static Optional<Status> start(WholeRead read, Latest latest) {
-    try {
-      read.start(latest);
-      return Optional.empty();
-    } catch (Refused refused) {
-      return Optional.of(refused.status());
-    }
   }
 
   /** Reads from the newest tree of this member, which may be stale. */

@@ -12,7 +12,6 @@ import io.conclave.keyspace.Demand;
 import io.conclave.log.Causes;
 import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.EtcdError;
-import io.conclave.net.grpc.LongReply.Refused;
 import io.conclave.net.grpc.LongResponses;
 import io.conclave.net.grpc.SnapshotRequest;
 import io.conclave.net.grpc.Status;
@@ -89,12 +88,12 @@ public final class SnapshotCalls {
         .thenAccept(refusal -> refusal.ifPresentOrElse(stream::finish, stream::accept));
   }
 
-  private void start(Credentials from, Latest latest, ProducedStream stream) throws Refused {
+  private Optional<Status> start(Credentials from, Latest latest, ProducedStream stream) {
     if (stream.end().isPresent()) {
-      return;
+      return Optional.empty();
     }
     if (!permits.tryAcquire()) {
-      throw new Refused(TOO_MANY);
+      return Optional.of(TOO_MANY);
     }
     // There are few snapshots, and no crowd of readers should keep a backup waiting.
     Reservation memory = longResponses.budget().reserveAnyway(BLOBS_IN_MEMORY * SMALL_BLOB_BYTES);
@@ -105,6 +104,7 @@ public final class SnapshotCalls {
         .name("conclave-snapshot-sender")
         .daemon()
         .start(() -> run(client, latest, stream, memory));
+    return Optional.empty();
   }
 
   /** Releases everything before the call ends, so that the client can start another one at once. */
