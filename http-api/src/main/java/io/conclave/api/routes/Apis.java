@@ -38,6 +38,7 @@ import io.conclave.api.v3.HistoryCalls;
 import io.conclave.api.v3.KeyCalls;
 import io.conclave.api.v3.LeaseCalls;
 import io.conclave.api.v3.LockCalls;
+import io.conclave.api.v3.LockQueue;
 import io.conclave.api.v3.LockWaiters;
 import io.conclave.api.v3.LoggedCalls;
 import io.conclave.api.v3.MaintenanceCalls;
@@ -64,6 +65,7 @@ import io.conclave.net.clients.Limit;
 import io.conclave.net.grpc.CallCounters;
 import io.conclave.net.grpc.Calls;
 import io.conclave.net.grpc.ClientMoves;
+import io.conclave.net.grpc.Credentials;
 import io.conclave.net.grpc.GrpcServer;
 import io.conclave.net.grpc.LongResponses;
 import io.conclave.net.grpc.ReadLimits;
@@ -227,6 +229,8 @@ public final class Apis {
         settings.v3Api().etcd3Conventions()
             ? monitoringProbes
             : Probes.ofEtcd2(gateways, metrics, awaitsAuth);
+    Function<Credentials, LockQueue> lockQueues =
+        from -> new LockQueue(gateway, limits, watchCalls, lockWaiters, v3Access, from);
     var services =
         new EtcdCalls(
             gateways,
@@ -234,8 +238,8 @@ public final class Apis {
             new RangeStreams(keyCalls, gateways.values(), longResponses, settings.idleTimeout()),
             new LeaseCalls(gateways, gateway, v3Access, header),
             watchCalls,
-            new LockCalls(gateway, limits, watchCalls, lockWaiters, v3Access, header),
-            new ElectionCalls(gateway, limits, watchCalls, lockWaiters, v3Access, header),
+            new LockCalls(lockQueues, header),
+            new ElectionCalls(lockQueues, gateway, watchCalls, v3Access, header),
             new ClusterCalls(gateways, v3Access, header, memberChanges),
             maintenance,
             new SnapshotCalls(

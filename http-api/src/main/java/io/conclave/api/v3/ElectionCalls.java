@@ -1,7 +1,6 @@
 package io.conclave.api.v3;
 
 import io.conclave.api.keys.KeyGateway;
-import io.conclave.api.keys.KeyLimits;
 import io.conclave.api.v3.response.KeyMessages;
 import io.conclave.api.v3.response.ReplyHeader;
 import io.conclave.auth.AccessRule.Caller;
@@ -30,33 +29,29 @@ import io.conclave.net.grpc.Rpc;
 import io.conclave.net.grpc.StreamedCall;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 
 /**
  * The {@code Election} service. Candidates wait in a {@link LockQueue}, and the first one is the
  * leader.
  */
 public final class ElectionCalls implements Calls {
+  private final Function<Credentials, LockQueue> queues;
   private final KeyGateway keys;
   private final Reads reads;
-  private final KeyLimits limits;
   private final WatchCalls watches;
-  private final LockWaiters waiters;
-  private final V3Access access;
   private final ReplyHeader header;
 
   public ElectionCalls(
+      Function<Credentials, LockQueue> queues,
       KeyGateway keys,
-      KeyLimits limits,
       WatchCalls watches,
-      LockWaiters waiters,
       V3Access access,
       ReplyHeader header) {
+    this.queues = queues;
     this.keys = keys;
     this.reads = new Reads(keys, access);
-    this.limits = limits;
     this.watches = watches;
-    this.waiters = waiters;
-    this.access = access;
     this.header = header;
   }
 
@@ -69,7 +64,7 @@ public final class ElectionCalls implements Calls {
 
   @Override
   public CompletionStage<Reply> handle(Rpc<?, ?> call, Message request, Credentials from) {
-    LockQueue queue = new LockQueue(keys, limits, watches, waiters, access, from);
+    LockQueue queue = queues.apply(from);
     return switch ((ElectionService.Request) request) {
       case LeaderRequest leader -> leader(leader.name(), from);
       case CampaignRequest campaign -> LongReply.of(() -> campaign(queue, campaign));

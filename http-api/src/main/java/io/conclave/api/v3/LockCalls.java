@@ -1,7 +1,5 @@
 package io.conclave.api.v3;
 
-import io.conclave.api.keys.KeyGateway;
-import io.conclave.api.keys.KeyLimits;
 import io.conclave.api.v3.response.ReplyHeader;
 import io.conclave.base.Bytes;
 import io.conclave.net.grpc.Calls;
@@ -17,36 +15,23 @@ import io.conclave.net.grpc.Rpc;
 import io.conclave.net.grpc.UnlockRequest;
 import io.conclave.net.grpc.UnlockResponse;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 
 /**
  * The {@code Lock} service. Clients wait in a {@link LockQueue}, and the first one holds the lock.
  */
 public final class LockCalls implements Calls {
-  private final KeyGateway keys;
-  private final KeyLimits limits;
+  private final Function<Credentials, LockQueue> queues;
   private final ReplyHeader header;
-  private final WatchCalls watches;
-  private final LockWaiters waiters;
-  private final V3Access access;
 
-  public LockCalls(
-      KeyGateway keys,
-      KeyLimits limits,
-      WatchCalls watches,
-      LockWaiters waiters,
-      V3Access access,
-      ReplyHeader header) {
-    this.keys = keys;
-    this.limits = limits;
+  public LockCalls(Function<Credentials, LockQueue> queues, ReplyHeader header) {
+    this.queues = queues;
     this.header = header;
-    this.watches = watches;
-    this.waiters = waiters;
-    this.access = access;
   }
 
   @Override
   public CompletionStage<Reply> handle(Rpc<?, ?> call, Message request, Credentials from) {
-    LockQueue queue = new LockQueue(keys, limits, watches, waiters, access, from);
+    LockQueue queue = queues.apply(from);
     return LongReply.of(() ->
         switch ((LockService.Request) request) {
           case LockRequest lock -> lock(queue, lock);

@@ -55,7 +55,7 @@ import java.util.concurrent.ThreadLocalRandom;
  * <p>A waiting call whose entry is removed fails. It must not join again, because its client may
  * have left without this member noticing.
  */
-final class LockQueue {
+public final class LockQueue {
   static final Status REMOVED =
       EtcdError.UNAVAILABLE.status(
           "the key of this call was removed from the queue: repeat the call to wait again");
@@ -81,7 +81,7 @@ final class LockQueue {
    * @param limits the limits on the keys that the client names
    * @param from the client's credentials
    */
-  LockQueue(
+  public LockQueue(
       KeyGateway keys,
       KeyLimits limits,
       WatchCalls watches,
