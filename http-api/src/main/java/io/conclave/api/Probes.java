@@ -67,7 +67,6 @@ public final class Probes implements RequestHandler {
 
   private final MemberGateways gateways;
   private final Publications published;
-  private final BooleanSupplier hasSpaceAlarm;
   private final BooleanSupplier awaitsAuth;
   private final boolean followsEtcd3;
   private final Metrics metrics;
@@ -91,35 +90,17 @@ public final class Probes implements RequestHandler {
     }
   }
 
-  private Probes(
-      MemberGateways gateways,
-      Metrics metrics,
-      BooleanSupplier hasSpaceAlarm,
-      BooleanSupplier awaitsAuth,
-      boolean followsEtcd3) {
+  /**
+   * @param awaitsAuth whether clients are kept out until authentication is on
+   * @param followsEtcd3 whether to respond as etcd 3.5 does, and not as etcd 2.3.8
+   */
+  public Probes(
+      MemberGateways gateways, Metrics metrics, BooleanSupplier awaitsAuth, boolean followsEtcd3) {
     this.awaitsAuth = awaitsAuth;
     this.gateways = gateways;
     this.published = gateways.published();
-    this.hasSpaceAlarm = hasSpaceAlarm;
     this.followsEtcd3 = followsEtcd3;
     this.metrics = metrics;
-  }
-
-  public static Probes ofEtcd2(
-      MemberGateways gateways, Metrics metrics, BooleanSupplier awaitsAuth) {
-    return new Probes(gateways, metrics, () -> false, awaitsAuth, false);
-  }
-
-  /**
-   * @param hasSpaceAlarm whether the alarm NOSPACE is raised
-   * @param awaitsAuth whether clients are kept out until authentication is on
-   */
-  public static Probes ofEtcd3(
-      MemberGateways gateways,
-      Metrics metrics,
-      BooleanSupplier hasSpaceAlarm,
-      BooleanSupplier awaitsAuth) {
-    return new Probes(gateways, metrics, hasSpaceAlarm, awaitsAuth, true);
   }
 
   /** Whether the path is {@code /livez}, {@code /readyz}, or one of their single checks. */
@@ -262,7 +243,7 @@ public final class Probes implements RequestHandler {
 
   /** With {@code serializable=true} it is the liveness probe of kubeadm before 1.31. */
   private CompletionStage<String> healthProblem(List<String> query) {
-    if (!query.contains("exclude=NOSPACE") && hasSpaceAlarm.getAsBoolean()) {
+    if (followsEtcd3 && !query.contains("exclude=NOSPACE") && gateways.spaceProblem().isPresent()) {
       return CompletableFuture.completedFuture("ALARM NOSPACE");
     }
     if (query.contains("serializable=true")) {

@@ -223,12 +223,8 @@ public final class Apis {
     var maintenance = new MaintenanceCalls(gateways, gateway, v3Access, oldTrees, header, version);
     maintenance.registerMetrics(metrics);
     BooleanSupplier awaitsAuth = () -> authGate.filter(AuthGate::isClosed).isPresent();
-    this.monitoringProbes =
-        Probes.ofEtcd3(gateways, metrics, () -> gateways.spaceProblem().isPresent(), awaitsAuth);
-    this.probes =
-        settings.v3Api().etcd3Conventions()
-            ? monitoringProbes
-            : Probes.ofEtcd2(gateways, metrics, awaitsAuth);
+    this.monitoringProbes = new Probes(gateways, metrics, awaitsAuth, true);
+    this.probes = new Probes(gateways, metrics, awaitsAuth, settings.v3Api().etcd3Conventions());
     Function<Credentials, LockQueue> lockQueues =
         from -> new LockQueue(gateway, limits, watchCalls, lockWaiters, v3Access, from);
     var services =
