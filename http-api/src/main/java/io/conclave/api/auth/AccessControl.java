@@ -345,18 +345,12 @@ public final class AccessControl {
   }
 
   /**
-   * Repeats an access check, which may have preceded the arrival of the request body, and runs
-   * {@code allowed} if it still passes.
+   * Repeats the check of {@link #guard}, which may have preceded the arrival of the request body,
+   * and runs {@code allowed} if it still passes.
    */
   public CompletionStage<HttpResponse> recheck(
       HttpRequest request, Access access, Supplier<CompletionStage<HttpResponse>> allowed) {
-    return check(request, access.path(), access.recursive())
-        .thenCompose(verdict ->
-            switch (verdict) {
-              case Verdict.Allowed let -> allowed.get();
-              case Verdict.Denied() -> Responses.now(refusal(401, DENIED_TEXT));
-              case Verdict.Unknown(Failure why) -> Responses.now(refusal(503, why.cause()));
-            });
+    return guard(request, access.path(), again -> allowed.get());
   }
 
   private static HttpResponse refusal(int status, String message) {

@@ -1,10 +1,10 @@
 package io.conclave.api.auth;
 
+import io.conclave.base.Bytes;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.Iterator;
@@ -79,24 +79,11 @@ final class FairQueue {
    *
    * @param guesses whether this is the address's queue for tasks that may be wasted
    */
-  private record Sender(int hash, byte[] network, boolean guesses) {
+  private record Sender(Bytes network, boolean guesses) {
     static Sender of(InetAddress address, boolean guesses) {
-      byte[] bytes = address.getAddress();
-      byte[] network =
-          address instanceof Inet6Address ? Arrays.copyOf(bytes, IPV6_NETWORK_BYTES) : bytes;
-      return new Sender(Arrays.hashCode(network), network, guesses);
-    }
-
-    @Override
-    public boolean equals(Object other) {
-      return other instanceof Sender that
-          && guesses == that.guesses
-          && Arrays.equals(network, that.network);
-    }
-
-    @Override
-    public int hashCode() {
-      return hash;
+      Bytes bytes = Bytes.adopt(address.getAddress());
+      return new Sender(
+          address instanceof Inet6Address ? bytes.slice(0, IPV6_NETWORK_BYTES) : bytes, guesses);
     }
   }
 

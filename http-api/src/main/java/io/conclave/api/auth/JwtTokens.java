@@ -8,8 +8,6 @@ import io.conclave.auth.EtcdTokens;
 import io.conclave.base.Bytes;
 import io.conclave.json.JsonMappers;
 import java.net.InetAddress;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Arrays;
@@ -198,11 +196,7 @@ public final class JwtTokens implements Tokens {
   }
 
   private static String digest(Bytes passwordHash) {
-    try {
-      byte[] digest = MessageDigest.getInstance("SHA-256").digest(passwordHash.toArray());
-      return BASE64.encodeToString(Arrays.copyOf(digest, DIGEST_BYTES));
-    } catch (NoSuchAlgorithmException impossible) {
-      throw new IllegalStateException(impossible);
-    }
+    byte[] digest = Passwords.sha256().digest(passwordHash.toArray());
+    return BASE64.encodeToString(Arrays.copyOf(digest, DIGEST_BYTES));
   }
 }

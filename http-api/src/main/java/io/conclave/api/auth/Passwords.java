@@ -329,7 +329,7 @@ public final class Passwords {
     return ended.slice(0, Math.min(ended.length(), PASSWORD_BYTES_MAX));
   }
 
-  private static MessageDigest sha256() {
+  static MessageDigest sha256() {
     try {
       return MessageDigest.getInstance("SHA-256");
     } catch (NoSuchAlgorithmException impossible) {
