@@ -109,19 +109,9 @@ public final class V1Route implements RequestHandler {
     this.executor = system.executionContext();
   }
 
-  /** Returns the v1 prefix that the path begins with, or "" if it has none. */
+  /** Returns the v1 prefix that the path begins with. No other path is routed here. */
   private static String prefix(RequestTarget target) {
-    if (!target.isBelow("/v1/")) {
-      return "";
-    }
-    for (String prefix : new String[] {KEYS, GET, WATCH}) {
-      int length = prefix.length();
-      if (target.isBelow(prefix)
-          && (target.path().length() == length || target.path().at(length) == '/')) {
-        return prefix;
-      }
-    }
-    return "";
+    return target.isBelow(KEYS) ? KEYS : target.isBelow(GET) ? GET : WATCH;
   }
 
   @Override
