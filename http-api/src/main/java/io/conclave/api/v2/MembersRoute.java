@@ -121,45 +121,29 @@ public final class MembersRoute {
    * confirmed first. That also keeps it from a leader that has lost its quorum unnoticed.
    */
   private CompletionStage<HttpResponse> change(
-      MemberRequest change, HttpRequest request, Access allowed) {
-    if (change instanceof MemberRequest.Invalid(int status, String message)) {
-      return access.recheck(request, allowed, () -> Responses.now(error(status, message)));
-    }
-    return access
-        .confirm(request, allowed)
-        .thenCompose(verdict ->
-            switch (verdict) {
-              case Verdict.Allowed let -> propose(change, Requester.of(ClientGone.of(request)));
-              case Verdict.Denied() -> Responses.now(error(401, AccessControl.DENIED_TEXT));
-              case Verdict.Unknown(Failure why) -> Responses.now(notMade(why));
-            });
-  }
-
-  private CompletionStage<HttpResponse> propose(MemberRequest request, Requester from) {
-    HttpResponse done = Responses.empty(204).addHeaders(headers.cluster());
-    return switch (request) {
+      MemberRequest parsed, HttpRequest request, Access allowed) {
+    return switch (parsed) {
       case MemberRequest.Invalid(int status, String message) ->
-          Responses.now(error(status, message));
-      case MemberRequest.Add(List<String> peerUrls) -> proposeAdding(peerUrls, from);
-      case MemberRequest.Update(MemberId id, List<String> peerUrls) ->
-          propose(new Change.UpdatePeerUrls(id, peerUrls), from, done);
-      case MemberRequest.Remove(MemberId id) -> propose(new Change.Remove(id), from, done);
+          access.recheck(request, allowed, () -> Responses.now(error(status, message)));
+      case MemberRequest.Valid(Change change) ->
+          access
+              .confirm(request, allowed)
+              .thenCompose(verdict ->
+                  switch (verdict) {
+                    case Verdict.Allowed let ->
+                        propose(change, Requester.of(ClientGone.of(request)));
+                    case Verdict.Denied() -> Responses.now(error(401, AccessControl.DENIED_TEXT));
+                    case Verdict.Unknown(Failure why) -> Responses.now(notMade(why));
+                  });
     };
   }
 
-  private CompletionStage<HttpResponse> proposeAdding(List<String> peerUrls, Requester from) {
-    Change.Add change = MemberChanges.adding(peerUrls);
-    ClusterMember added = new ClusterMember(change.id(), "", peerUrls, List.of());
-    return propose(
-        change, from, Responses.of(201, Responses.JSON, MembersJson.one(added), headers.cluster()));
-  }
-
-  private CompletionStage<HttpResponse> propose(Change change, Requester from, HttpResponse done) {
+  private CompletionStage<HttpResponse> propose(Change change, Requester from) {
     return changes
         .make(change, from)
         .thenApply(result ->
             switch (result) {
-              case Result.Done() -> done;
+              case Result.Done() -> done(change);
               case Result.Unreachable(String problem) -> error(409, problem);
               case Result.TooFew(String problem) -> error(500, problem);
               case Result.Unhealthy(String problem) ->
@@ -168,6 +152,14 @@ public final class MembersRoute {
               case Result.NotMade(Failure why) -> notMade(why);
               case Result.Unknown unknown -> error(500, unknown.text());
             });
+  }
+
+  private HttpResponse done(Change change) {
+    if (change instanceof Change.Add(Membership.Member member)) {
+      var added = new ClusterMember(member.id(), "", member.peerUrls(), List.of());
+      return Responses.of(201, Responses.JSON, MembersJson.one(added), headers.cluster());
+    }
+    return Responses.empty(204).addHeaders(headers.cluster());
   }
 
   private HttpResponse notMade(Failure why) {

@@ -1,6 +1,7 @@
 package io.conclave.api.v2;
 
 import io.conclave.base.Bytes;
+import io.conclave.base.MalformedData;
 import io.conclave.json.JsonMappers;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,98 +15,87 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.ObjectReader;
 
 /**
- * The parsed body of a request that adds or updates a member: {@code {"peerURLs":["http://…",…]}}.
+ * Parses the body of a request that adds or updates a member: {@code {"peerURLs":["http://…",…]}}.
  * The field name is case-insensitive, other fields are ignored, no text may follow the object, and
  * {@code null} means absent.
  */
-sealed interface PeerUrlsBody {
+final class PeerUrlsBody {
+  private static final ObjectReader JSON =
+      JsonMappers.create().reader().with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
+
+  private static final String NAME = "peerURLs";
+  private static final String ENDS_EARLY = "unexpected end of JSON input";
+
+  private PeerUrlsBody() {}
+
   /**
-   * @param given the URLs as they were sent, possibly none
+   * Returns the URLs as they were sent, possibly none.
+   *
+   * @throws MalformedData if the body is not JSON, or does not have the expected structure
    */
-  record Urls(List<String> given) implements PeerUrlsBody {}
-
-  /** A body that is not JSON, or does not have the expected structure. */
-  record Malformed(String problem) implements PeerUrlsBody {}
-
-  static PeerUrlsBody read(Bytes body) {
-    return Reader.read(body);
+  static List<String> read(Bytes body) {
+    try {
+      return ofObject(JSON.readTree(body.unsafeArray()));
+    } catch (UnexpectedEndOfInputException early) {
+      throw new MalformedData(ENDS_EARLY);
+    } catch (JacksonIOException undecodable) { // Zero bytes make Jackson guess UTF-32.
+      throw new MalformedData("the request body is not valid JSON in UTF-8");
+    } catch (JacksonException malformed) {
+      throw new MalformedData(problem(body, malformed));
+    }
   }
 
-  /** The parser behind {@link PeerUrlsBody#read}. */
-  final class Reader {
-    private static final ObjectReader JSON =
-        JsonMappers.create().reader().with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
+  /**
+   * Describes a syntax error. A body that is invalid from its first character, a common mistake of
+   * clients, gets etcd's message.
+   */
+  private static String problem(Bytes body, JacksonException malformed) {
+    String text = body.utf8().stripLeading();
+    if (!text.isEmpty() && "{[\"-0123456789tfn".indexOf(text.charAt(0)) < 0) {
+      return "invalid character '%s' looking for beginning of value"
+          .formatted(text.substring(0, text.offsetByCodePoints(0, 1)));
+    }
+    return malformed.getLocation() == null
+        ? "the request body is nested too deeply"
+        : "the request body is not valid JSON at byte %d"
+            .formatted(Math.max(0, malformed.getLocation().getByteOffset()));
+  }
 
-    private static final String NAME = "peerURLs";
-    private static final String ENDS_EARLY = "unexpected end of JSON input";
-
-    private Reader() {}
-
-    private static PeerUrlsBody read(Bytes body) {
-      try {
-        JsonNode json = JSON.readTree(body.unsafeArray());
-        return json.isMissingNode() ? new Malformed(ENDS_EARLY) : ofObject(json);
-      } catch (UnexpectedEndOfInputException early) {
-        return new Malformed(ENDS_EARLY);
-      } catch (JacksonIOException undecodable) { // Zero bytes make Jackson guess UTF-32.
-        return new Malformed("the request body is not valid JSON in UTF-8");
-      } catch (JacksonException malformed) {
-        return new Malformed(problem(body, malformed));
+  private static List<String> ofObject(JsonNode json) {
+    if (json.isMissingNode()) {
+      throw new MalformedData(ENDS_EARLY);
+    }
+    if (!json.isObject() && !json.isNull()) {
+      throw new MalformedData("found %s instead of an object with %s".formatted(kind(json), NAME));
+    }
+    List<String> urls = List.of();
+    for (Map.Entry<String, JsonNode> field : json.properties()) {
+      if (field.getKey().equalsIgnoreCase(NAME)) {
+        urls = ofArray(field.getValue());
       }
     }
+    return urls;
+  }
 
-    /**
-     * Describes a syntax error. A body that is invalid from its first character, a common mistake
-     * of clients, gets etcd's message.
-     */
-    private static String problem(Bytes body, JacksonException malformed) {
-      String text = body.utf8().stripLeading();
-      if (!text.isEmpty() && "{[\"-0123456789tfn".indexOf(text.charAt(0)) < 0) {
-        return "invalid character '%s' looking for beginning of value"
-            .formatted(text.substring(0, text.offsetByCodePoints(0, 1)));
-      }
-      return malformed.getLocation() == null
-          ? "the request body is nested too deeply"
-          : "the request body is not valid JSON at byte %d"
-              .formatted(Math.max(0, malformed.getLocation().getByteOffset()));
+  private static List<String> ofArray(JsonNode array) {
+    if (array.isNull()) {
+      return List.of();
     }
+    if (!array.isArray()) {
+      throw new MalformedData("found %s instead of the array %s".formatted(kind(array), NAME));
+    }
+    List<String> given = new ArrayList<>(array.size());
+    for (JsonNode url : array) {
+      if (!url.isString() && !url.isNull()) {
+        throw new MalformedData("found %s instead of a URL in %s".formatted(kind(url), NAME));
+      }
+      given.add(url.isNull() ? "" : url.stringValue());
+    }
+    return given;
+  }
 
-    private static PeerUrlsBody ofObject(JsonNode json) {
-      if (!json.isObject() && !json.isNull()) {
-        return new Malformed("found %s instead of an object with %s".formatted(kind(json), NAME));
-      }
-      PeerUrlsBody urls = new Urls(List.of());
-      for (Map.Entry<String, JsonNode> field : json.properties()) {
-        if (field.getKey().equalsIgnoreCase(NAME)) {
-          urls = ofArray(field.getValue());
-        }
-        if (urls instanceof Malformed) {
-          return urls;
-        }
-      }
-      return urls;
-    }
-
-    private static PeerUrlsBody ofArray(JsonNode array) {
-      if (array.isNull()) {
-        return new Urls(List.of());
-      }
-      if (!array.isArray()) {
-        return new Malformed("found %s instead of the array %s".formatted(kind(array), NAME));
-      }
-      List<String> given = new ArrayList<>(array.size());
-      for (JsonNode url : array) {
-        if (!url.isString() && !url.isNull()) {
-          return new Malformed("found %s instead of a URL in %s".formatted(kind(url), NAME));
-        }
-        given.add(url.isNull() ? "" : url.stringValue());
-      }
-      return new Urls(given);
-    }
-
-    private static String kind(JsonNode json) {
-      String kind = json.getNodeType().name().toLowerCase(Locale.ROOT);
-      return (kind.matches("[aeiou].*") ? "an " : "a ") + kind;
-    }
+  private static String kind(JsonNode json) {
+    String kind = json.getNodeType().name().toLowerCase(Locale.ROOT);
+    return (kind.matches("[aeiou].*") ? "an " : "a ") + kind;
   }
 }

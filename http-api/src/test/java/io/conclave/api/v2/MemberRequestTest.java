@@ -2,13 +2,12 @@ package io.conclave.api.v2;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.conclave.api.v2.MemberRequest.Add;
 import io.conclave.api.v2.MemberRequest.Invalid;
-import io.conclave.api.v2.MemberRequest.Remove;
-import io.conclave.api.v2.MemberRequest.Update;
+import io.conclave.api.v2.MemberRequest.Valid;
 import io.conclave.base.Bytes;
 import io.conclave.net.http.RequestBody;
 import io.conclave.raft.core.MemberId;
+import io.conclave.raft.core.Membership.Change;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,8 +22,8 @@ final class MemberRequestTest {
   @Test
   void urlsAreSortedAndKeptTwice() {
     assertEquals(
-        new Add(List.of("http://b:3", "http://b:3", "http://z:9")),
-        add("{\"peerURLs\":[\"http://z:9\",\" http://b:3\",\"HTTP://b:3\"]}"));
+        List.of("http://b:3", "http://b:3", "http://z:9"),
+        addedUrls("{\"peerURLs\":[\"http://z:9\",\" http://b:3\",\"HTTP://b:3\"]}"));
   }
 
   @ParameterizedTest
@@ -36,7 +35,7 @@ final class MemberRequestTest {
         "{\"peerURLs\":[\"\\u0068ttp://a:1\"]}"
       })
   void namesMayBeInAnyCaseAndOthersDontCount(String body) {
-    assertEquals(new Add(List.of("http://a:1")), add(body));
+    assertEquals(List.of("http://a:1"), addedUrls(body));
   }
 
   @ParameterizedTest
@@ -100,7 +99,7 @@ final class MemberRequestTest {
   @Test
   void aBodyHasAMostLength() {
     String blanks = " ".repeat(MemberRequest.BODY_BYTES_MAX - URLS.length());
-    assertEquals(new Add(List.of("http://a:1")), add(URLS + blanks));
+    assertEquals(List.of("http://a:1"), addedUrls(URLS + blanks));
     assertEquals(
         new Invalid(413, "the request body is larger than 65536 bytes"), add(URLS + blanks + " "));
   }
@@ -130,10 +129,14 @@ final class MemberRequestTest {
   @Test
   void anIdIsHexOfEitherCase() {
     MemberId id = new MemberId(0x8e9e05c52164694dL);
-    assertEquals(new Remove(id), MemberRequest.remove("8E9E05c52164694d"));
+    assertEquals(new Valid(new Change.Remove(id)), MemberRequest.remove("8E9E05c52164694d"));
     assertEquals(
-        new Update(id, List.of("http://a:1")),
+        new Valid(new Change.UpdatePeerUrls(id, List.of("http://a:1"))),
         MemberRequest.update("08e9e05c52164694d", JSON, RequestBody.of(Bytes.utf8(URLS))));
+  }
+
+  private static List<String> addedUrls(String body) {
+    return ((Change.Add) ((Valid) add(body)).change()).member().peerUrls();
   }
 
   private static MemberRequest add(String body) {
