@@ -13,6 +13,7 @@ import io.conclave.member.Publications;
 import io.conclave.member.agreement.Agreement;
 import io.conclave.member.peer.PeerMessage.AlarmReport;
 import io.conclave.raft.core.LogPosition;
+import io.conclave.raft.core.MemberId;
 import io.conclave.watch.WatchRequest;
 import io.conclave.watch.WatchStats;
 import java.io.IOException;
@@ -99,6 +100,11 @@ public record MemberGateways(
   /** Measures the alarms that this member reports to the others. */
   public AlarmReport alarms() {
     return new AlarmReport(disk.isReached(), spaceProblem().isPresent(), dataProblem().isPresent());
+  }
+
+  /** Returns the alarms that another member has reported lately. */
+  public AlarmReport alarmsOf(MemberId member) {
+    return published.peerAlarms().get().getOrDefault(member, AlarmReport.NONE);
   }
 
   /** Returns the result of this member's latest comparison with the others. */

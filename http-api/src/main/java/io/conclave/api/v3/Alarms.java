@@ -130,8 +130,7 @@ final class Alarms {
   }
 
   private boolean isReported(MemberId member, Type type) {
-    AlarmReport report =
-        gateways.published().peerAlarms().get().getOrDefault(member, AlarmReport.NONE);
+    AlarmReport report = gateways.alarmsOf(member);
     return switch (type) {
       case NOSPACE -> report.noSpace();
       case CORRUPT -> report.corrupt();
