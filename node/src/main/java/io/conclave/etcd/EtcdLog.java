@@ -4,6 +4,7 @@ import static io.conclave.etcd.format.StoredMessages.decode;
 import static java.nio.file.StandardOpenOption.READ;
 
 import io.conclave.base.Bytes;
+import io.conclave.base.Crc32c;
 import io.conclave.base.MalformedData;
 import io.conclave.net.grpc.WalEntry;
 import io.conclave.net.grpc.WalMetadata;
@@ -26,7 +27,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.zip.CRC32C;
 
 /**
  * Reads the write-ahead log of etcd 2 and 3, starting at a snapshot. The files stay open and an
@@ -51,8 +51,6 @@ final class EtcdLog implements Closeable {
 
   /** Size of a disk sector. A torn write may leave whole sectors of zeros. */
   private static final int SECTOR_BYTES = 512;
-
-  private static final int CRC_POLYNOMIAL = 0x82F63B78;
 
   private final LogPosition snapshot;
   private final List<FileChannel> files = new ArrayList<>();
@@ -343,18 +341,8 @@ final class EtcdLog implements Closeable {
     }
   }
 
-  /**
-   * Continues a CRC-32C from an earlier value. The JDK's implementation can't start at one, so it
-   * first gets the four bytes whose CRC is that value, found by running the shifts backwards.
-   */
+  /** Continues a CRC-32C from an earlier value. */
   static int crc(int before, Bytes data) {
-    int state = ~before;
-    for (int bit = 0; bit < Integer.SIZE; bit++) {
-      state = state < 0 ? (state ^ CRC_POLYNOMIAL) << 1 | 1 : state << 1;
-    }
-    CRC32C crc = new CRC32C();
-    crc.update(ByteBuffer.allocate(Integer.BYTES).putInt(Integer.reverseBytes(~state)).array());
-    crc.update(data.unsafeArray());
-    return (int) crc.getValue();
+    return Crc32c.join(before, Crc32c.of(data.unsafeBuffer()), data.length());
   }
 }

@@ -5,6 +5,7 @@ import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import io.conclave.base.Bytes;
+import io.conclave.base.Crc32c;
 import io.conclave.base.UnreadableValue;
 import io.conclave.base.Value;
 import io.conclave.keyspace.PlacedValue;
@@ -16,7 +17,6 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.zip.CRC32C;
 
 /**
  * A large value of an import, which stays in a file until the imported tree is saved. The file is
@@ -59,12 +59,9 @@ record FileValue(Path path, FileChannel file, long offset, int length, int check
   }
 
   static int checksumOf(Value value) {
-    if (value instanceof FileValue stored) {
-      return stored.checksum;
-    }
-    CRC32C crc = new CRC32C();
-    crc.update(value.read().unsafeArray());
-    return (int) crc.getValue();
+    return value instanceof FileValue stored
+        ? stored.checksum
+        : Crc32c.of(value.read().unsafeBuffer());
   }
 
   @Override

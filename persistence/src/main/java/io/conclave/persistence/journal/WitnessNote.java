@@ -3,6 +3,7 @@ package io.conclave.persistence.journal;
 import static io.conclave.base.Require.require;
 
 import io.conclave.base.Bytes;
+import io.conclave.base.Crc32c;
 import io.conclave.persistence.disk.DurableFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -10,7 +11,6 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Optional;
-import java.util.zip.CRC32C;
 
 /**
  * A small file outside the journal that records how far the journal was synced. It is replaced once
@@ -73,8 +73,6 @@ public record WitnessNote(long durableSeq, long commit, long clusterTime) {
   }
 
   private static int crc(byte[] bytes) {
-    CRC32C crc = new CRC32C();
-    crc.update(bytes, 0, bytes.length - Integer.BYTES);
-    return (int) crc.getValue();
+    return Crc32c.of(ByteBuffer.wrap(bytes, 0, bytes.length - Integer.BYTES));
   }
 }

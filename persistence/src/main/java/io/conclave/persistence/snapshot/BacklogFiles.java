@@ -1,6 +1,7 @@
 package io.conclave.persistence.snapshot;
 
 import io.conclave.base.Bytes;
+import io.conclave.base.Crc32c;
 import io.conclave.member.peer.BacklogStore;
 import io.conclave.persistence.disk.DiskReserve;
 import io.conclave.persistence.disk.DurableFiles;
@@ -20,7 +21,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.zip.CRC32C;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -107,9 +107,7 @@ final class BacklogFiles implements BacklogStore {
   }
 
   private static ByteBuffer checksum(Bytes event) {
-    CRC32C crc = new CRC32C();
-    crc.update(event.unsafeArray());
-    return ByteBuffer.allocate(Integer.BYTES).putInt(0, (int) crc.getValue());
+    return ByteBuffer.allocate(Integer.BYTES).putInt(0, Crc32c.of(event.unsafeBuffer()));
   }
 
   private Path path(long first) {

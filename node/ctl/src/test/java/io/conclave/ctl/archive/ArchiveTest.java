@@ -6,10 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.conclave.base.Bytes;
+import io.conclave.base.Crc32c;
 import io.conclave.ctl.archive.format.DamagedArchive;
 import io.conclave.ctl.archive.format.Entry;
 import io.conclave.ctl.archive.format.FileName;
-import io.conclave.ctl.archive.format.Footer;
 import io.conclave.ctl.archive.format.Origin;
 import io.conclave.ctl.archive.format.Query;
 import io.conclave.ctl.archive.prune.ManualPruning;
@@ -206,9 +206,7 @@ final class ArchiveTest {
     int length = bytes.putInt(frame + 4, 2).getInt(frame);
     Files.write(
         file,
-        bytes
-            .putInt(frame + 16, Footer.checksum(bytes.slice(frame - length, length + 16)))
-            .array());
+        bytes.putInt(frame + 16, Crc32c.of(bytes.slice(frame - length, length + 16))).array());
     writer.close();
     assertFails("use a newer conclavectl", () -> read(newest(), Query.all(0, 99)));
     assertFails("use a newer conclavectl", () -> ArchiveWriter.open(directory));

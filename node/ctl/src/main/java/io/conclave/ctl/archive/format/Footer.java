@@ -3,12 +3,12 @@ package io.conclave.ctl.archive.format;
 import io.conclave.base.BinaryReader;
 import io.conclave.base.BinaryWriter;
 import io.conclave.base.Bytes;
+import io.conclave.base.Crc32c;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.util.function.Consumer;
-import java.util.zip.CRC32C;
 
 /**
  * The end of each file in the archive's own format. Its frame is the same in all versions, so that
@@ -33,7 +33,7 @@ public record Footer(long offset, BinaryReader fields) {
     int length = content.length();
     ByteBuffer all = ByteBuffer.allocate(length + FRAME_BYTES);
     all.put(content.finish().asBuffer()).putInt(length).putInt(VERSION).putLong(MAGIC);
-    return Bytes.adopt(all.putInt(checksum(all.slice(0, all.position()))).array());
+    return Bytes.adopt(all.putInt(Crc32c.of(all.slice(0, all.position()))).array());
   }
 
   static Footer read(Path file, FileChannel channel) throws IOException {
@@ -46,7 +46,7 @@ public record Footer(long offset, BinaryReader fields) {
     }
     long offset = size - FRAME_BYTES - length;
     Bytes checked = bytesAt(file, channel, offset, length + FRAME_BYTES - Integer.BYTES);
-    if (checksum(checked.asBuffer()) != frame.getInt()) {
+    if (Crc32c.of(checked.asBuffer()) != frame.getInt()) {
       throw DamagedArchive.altered(file, "its footer does not match its checksum");
     }
     if (version != VERSION) {
@@ -69,11 +69,5 @@ public record Footer(long offset, BinaryReader fields) {
       }
     }
     return Bytes.adopt(bytes.array());
-  }
-
-  public static int checksum(ByteBuffer bytes) {
-    var crc = new CRC32C();
-    crc.update(bytes);
-    return (int) crc.getValue();
   }
 }

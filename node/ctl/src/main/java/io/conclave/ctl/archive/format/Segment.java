@@ -2,6 +2,7 @@ package io.conclave.ctl.archive.format;
 
 import io.conclave.base.BinaryReader;
 import io.conclave.base.Bytes;
+import io.conclave.base.Crc32c;
 import io.conclave.base.MalformedData;
 import io.conclave.net.grpc.Change;
 import io.conclave.net.grpc.KeyValue;
@@ -148,7 +149,7 @@ public record Segment(
 
   private Bytes stored(long offset, Block.Part part) throws IOException {
     Bytes stored = Footer.bytesAt(file, channel, offset, part.storedBytes());
-    if (Footer.checksum(stored.asBuffer()) != part.checksum()) {
+    if (Crc32c.of(stored.asBuffer()) != part.checksum()) {
       throw DamagedArchive.altered(
           file, "the block at byte " + offset + " does not match its checksum");
     }

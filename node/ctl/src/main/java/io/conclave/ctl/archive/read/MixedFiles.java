@@ -1,10 +1,10 @@
 package io.conclave.ctl.archive.read;
 
+import io.conclave.base.Crc32c;
 import io.conclave.ctl.archive.format.BaseInfo;
 import io.conclave.ctl.archive.format.DamagedArchive;
 import io.conclave.ctl.archive.format.Entry;
 import io.conclave.ctl.archive.format.FileName;
-import io.conclave.ctl.archive.format.Footer;
 import io.conclave.ctl.archive.format.Origin;
 import io.conclave.ctl.archive.format.Query;
 import io.conclave.ctl.archive.format.Segment;
@@ -103,8 +103,8 @@ public final class MixedFiles {
     changes.read(
         query,
         entry -> {
-          sum[0] += Footer.checksum(entry.change().key().asBuffer());
-          sum[0] += Footer.checksum(Protobuf.encode(entry.change().kvOrEmpty()).asBuffer());
+          sum[0] += Crc32c.of(entry.change().key().asBuffer());
+          sum[0] += Crc32c.of(Protobuf.encode(entry.change().kvOrEmpty()).asBuffer());
           return true;
         });
     return sum[0];
