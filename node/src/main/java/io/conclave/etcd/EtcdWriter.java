@@ -11,6 +11,7 @@ import io.conclave.etcd.v3.ConclaveBucket;
 import io.conclave.etcd.v3.EtcdExport;
 import io.conclave.etcd.v3.RestoredDatabase;
 import io.conclave.etcd.v3.V3Replay;
+import io.conclave.keyspace.Demand;
 import io.conclave.keyspace.state.ClusterMember;
 import io.conclave.keyspace.state.Jump;
 import io.conclave.keyspace.state.KeySpace;
@@ -300,7 +301,8 @@ public final class EtcdWriter {
           ConclaveBucket.NAME, EtcdExport.ownBucket(tree, term, ClusterOrigin.ETCD_3_WITHOUT_V2));
     }
     try (EtcdExport export =
-        EtcdExport.plan(tree, v2Tree.revision(), position, meta, cluster, file.getParent())) {
+        EtcdExport.plan(
+            tree, v2Tree.revision(), position, meta, cluster, file.getParent(), Demand.LASTING)) {
       try (OutputStream out = open(file, "writing the v3 store", export.sizeBytes())) {
         export.writeDatabaseTo(out);
       }

@@ -1,6 +1,7 @@
 package io.conclave.etcd.v3;
 
 import static io.conclave.etcd.format.StoredMessages.decode;
+import static io.conclave.etcd.v3.EtcdExport.number;
 
 import io.conclave.auth.Scope;
 import io.conclave.base.Bytes;
@@ -11,7 +12,6 @@ import io.conclave.net.grpc.StoredRole;
 import io.conclave.net.grpc.StoredUser;
 import io.conclave.net.grpc.UserAddOptions;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.SortedMap;
@@ -155,9 +155,5 @@ final class AuthRecords {
             .toList();
     return Protobuf.encode(
         new StoredRole().name(name).permissions(permissions).original(role.original));
-  }
-
-  private static Bytes number(long value) {
-    return Bytes.adopt(ByteBuffer.allocate(Long.BYTES).putLong(value).array());
   }
 }

@@ -1,7 +1,8 @@
 package io.conclave.etcd.v3;
 
+import static io.conclave.etcd.v3.EtcdExport.number;
+
 import io.conclave.base.BinaryReader;
-import io.conclave.base.BinaryWriter;
 import io.conclave.base.Bytes;
 import io.conclave.base.MalformedData;
 import io.conclave.etcd.format.BoltFile;
@@ -71,10 +72,6 @@ public record ConclaveBucket(KeySpace outline, long revision) {
     entries.accept(Bytes.utf8(REVISION), number(tree.revision()));
     entries.accept(Bytes.utf8(TERM), number(term));
     StoredTtls.write(tree.changes(), part -> entries.accept(TTLS.concat(number(parts[0]++)), part));
-  }
-
-  private static Bytes number(long number) {
-    return new BinaryWriter(Long.BYTES).writeLong(number).finish();
   }
 
   /**

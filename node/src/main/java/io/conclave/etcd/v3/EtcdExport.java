@@ -91,17 +91,6 @@ public final class EtcdExport implements Closeable {
       LogPosition position,
       Map<Bytes, Bytes> meta,
       Map<String, Bucket> cluster,
-      Path scratch)
-      throws IOException {
-    return plan(tree, revision, position, meta, cluster, scratch, Demand.LASTING);
-  }
-
-  private static EtcdExport plan(
-      KeySpace tree,
-      long revision,
-      LogPosition position,
-      Map<Bytes, Bytes> meta,
-      Map<String, Bucket> cluster,
       Path scratch,
       Demand demand)
       throws IOException {

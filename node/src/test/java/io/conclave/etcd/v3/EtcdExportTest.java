@@ -154,7 +154,9 @@ class EtcdExportTest {
   void theRevisionMayBeAboveTheLastChangeOfAKey() throws Exception {
     fill(3);
     apply(new Command.Set(KeyPath.of(Bytes.utf8("/d")), Bytes.EMPTY, true, Ttl.PERMANENT, false));
-    try (var export = EtcdExport.plan(tree, 500, LogPosition.ORIGIN, Map.of(), Map.of(), scratch)) {
+    try (var export =
+        EtcdExport.plan(
+            tree, 500, LogPosition.ORIGIN, Map.of(), Map.of(), scratch, Demand.LASTING)) {
       KeySpace back = imported(export);
       assertEquals(500, back.revision());
       assertEquals(events(tree, 1), events(back, 1));
@@ -220,7 +222,8 @@ class EtcdExportTest {
     ConclaveBucket.write(tree, 1, ClusterOrigin.NEW, own::put);
     own.put(Bytes.utf8("gaps/").concat(EtcdExport.number(5)), EtcdExport.number(after));
     Map<String, Bucket> buckets = Map.of(ConclaveBucket.NAME, Bucket.of(own));
-    try (var export = EtcdExport.plan(tree, 9, LogPosition.ORIGIN, Map.of(), buckets, scratch)) {
+    try (var export =
+        EtcdExport.plan(tree, 9, LogPosition.ORIGIN, Map.of(), buckets, scratch, Demand.LASTING)) {
       String message =
           String.valueOf(assertThrows(IOException.class, () -> imported(export)).getMessage());
       assertTrue(message.contains("revision"), message);

@@ -8,6 +8,7 @@ import io.conclave.etcd.Samples;
 import io.conclave.etcd.format.BoltWriter.Bucket;
 import io.conclave.etcd.v3.ConclaveBucket;
 import io.conclave.etcd.v3.EtcdExport;
+import io.conclave.keyspace.Demand;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.node.directory.DataDirectory;
 import io.conclave.node.directory.OriginNote;
@@ -82,14 +83,14 @@ final class OriginSearchTest {
   @Test
   void aSnapshotOfAnEarlierReleaseIsNotOfEtcdUntilEtcdHasRunOnIt() throws Exception {
     Map<String, Bucket> buckets = new HashMap<>(Map.of(ConclaveBucket.NAME, Bucket.EMPTY));
-    Path file = saved(EtcdExport.plan(TREE, 1, POSITION, Map.of(), buckets, home));
+    Path file = saved(EtcdExport.plan(TREE, 1, POSITION, Map.of(), buckets, home, Demand.LASTING));
     NodeSettings settings = settings("--restore-from=" + file);
     assertEquals(
         ClusterOrigin.UNRECORDED,
         OriginSearch.find(settings, Optional.empty(), Optional.empty(), log));
 
     buckets.put("cluster", Bucket.of(Map.of(Bytes.utf8("clusterVersion"), Bytes.utf8("3.5.0"))));
-    file = saved(EtcdExport.plan(TREE, 1, POSITION, Map.of(), buckets, home));
+    file = saved(EtcdExport.plan(TREE, 1, POSITION, Map.of(), buckets, home, Demand.LASTING));
     assertEquals(Optional.of(ClusterOrigin.ETCD_3_WITHOUT_V2), DatabaseOrigin.of(file));
   }
 
