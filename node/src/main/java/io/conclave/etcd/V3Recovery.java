@@ -21,38 +21,23 @@ import java.util.stream.LongStream;
 /**
  * Recovers the v3 store of a data directory as etcd does when it starts: it chooses the database
  * file, and applies the log entries that this file lacks.
+ *
+ * @param log the log of {@code directory}, from its newest snapshot on
+ * @param isOfEtcd3 whether the cluster's version is 3.0 or later
+ * @param isBefore35 whether it is below 3.5
  */
-final class V3Recovery {
+record V3Recovery(
+    EtcdDirectory directory,
+    EtcdLog log,
+    boolean isOfEtcd3,
+    boolean isBefore35,
+    ImportOptions options) {
   /** A running etcd may commit to the database while it is read. */
   private static final int ATTEMPTS = 5;
 
   private static final String REMEDY =
       ": use another member's directory or a snapshot file, or add --drop-v3-data to take over only"
           + " the v2 data";
-
-  private final EtcdDirectory directory;
-  private final EtcdLog log;
-  private final boolean isOfEtcd3;
-  private final boolean isBefore35;
-  private final ImportOptions options;
-
-  /**
-   * @param log the log of {@code directory}, from its newest snapshot on
-   * @param isOfEtcd3 whether the cluster's version is 3.0 or later
-   * @param isBefore35 whether it is below 3.5
-   */
-  V3Recovery(
-      EtcdDirectory directory,
-      EtcdLog log,
-      boolean isOfEtcd3,
-      boolean isBefore35,
-      ImportOptions options) {
-    this.directory = directory;
-    this.log = log;
-    this.isOfEtcd3 = isOfEtcd3;
-    this.isBefore35 = isBefore35;
-    this.options = options;
-  }
 
   /**
    * Returns {@code v2} joined with the v3 store, or unchanged if that store was never used.
