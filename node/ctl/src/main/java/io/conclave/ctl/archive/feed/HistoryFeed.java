@@ -67,25 +67,18 @@ final class HistoryFeed implements Feed {
 
   /** Returns empty if the next revision is compacted, and the member no longer retains it. */
   private Optional<ChangeListResponse> nextPage() throws CallFailure {
-    try {
-      return Optional.of(
-          client.call(
-              HistoryService.CHANGE_LIST,
-              new ChangeListRequest()
-                  .key(Source.ZERO)
-                  .rangeEnd(Source.ZERO)
-                  .minRevision(recorder.cursor() + 1)
-                  .skip(skip)
-                  .limit(CHANGES_PER_RESPONSE)
-                  .values(true)
-                  .attributes(true)
-                  .allowCompacted(true)
-                  .serializable(true)));
-    } catch (CallFailure failure) {
-      if (failure.is(EtcdError.COMPACTED)) {
-        return Optional.empty();
-      }
-      throw failure;
-    }
+    return client.callUnless(
+        EtcdError.COMPACTED,
+        HistoryService.CHANGE_LIST,
+        new ChangeListRequest()
+            .key(Source.ZERO)
+            .rangeEnd(Source.ZERO)
+            .minRevision(recorder.cursor() + 1)
+            .skip(skip)
+            .limit(CHANGES_PER_RESPONSE)
+            .values(true)
+            .attributes(true)
+            .allowCompacted(true)
+            .serializable(true));
   }
 }

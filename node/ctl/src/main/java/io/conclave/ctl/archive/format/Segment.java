@@ -157,16 +157,13 @@ public record Segment(
   }
 
   private Bytes plain(long offset, Block.Part part) throws IOException, DataFormatException {
-    var inflater = new Inflater(true);
-    try {
+    try (var inflater = new Inflater(true)) {
       inflater.setInput(stored(offset, part).unsafeArray());
       byte[] plain = new byte[part.plainBytes()];
       if (inflater.inflate(plain) != plain.length) {
         throw new DataFormatException("a block is shorter than its description");
       }
       return Bytes.adopt(plain);
-    } finally {
-      inflater.end();
     }
   }
 

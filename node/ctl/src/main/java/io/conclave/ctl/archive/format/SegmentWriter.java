@@ -116,8 +116,7 @@ public final class SegmentWriter implements Closeable {
   }
 
   private Block.Part write(byte[] plain) throws IOException {
-    var deflater = new Deflater(Deflater.BEST_SPEED, true);
-    try {
+    try (var deflater = new Deflater(Deflater.BEST_SPEED, true)) {
       deflater.setInput(plain);
       deflater.finish();
       var checksum = new CRC32C();
@@ -129,8 +128,6 @@ public final class SegmentWriter implements Closeable {
       }
       return new Block.Part(
           (int) deflater.getBytesWritten(), plain.length, (int) checksum.getValue());
-    } finally {
-      deflater.end();
     }
   }
 

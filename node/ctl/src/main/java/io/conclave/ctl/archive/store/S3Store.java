@@ -1,5 +1,6 @@
 package io.conclave.ctl.archive.store;
 
+import io.conclave.etcd.v3.SnapshotHash;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -8,7 +9,6 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.DigestOutputStream;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -113,11 +113,7 @@ final class S3Store extends StreamingStore {
   }
 
   private static DigestOutputStream hashing(OutputStream out) {
-    try {
-      return new DigestOutputStream(out, MessageDigest.getInstance("SHA-256"));
-    } catch (NoSuchAlgorithmException absent) {
-      throw new IllegalStateException(absent);
-    }
+    return new DigestOutputStream(out, SnapshotHash.newDigest());
   }
 
   private boolean holds(String name, byte[] expected) {
