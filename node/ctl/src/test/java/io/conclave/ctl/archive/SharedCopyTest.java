@@ -345,6 +345,7 @@ final class SharedCopyTest {
         assertThrows(IOException.class, () -> copyTo(target)).toString(), keep.toString());
 
     Files.writeString(keep, "30d\n");
+    Files.createFile(target.resolve("lock")); // rsync copies the archiver's lock file too.
     for (int start = 0; start < 2; start++) {
       copyTo(target);
       assertEquals(13, count(target, ".db"));

@@ -1,13 +1,11 @@
 package io.conclave.ctl.archive.prune;
 
-import io.conclave.base.Bytes;
 import io.conclave.ctl.archive.format.FileName;
 import io.conclave.ctl.archive.format.Holdings;
 import io.conclave.ctl.archive.format.Inventory;
 import io.conclave.ctl.archive.store.ArchiveNames;
 import io.conclave.ctl.archive.store.ObjectStore;
 import io.conclave.ctl.archive.store.StoreOptions;
-import io.conclave.ctl.archive.write.ArchiveWriter;
 import io.conclave.persistence.disk.DurableFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -107,23 +105,12 @@ public final class StoredArchive {
 
   /** Records a retention, and returns the names of the former records for deletion. */
   List<String> record(Duration keep) throws IOException {
-    // After a rollback, an archiver without --keep takes its retention from the old record.
-    boolean isRead =
-        hasOldRecord && Files.exists(Path.of(store.location(), ArchiveWriter.LOCK_FILE));
     if (!keeps.contains(keep)) {
       putEmpty(keepName(keep));
-      if (isRead) {
-        try {
-          DurableFiles.write(
-              Path.of(store.location(), OLD_RECORD), Bytes.utf8(keep.toSeconds() + "s\n"));
-        } catch (IOException full) {
-          // A shorter retention must work on a full disk.
-        }
-      }
     }
     return Stream.concat(
             keeps.stream().filter(other -> !other.equals(keep)).map(StoredArchive::keepName),
-            hasOldRecord && !isRead ? Stream.of(OLD_RECORD) : Stream.empty())
+            hasOldRecord ? Stream.of(OLD_RECORD) : Stream.empty())
         .toList();
   }
 
