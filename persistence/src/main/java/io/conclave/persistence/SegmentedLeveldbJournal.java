@@ -75,16 +75,16 @@ public class SegmentedLeveldbJournal extends AsyncWriteJournal {
   private Optional<WaitingWrite> waiting = Optional.empty();
   private boolean retryScheduled;
 
-  /**
-   * Opens the journal. An error is stored and returned to every request, because throwing here
-   * would leave the requests hanging.
-   */
   @Override
   public void postRestart(Throwable cause) throws Exception {
     metrics.repairs.add(Repair.RESTARTED_ACTOR, "journal plugin: " + cause);
     super.postRestart(cause);
   }
 
+  /**
+   * Opens the journal. An error is stored and returned to every request, because throwing here
+   * would leave the requests hanging.
+   */
   @Override
   public void preStart() {
     try {
