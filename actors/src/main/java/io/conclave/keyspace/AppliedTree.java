@@ -31,7 +31,7 @@ public final class AppliedTree {
    */
   private static final long HELD_BYTES_MAX = 1 << 20;
 
-  private final Observer observer;
+  private final Observer[] observers;
   private final ValueStore values;
   private KeySpace tree;
   private LogPosition position;
@@ -47,48 +47,24 @@ public final class AppliedTree {
 
   /** Is notified of the work of {@link #apply}, for the metrics and the log. */
   public interface Observer {
-    Observer NONE = new Observer() {};
+    void batchBegins(KeySpace tree);
 
-    default void batchBegins(KeySpace tree) {}
+    void commandApplied(Command command, Outcome outcome);
 
-    default void commandApplied(Command command, Outcome outcome) {}
-
-    default void batchEnds(KeySpace tree) {}
-
-    /** Returns an observer that notifies {@code first} and then {@code second}. */
-    static Observer both(Observer first, Observer second) {
-      return new Observer() {
-        @Override
-        public void batchBegins(KeySpace tree) {
-          first.batchBegins(tree);
-          second.batchBegins(tree);
-        }
-
-        @Override
-        public void commandApplied(Command command, Outcome outcome) {
-          first.commandApplied(command, outcome);
-          second.commandApplied(command, outcome);
-        }
-
-        @Override
-        public void batchEnds(KeySpace tree) {
-          first.batchEnds(tree);
-          second.batchEnds(tree);
-        }
-      };
-    }
+    void batchEnds(KeySpace tree);
   }
 
   /**
    * @param position the position of the last entry applied to {@code tree}
    */
   public AppliedTree(KeySpace tree, LogPosition position) {
-    this(tree, position, ValueStore.IN_HEAP, Observer.NONE);
+    this(tree, position, ValueStore.IN_HEAP);
   }
 
-  public AppliedTree(KeySpace tree, LogPosition position, ValueStore values, Observer observer) {
+  public AppliedTree(
+      KeySpace tree, LogPosition position, ValueStore values, Observer... observers) {
     this.values = values;
-    this.observer = observer;
+    this.observers = observers;
     this.tree = tree;
     this.position = position;
   }
@@ -136,7 +112,9 @@ public final class AppliedTree {
   }
 
   private Applied apply(List<LogEntry> entries, boolean mayRead) {
-    observer.batchBegins(tree);
+    for (Observer observer : observers) {
+      observer.batchBegins(tree);
+    }
     KeySpaceBatch batch = tree.batch(bytes -> values.keep(bytes, position.index()));
     batch.retainChangesFrom(firstNeeded);
     List<Outcome> outcomes = new ArrayList<>();
@@ -158,7 +136,9 @@ public final class AppliedTree {
       held += step.bytes() + (commandOrNull == null ? 0 : Expansion.bytesOf(commandOrNull));
     }
     tree = batch.seal();
-    observer.batchEnds(tree);
+    for (Observer observer : observers) {
+      observer.batchEnds(tree);
+    }
     CommandCodec.requireReadable(tree.commandVersion());
     return new Applied(outcomes, events);
   }
@@ -174,7 +154,9 @@ public final class AppliedTree {
       case Payload.Empty() -> new KeySpaceBatch.Applied(new Outcome.Done(batch.index()), List.of());
       case Payload.Command encoded -> {
         KeySpaceBatch.Applied applied = batch.apply(commandOrNull, entry.stamp());
-        observer.commandApplied(commandOrNull, applied.outcome());
+        for (Observer observer : observers) {
+          observer.commandApplied(commandOrNull, applied.outcome());
+        }
         yield applied;
       }
       case Payload.Bootstrap(var membership) -> batch.applyBootstrap(membership, entry.stamp());

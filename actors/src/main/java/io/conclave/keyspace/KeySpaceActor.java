@@ -106,9 +106,9 @@ public final class KeySpaceActor extends AbstractMatchingBehavior<KeySpaceActor.
       Published<KeySpace> published,
       WatchFeed feed,
       ValueStore values,
-      AppliedTree.Observer observer) {
+      AppliedTree.Observer... observers) {
     super(context);
-    this.applied = new AppliedTree(tree, applied, values, observer);
+    this.applied = new AppliedTree(tree, applied, values, observers);
     this.published = published;
     this.feed = feed;
     if (published.get().isPlaceholder()) {
@@ -130,12 +130,12 @@ public final class KeySpaceActor extends AbstractMatchingBehavior<KeySpaceActor.
       Published<KeySpace> published,
       WatchFeed feed,
       ValueStore values,
-      AppliedTree.Observer observer) {
+      AppliedTree.Observer... observers) {
     // The behaviour lives as long as its actor, so it must not keep a reference to the first tree.
     AtomicReference<KeySpace> first = new AtomicReference<>(tree);
     return Behaviors.setup(context ->
         new KeySpaceActor(
-            context, first.getAndSet(null), applied, published, feed, values, observer));
+            context, first.getAndSet(null), applied, published, feed, values, observers));
   }
 
   @Override

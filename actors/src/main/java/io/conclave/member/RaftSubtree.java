@@ -5,7 +5,6 @@ import static io.conclave.member.peer.PeerLane.SNAPSHOT_RECEIVER;
 import static io.conclave.member.peer.PeerLane.SNAPSHOT_SENDER;
 import static io.conclave.member.peer.PeerLane.VALUES;
 
-import io.conclave.keyspace.AppliedTree;
 import io.conclave.keyspace.CommandCodec;
 import io.conclave.keyspace.KeySpaceActor;
 import io.conclave.keyspace.Published;
@@ -83,9 +82,8 @@ final class RaftSubtree {
                 setup.published().tree(),
                 feed,
                 journals.values(),
-                AppliedTree.Observer.both(
-                    new ApplyMetrics(Metrics.of(context.getSystem()), setup.published()),
-                    new AuthLog(setup.published()))),
+                new ApplyMetrics(Metrics.of(context.getSystem()), setup.published()),
+                new AuthLog(setup.published())),
             "keyspace",
             dispatcher);
     PeerStreams streams = setup.streams();

@@ -57,8 +57,7 @@ final class ApplyingValuesOnDiskTest {
               new Published<>(KeySpace.initial(100)),
               new WatchFeed(
                   kit.<WatcherHub.Command>createTestProbe().ref(), new EventLog(1000, 1 << 20)),
-              (bytes, unused) -> onDisk(bytes),
-              AppliedTree.Observer.NONE));
+              (bytes, unused) -> onDisk(bytes)));
   private long index;
 
   private Value onDisk(Bytes bytes) {

@@ -302,12 +302,7 @@ final class KeySpaceActorTest {
   private BehaviorTestKit<KeySpaceActor.Command> start(KeySpace tree, LogPosition applied) {
     return BehaviorTestKit.create(
         KeySpaceActor.create(
-            tree,
-            applied,
-            published,
-            new WatchFeed(hub.getRef(), eventLog),
-            ValueStore.IN_HEAP,
-            AppliedTree.Observer.NONE));
+            tree, applied, published, new WatchFeed(hub.getRef(), eventLog), ValueStore.IN_HEAP));
   }
 
   private void apply(Payload... payloads) {

@@ -1,6 +1,5 @@
 package io.conclave.member;
 
-import io.conclave.keyspace.AppliedTree;
 import io.conclave.keyspace.CommandCodec;
 import io.conclave.keyspace.KeySpaceActor;
 import io.conclave.keyspace.ValueStore;
@@ -58,8 +57,7 @@ final class MemberRig {
                 LogPosition.ORIGIN,
                 single.published.tree(),
                 single.feed,
-                ValueStore.IN_HEAP,
-                AppliedTree.Observer.NONE));
+                ValueStore.IN_HEAP));
     var self = new Origin(7, SingleMember.SELF, new Incarnation(1, 1), new Boot(1, 7), 0);
     RaftMember.Environment environment =
         new RaftMember.Environment(

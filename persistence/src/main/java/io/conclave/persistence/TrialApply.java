@@ -50,12 +50,7 @@ final class TrialApply {
       return;
     }
     long wastedBytes = wastedBytes(state.entries());
-    var applied =
-        new AppliedTree(
-            tree,
-            covered,
-            (bytes, logIndex) -> new Dropped(bytes.length()),
-            AppliedTree.Observer.NONE);
+    var applied = new AppliedTree(tree, covered, (bytes, logIndex) -> new Dropped(bytes.length()));
     for (int done = 0; done < entries.size(); ) {
       int end = Math.min(done + BATCH_ENTRIES, entries.size());
       try {

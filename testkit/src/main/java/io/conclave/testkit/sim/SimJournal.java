@@ -111,9 +111,7 @@ final class SimJournal {
         file.map(found -> disk.snapshots.treeOf(found).withHistory(empty.history().limits()))
             .orElse(empty);
     return new Recovered(
-        state,
-        new AppliedTree(tree, position, disk.snapshots.valueStore(), AppliedTree.Observer.NONE),
-        fold.lastSeq());
+        state, new AppliedTree(tree, position, disk.snapshots.valueStore()), fold.lastSeq());
   }
 
   /** Appends an event. While the disk is full, it and all later events are queued. */
