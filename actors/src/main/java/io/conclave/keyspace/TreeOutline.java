@@ -5,9 +5,9 @@ import io.conclave.base.Value;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.tree.StoredNode;
 import java.util.Iterator;
-import java.util.NoSuchElementException;
 import java.util.function.Consumer;
 import java.util.function.ToIntFunction;
+import java.util.stream.StreamSupport;
 
 /** Reduced forms of a snapshot, which do not contain the values of keys. */
 public final class TreeOutline {
@@ -24,30 +24,12 @@ public final class TreeOutline {
    */
   public static void write(KeySpace whole, Consumer<Bytes> chunks) {
     KeySpace tree = whole.exported();
-    Iterator<StoredNode> all = tree.storedNodes();
+    Iterable<StoredNode> all = tree::storedNodes;
     Iterator<StoredNode> needed =
-        new Iterator<>() {
-          private StoredNode nextOrNull;
-
-          @Override
-          public boolean hasNext() {
-            while (nextOrNull == null && all.hasNext()) {
-              StoredNode node = all.next();
-              nextOrNull = isImpliedByV3(node) ? null : node.withoutValue().withLease(0);
-            }
-            return nextOrNull != null;
-          }
-
-          @Override
-          public StoredNode next() {
-            if (!hasNext()) {
-              throw new NoSuchElementException();
-            }
-            StoredNode next = nextOrNull;
-            nextOrNull = null;
-            return next;
-          }
-        };
+        StreamSupport.stream(all.spliterator(), false)
+            .filter(node -> !isImpliedByV3(node))
+            .map(node -> node.withoutValue().withLease(0))
+            .iterator();
     TreeCodec.writePartly(tree, needed, false, ValueWriter.INLINE, chunks);
   }
 
