@@ -75,7 +75,7 @@ public final class PrefixChildren {
   /** Returns the sum of all children. It visits them unless they are a whole directory. */
   public Size total(Directory root) {
     if (isAllReadable && stem.isEmpty() && !base.isEmpty()) {
-      return base.equals(ONE_SLASH) ? ofSlashKeys(root) : ofContent(directory(root));
+      return base.equals(ONE_SLASH) ? ofSlashKeys(root) : ofContent(directory(root, base));
     }
     long[] sums = new long[2];
     forEach(
@@ -100,8 +100,8 @@ public final class PrefixChildren {
     return new Size(root.keys() - bareKeys, root.childrenBytes() - Directory.bytesOf(bare));
   }
 
-  /** Returns the directory whose keys begin with the base, or an empty one. */
-  private Directory directory(Directory root) {
+  /** Returns the directory whose keys begin with {@code base}, or an empty one. */
+  static Directory directory(Directory root, Bytes base) {
     Node node;
     if (base.isEmpty()) {
       node = root.childOrNull(FlatKey.BARE);
@@ -116,7 +116,7 @@ public final class PrefixChildren {
   /** Visits the children whose names are not less than {@code first}. */
   public void forEach(Directory root, Bytes first, Visitor visitor) {
     Bytes from = first.compareTo(stem) > 0 ? first : stem;
-    Directory directory = directory(root);
+    Directory directory = directory(root, base);
     byte[] firstNode = FlatWalk.firstName(from.unsafeArray());
     // The content of a directory sorts later than its name: see FlatWalk. The next one is on top.
     Deque<Pending> pending = new ArrayDeque<>();

@@ -12,7 +12,6 @@ import io.conclave.keyspace.lease.Lease;
 import java.text.Normalizer;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
@@ -44,7 +43,9 @@ public final class TreeBrowser implements KeyBrowser {
     if (prefix.isEmpty() && from.isEmpty()) {
       rooted().filter(visible).ifPresent(entries::add);
     }
-    Iterator<Node> children = children(parent, from.compareTo(stem) > 0 ? from : stem);
+    Bytes first = from.compareTo(stem) > 0 ? from : stem;
+    Iterator<Node> children =
+        PrefixChildren.directory(root, parent).childrenFrom(first.unsafeArray());
     long bytes = 0;
     while (children.hasNext()) {
       Node child = children.next();
@@ -125,17 +126,9 @@ public final class TreeBrowser implements KeyBrowser {
 
   @Override
   public boolean hasTtl(Bytes key) {
-    Node node = root;
-    for (Iterator<byte[]> names = FlatKey.names(key); names.hasNext(); ) {
-      if (!(node instanceof Directory directory)) {
-        return false;
-      } else if (directory.deadline() != Deadline.NEVER) {
-        return true;
-      }
-      node = directory.childOrNull(names.next());
-    }
-    FileNode file = node == null ? null : node.fileOrNull();
-    return file != null && file.deadline() != Deadline.NEVER;
+    FileNode file = root.keyOrNull(key);
+    return (file != null && file.expires())
+        || InheritedTtl.deadlineAbove(root, key) != Deadline.NEVER;
   }
 
   @Override
@@ -160,20 +153,6 @@ public final class TreeBrowser implements KeyBrowser {
       }
     }
     return Optional.empty();
-  }
-
-  private Iterator<Node> children(Bytes parent, Bytes first) {
-    Node node;
-    if (parent.isEmpty()) {
-      node = root.childOrNull(FlatKey.BARE);
-    } else if (parent.equals(SLASH)) {
-      node = root;
-    } else {
-      node = root.descendantOrNull(FlatKey.names(parent.slice(0, parent.length() - 1)));
-    }
-    return node instanceof Directory directory
-        ? directory.childrenFrom(first.unsafeArray())
-        : Collections.emptyIterator();
   }
 
   private List<Entry> entries(Bytes parent, Node child) {
