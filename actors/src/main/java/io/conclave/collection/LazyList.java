@@ -45,6 +45,16 @@ public final class LazyList<T> extends AbstractList<T> {
     };
   }
 
+  /** Whether both iterators return equal elements in the same order. */
+  public static <T> boolean areEqual(Iterator<T> these, Iterator<T> those) {
+    while (these.hasNext() && those.hasNext()) {
+      if (!these.next().equals(those.next())) {
+        return false;
+      }
+    }
+    return these.hasNext() == those.hasNext();
+  }
+
   @Override
   public int size() {
     return size;

@@ -3,11 +3,11 @@ package io.conclave.keyspace.history;
 import static io.conclave.base.Require.require;
 
 import io.conclave.base.UnreadableValue;
+import io.conclave.collection.LazyList;
 import io.conclave.keyspace.command.HistoryLimits;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.key.ValueKeeper;
 import io.conclave.keyspace.tree.Directory;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -192,11 +192,11 @@ public abstract sealed class ChangeHistory permits BoundedHistory, PagedHistory 
   /** Writes the replicated part of the history to {@code to}, for a snapshot. */
   public abstract void writeTo(StoredChanges to);
 
-  private Iterator<RevisionChanges> revisions() {
+  /** Returns the changes from {@code revision} on, and loads each page when it is reached. */
+  final Stream<RevisionChanges> revisionsFrom(long revision) {
     return Stream.iterate(
-            load(first()), some -> !some.isEmpty(), some -> load(some.getLast().revision() + 1))
-        .flatMap(List::stream)
-        .iterator();
+            load(revision), some -> !some.isEmpty(), some -> load(some.getLast().revision() + 1))
+        .flatMap(List::stream);
   }
 
   /** True if both reach back equally far and hold the same changes. It reads all pages. */
@@ -205,19 +205,11 @@ public abstract sealed class ChangeHistory permits BoundedHistory, PagedHistory 
     if (this == other) {
       return true;
     }
-    if (!(other instanceof ChangeHistory that)
-        || first() != that.first()
-        || compacted() != that.compacted()) {
-      return false;
-    }
-    Iterator<RevisionChanges> these = revisions();
-    Iterator<RevisionChanges> those = that.revisions();
-    while (these.hasNext() && those.hasNext()) {
-      if (!these.next().equals(those.next())) {
-        return false;
-      }
-    }
-    return these.hasNext() == those.hasNext();
+    return other instanceof ChangeHistory that
+        && first() == that.first()
+        && compacted() == that.compacted()
+        && LazyList.areEqual(
+            revisionsFrom(first()).iterator(), that.revisionsFrom(first()).iterator());
   }
 
   @Override

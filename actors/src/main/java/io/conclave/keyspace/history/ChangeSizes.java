@@ -6,7 +6,6 @@ import io.conclave.keyspace.history.RevisionChanges.Part;
 import io.conclave.keyspace.history.RevisionChanges.Removed;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.tree.Directory;
-import java.util.List;
 
 /** Receives the size of each change in a history, as {@link ChangeHistory#bytes} counts it. */
 interface ChangeSizes {
@@ -38,10 +37,7 @@ interface ChangeSizes {
         next = page.last() + 1;
       }
     }
-    for (List<RevisionChanges> some; !(some = history.load(next)).isEmpty(); ) {
-      some.forEach(changes -> scan(changes, to));
-      next = some.getLast().revision() + 1;
-    }
+    history.revisionsFrom(next).forEach(changes -> scan(changes, to));
   }
 
   private static void scan(RevisionChanges changes, ChangeSizes to) {

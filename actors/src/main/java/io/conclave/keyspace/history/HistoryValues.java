@@ -34,13 +34,7 @@ public final class HistoryValues {
       }
       unpacked = paged.changesOf(paged.openPage());
     } else {
-      unpacked =
-          Stream.iterate(
-                  history.from(0),
-                  Optional::isPresent,
-                  last -> history.from(last.orElseThrow().revision() + 1))
-              .map(Optional::orElseThrow)
-              .toList();
+      unpacked = history.revisionsFrom(history.first()).toList();
     }
     for (RevisionChanges changes : unpacked) {
       changes.parts().forEach(part -> forEach(part, changes.revision(), wanted, action));

@@ -6,6 +6,7 @@ import io.conclave.auth.AccessRule.Caller;
 import io.conclave.auth.AuthState;
 import io.conclave.auth.PathRights;
 import io.conclave.auth.TokenSecret;
+import io.conclave.collection.LazyList;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.command.HistoryLimits;
@@ -666,20 +667,11 @@ public final class KeySpace implements ClientView {
     if (this == other) {
       return true;
     }
-    if (!(other instanceof KeySpace that)
-        || !storedHeader().equals(that.storedHeader())
-        || !leases.equals(that.leases)
-        || !auth.equals(that.auth)) {
-      return false;
-    }
-    Iterator<StoredNode> nodes = storedNodes();
-    Iterator<StoredNode> thatNodes = that.storedNodes();
-    while (nodes.hasNext() && thatNodes.hasNext()) {
-      if (!nodes.next().equals(thatNodes.next())) {
-        return false;
-      }
-    }
-    return nodes.hasNext() == thatNodes.hasNext()
+    return other instanceof KeySpace that
+        && storedHeader().equals(that.storedHeader())
+        && leases.equals(that.leases)
+        && auth.equals(that.auth)
+        && LazyList.areEqual(storedNodes(), that.storedNodes())
         && history.equals(that.history)
         && changes.equals(that.changes);
   }

@@ -3,6 +3,7 @@ package io.conclave.keyspace.tree;
 import static io.conclave.base.Require.require;
 
 import io.conclave.base.Bytes;
+import io.conclave.collection.LazyList;
 import io.conclave.collection.OrderedMap;
 import io.conclave.keyspace.key.Deadline;
 import io.conclave.keyspace.key.FlatKey;
@@ -159,19 +160,10 @@ public final class Leases implements Iterable<Lease> {
   /** True if both hold the same leases and clock. Keys are compared as part of the tree. */
   @Override
   public boolean equals(Object other) {
-    if (!(other instanceof Leases that)
-        || heapBytes != that.heapBytes
-        || !clock.equals(that.clock)) {
-      return false;
-    }
-    Iterator<Lease> here = iterator();
-    Iterator<Lease> there = that.iterator();
-    while (here.hasNext() && there.hasNext()) {
-      if (!here.next().equals(there.next())) {
-        return false;
-      }
-    }
-    return here.hasNext() == there.hasNext();
+    return other instanceof Leases that
+        && heapBytes == that.heapBytes
+        && clock.equals(that.clock)
+        && LazyList.areEqual(iterator(), that.iterator());
   }
 
   @Override
