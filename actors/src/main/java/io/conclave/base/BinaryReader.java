@@ -58,6 +58,15 @@ public final class BinaryReader {
     return value == 1;
   }
 
+  /** Reads one byte as an ordinal; {@code what} names the enum in the error for an unknown one. */
+  public <T extends Enum<T>> T readEnum(T[] all, String what) {
+    int ordinal = readByte();
+    if (ordinal >= all.length) {
+      throw new MalformedData("unknown " + what + " " + ordinal);
+    }
+    return all[ordinal];
+  }
+
   /** Reads an unsigned number of up to 64 bits. */
   public long readVarint() {
     long value = 0;

@@ -110,8 +110,8 @@ final class OperationCodec {
       case RANGE -> {
         KeyRange keys = readRange(in);
         long limit = in.readNatural();
-        Order order = readEnum(in, Order.values());
-        SortTarget target = readEnum(in, SortTarget.values());
+        Order order = in.readEnum(Order.values(), "enum ordinal");
+        SortTarget target = in.readEnum(SortTarget.values(), "enum ordinal");
         int flags = CommandCodec.readFlags(in, KEYS_ONLY | COUNT_ONLY);
         yield new Range(
             keys,
@@ -153,8 +153,8 @@ final class OperationCodec {
   private static Compare readCompare(BinaryReader in) {
     return new Compare(
         readRange(in),
-        readEnum(in, Target.values()),
-        readEnum(in, Relation.values()),
+        in.readEnum(Target.values(), "enum ordinal"),
+        in.readEnum(Relation.values(), "enum ordinal"),
         in.readSignedVarint(),
         in.readBytes());
   }
@@ -169,13 +169,5 @@ final class OperationCodec {
       throw new MalformedData("a key is empty");
     }
     return key;
-  }
-
-  private static <T> T readEnum(BinaryReader in, T[] all) {
-    int number = in.readByte();
-    if (number >= all.length) {
-      throw new MalformedData("unknown enum ordinal " + number);
-    }
-    return all[number];
   }
 }

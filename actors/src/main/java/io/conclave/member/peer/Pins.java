@@ -213,11 +213,7 @@ public record Pins(
     Map<MemberId, IdentityRefusal> refusals = new TreeMap<>();
     for (int left = version == VERSION ? 0 : in.readCount(REFUSAL_BYTES); left > 0; left--) {
       MemberId peer = new MemberId(in.readLong());
-      int why = in.readByte();
-      if (why < 0 || why >= IdentityRefusal.values().length) {
-        throw new MalformedData("unknown refusal " + why);
-      }
-      refusals.put(peer, IdentityRefusal.values()[why]);
+      refusals.put(peer, in.readEnum(IdentityRefusal.values(), "refusal"));
     }
     in.requireEnd();
     return new Pins(byMember, refusals, Lineage.NONE, List.of(), List.of());

@@ -88,7 +88,7 @@ final class RefusalCodec {
         new Refused(
             PeerEnvelopeCodec.readIncarnation(in),
             PeerEnvelopeCodec.readBoot(in),
-            readReason(in),
+            in.readEnum(IdentityRefusal.values(), "refusal"),
             in.readText());
     boolean isNote =
         plain.why() == NOTE
@@ -162,15 +162,6 @@ final class RefusalCodec {
     } catch (IllegalArgumentException | MalformedData unknown) {
       return Optional.empty();
     }
-  }
-
-  private static IdentityRefusal readReason(BinaryReader in) {
-    List<IdentityRefusal> reasons = List.of(IdentityRefusal.values());
-    int ordinal = in.readByte();
-    if (ordinal >= reasons.size()) {
-      throw new MalformedData("unknown refusal " + ordinal);
-    }
-    return reasons.get(ordinal);
   }
 
   private static Conflict conflict(String base64) {

@@ -244,11 +244,8 @@ public final class PeerMessageCodec {
 
   private static ForwardRefused readForwardRefused(BinaryReader in, long term) {
     long meantFor = in.readNatural();
-    int ordinal = in.readByte();
-    if (ordinal >= Refusal.values().length) {
-      throw new MalformedData("unknown refusal " + ordinal);
-    }
+    Refusal why = in.readEnum(Refusal.values(), "refusal");
     List<RequestId> ids = in.readList(REQUEST_ID_BYTES_MIN, EntryCodec::readRequestId);
-    return new ForwardRefused(term, meantFor, ids, Refusal.values()[ordinal]);
+    return new ForwardRefused(term, meantFor, ids, why);
   }
 }
