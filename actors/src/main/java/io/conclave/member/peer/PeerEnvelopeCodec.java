@@ -142,22 +142,12 @@ public final class PeerEnvelopeCodec {
       case Piece piece -> piece.bytes().length() + 32;
       case Chunk chunk -> chunk.bytes().length() + 40;
       case LeaseRequest request -> Long.BYTES * request.leases().size() + 32;
-      case AlarmReport report -> SMALL_MESSAGE_BYTES;
-      case FitnessReport report -> SMALL_MESSAGE_BYTES;
-      case BriefFitness brief -> SMALL_MESSAGE_BYTES;
-      case CompactionNeed need -> SMALL_MESSAGE_BYTES;
       case LeaseResponse response -> Long.BYTES * response.seconds().size() + 32;
       case ValueRequest request ->
           32 + request.names().stream().mapToInt(name -> name.keyBytes() + 32).sum();
       case ValueResponse response ->
           32 + response.values().stream().mapToInt(value -> value.length() + 4).sum();
-      case Greeting greeting -> SMALL_MESSAGE_BYTES;
-      case Welcome welcome -> SMALL_MESSAGE_BYTES;
-      case Refused refused -> SMALL_MESSAGE_BYTES;
-      case PeerMessage.Note note -> SMALL_MESSAGE_BYTES;
-      case SnapshotOffer offer -> SMALL_MESSAGE_BYTES;
-      case FetchChunk fetch -> SMALL_MESSAGE_BYTES;
-      case SnapshotGone gone -> SMALL_MESSAGE_BYTES;
+      default -> SMALL_MESSAGE_BYTES;
     };
   }
 
