@@ -1,6 +1,7 @@
 package io.conclave.member.agreement;
 
 import io.conclave.base.BinaryWriter;
+import io.conclave.base.Sha256;
 import io.conclave.base.Value;
 import io.conclave.keyspace.AuthCodec;
 import io.conclave.keyspace.DiskValue;
@@ -10,7 +11,6 @@ import io.conclave.keyspace.state.KeySpace;
 import io.conclave.keyspace.tree.StoredNode;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Iterator;
 
 /**
@@ -31,7 +31,7 @@ public final class StateHash {
 
   /** Returns the first 64 bits of a SHA-256. It visits every key. */
   public static long of(KeySpace tree) {
-    MessageDigest digest = sha256();
+    MessageDigest digest = Sha256.newDigest();
     BinaryWriter out = newBlock().writeVarint(tree.index());
     AuthCodec.write(out, tree.auth());
     for (PrefixQuota quota : tree.quotas().list()) {
@@ -79,13 +79,5 @@ public final class StateHash {
 
   private static BinaryWriter newBlock() {
     return new BinaryWriter(BLOCK_BYTES + 2 * LARGE_VALUE_BYTES_MIN);
-  }
-
-  private static MessageDigest sha256() {
-    try {
-      return MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException missing) {
-      throw new IllegalStateException("every JDK has SHA-256", missing);
-    }
   }
 }

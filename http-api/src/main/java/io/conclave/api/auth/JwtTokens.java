@@ -6,6 +6,7 @@ import io.conclave.auth.AccessRule.Caller;
 import io.conclave.auth.AuthState;
 import io.conclave.auth.EtcdTokens;
 import io.conclave.base.Bytes;
+import io.conclave.base.Sha256;
 import io.conclave.json.JsonMappers;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -196,7 +197,7 @@ public final class JwtTokens implements Tokens {
   }
 
   private static String digest(Bytes passwordHash) {
-    byte[] digest = Passwords.sha256().digest(passwordHash.toArray());
+    byte[] digest = Sha256.newDigest().digest(passwordHash.toArray());
     return BASE64.encodeToString(Arrays.copyOf(digest, DIGEST_BYTES));
   }
 }

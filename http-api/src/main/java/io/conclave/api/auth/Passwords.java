@@ -5,11 +5,11 @@ import io.conclave.auth.AccessRule.Caller;
 import io.conclave.auth.AuthState;
 import io.conclave.auth.User;
 import io.conclave.base.Bytes;
+import io.conclave.base.Sha256;
 import io.conclave.net.http.AccessSettings;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
 import java.util.Arrays;
 import java.util.Base64;
@@ -78,7 +78,7 @@ public final class Passwords {
   private final Bytes unknownUserHash;
 
   private final byte[] salt = new byte[32];
-  private final ThreadLocal<MessageDigest> digests = ThreadLocal.withInitial(Passwords::sha256);
+  private final ThreadLocal<MessageDigest> digests = ThreadLocal.withInitial(Sha256::newDigest);
 
   /**
    * The young generation of cached credentials, by fast hash. It holds the recently used entries.
@@ -327,13 +327,5 @@ public final class Passwords {
   private static Bytes significantBytes(Bytes password) {
     Bytes ended = password.concat(Bytes.adopt(new byte[1]));
     return ended.slice(0, Math.min(ended.length(), PASSWORD_BYTES_MAX));
-  }
-
-  static MessageDigest sha256() {
-    try {
-      return MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException impossible) {
-      throw new IllegalStateException(impossible);
-    }
   }
 }

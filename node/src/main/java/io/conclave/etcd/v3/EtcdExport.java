@@ -2,6 +2,7 @@ package io.conclave.etcd.v3;
 
 import io.conclave.base.BinaryWriter;
 import io.conclave.base.Bytes;
+import io.conclave.base.Sha256;
 import io.conclave.etcd.format.BoltWriter;
 import io.conclave.etcd.format.BoltWriter.Bucket;
 import io.conclave.keyspace.Demand;
@@ -169,7 +170,7 @@ public final class EtcdExport implements Closeable {
 
   /** Writes the database and then, in a write call of its own, the 32 bytes of its SHA-256. */
   public void writeTo(OutputStream out) throws IOException {
-    MessageDigest hash = SnapshotHash.newDigest();
+    MessageDigest hash = Sha256.newDigest();
     database.writeTo(new DigestOutputStream(out, hash));
     out.write(hash.digest());
   }

@@ -1,12 +1,12 @@
 package io.conclave.etcd.v3;
 
+import io.conclave.base.Sha256;
 import io.conclave.etcd.format.BoltFile;
 import io.conclave.persistence.backup.Progress;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 import java.util.function.Consumer;
 
@@ -21,14 +21,6 @@ public final class SnapshotHash {
   private static final int BUFFER_BYTES = 256 << 10;
 
   private SnapshotHash() {}
-
-  public static MessageDigest newDigest() {
-    try {
-      return MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException impossible) {
-      throw new IllegalStateException("every JVM has SHA-256", impossible);
-    }
-  }
 
   /**
    * Verifies the hash of a file.
@@ -51,7 +43,7 @@ public final class SnapshotHash {
         throw database.damage(
             "it is truncated or has extra bytes, because it does not end with a whole SHA-256");
       }
-      MessageDigest digest = newDigest();
+      MessageDigest digest = Sha256.newDigest();
       var progress = new Progress("checking " + database.path(), size, lines);
       byte[] buffer = new byte[BUFFER_BYTES];
       for (long left = size - BYTES; left > 0; left -= buffer.length) {

@@ -4,6 +4,7 @@ import io.conclave.auth.EtcdTokens;
 import io.conclave.base.Bytes;
 import io.conclave.base.LaterVersion;
 import io.conclave.base.MalformedData;
+import io.conclave.base.Sha256;
 import io.conclave.base.UnreadableValue;
 import io.conclave.etcd.format.BoltFile;
 import io.conclave.keyspace.TreeOutline;
@@ -227,7 +228,7 @@ public final class V3Import {
       if (isFromEtcd && !auth.users.isEmpty()) {
         store.setAuth(EtcdTokens.revoke(store.auth()));
       }
-      MessageDigest digest = SnapshotHash.newDigest();
+      MessageDigest digest = Sha256.newDigest();
       TreeOutline.writeForDigest(
           store.finish(0), FileValue::checksumOf, part -> digest.update(part.unsafeArray()));
       String fingerprint = HexFormat.of().formatHex(digest.digest(), 0, 16);

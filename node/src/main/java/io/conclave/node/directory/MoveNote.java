@@ -1,14 +1,13 @@
 package io.conclave.node.directory;
 
 import io.conclave.base.Bytes;
+import io.conclave.base.Sha256;
 import io.conclave.etcd.v3.StoreDigest;
 import io.conclave.persistence.disk.DataFile;
 import io.conclave.persistence.disk.DurableFiles;
 import io.conclave.raft.core.LogPosition;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -39,12 +38,8 @@ public record MoveNote(
 
   /** Returns a short hash of {@code content}, in hex digits. */
   public static String digest(Bytes content) {
-    try {
-      byte[] hash = MessageDigest.getInstance("SHA-256").digest(content.toArray());
-      return HexFormat.of().formatHex(hash, 0, DIGEST_BYTES);
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java platform has SHA-256", e);
-    }
+    byte[] hash = Sha256.newDigest().digest(content.toArray());
+    return HexFormat.of().formatHex(hash, 0, DIGEST_BYTES);
   }
 
   /** Returns a token that is equal on two members only if they begin with the same state. */

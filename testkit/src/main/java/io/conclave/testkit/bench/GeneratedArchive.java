@@ -1,13 +1,13 @@
 package io.conclave.testkit.bench;
 
 import io.conclave.base.Bytes;
+import io.conclave.base.Sha256;
 import io.conclave.ctl.archive.feed.EtcdEvents;
 import io.conclave.ctl.archive.format.Entry;
 import io.conclave.ctl.archive.format.Origin;
 import io.conclave.ctl.archive.write.ArchiveWriter;
 import io.conclave.etcd.format.BoltWriter;
 import io.conclave.etcd.v3.EtcdExport;
-import io.conclave.etcd.v3.SnapshotHash;
 import io.conclave.net.grpc.Event;
 import io.conclave.net.grpc.KeyValue;
 import io.conclave.net.grpc.KvService;
@@ -104,7 +104,7 @@ record GeneratedArchive(int keys, int revisions) {
             entries.put(position, Protobuf.encode(written(write)));
           }
         };
-    MessageDigest hash = SnapshotHash.newDigest();
+    MessageDigest hash = Sha256.newDigest();
     try (OutputStream out = Files.newOutputStream(file)) {
       BoltWriter.plan(Map.of("key", records, "meta", BoltWriter.Bucket.EMPTY))
           .writeTo(new DigestOutputStream(out, hash));

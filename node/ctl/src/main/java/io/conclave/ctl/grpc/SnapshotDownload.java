@@ -1,6 +1,7 @@
 package io.conclave.ctl.grpc;
 
 import io.conclave.base.Bytes;
+import io.conclave.base.Sha256;
 import io.conclave.etcd.v3.SnapshotHash;
 import io.conclave.net.grpc.MaintenanceService;
 import io.conclave.net.grpc.SnapshotRequest;
@@ -24,7 +25,7 @@ public final class SnapshotDownload {
     Progress begin(long sizeBytes) throws IOException;
   }
 
-  private final MessageDigest digest = SnapshotHash.newDigest();
+  private final MessageDigest digest = Sha256.newDigest();
 
   /** The last bytes received, which are not in the digest because they may be the hash. */
   private Bytes tail = Bytes.EMPTY;

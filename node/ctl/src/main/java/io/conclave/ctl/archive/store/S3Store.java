@@ -1,6 +1,6 @@
 package io.conclave.ctl.archive.store;
 
-import io.conclave.etcd.v3.SnapshotHash;
+import io.conclave.base.Sha256;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -113,7 +113,7 @@ final class S3Store extends StreamingStore {
   }
 
   private static DigestOutputStream hashing(OutputStream out) {
-    return new DigestOutputStream(out, SnapshotHash.newDigest());
+    return new DigestOutputStream(out, Sha256.newDigest());
   }
 
   private boolean holds(String name, byte[] expected) {
