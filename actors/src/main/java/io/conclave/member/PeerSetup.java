@@ -3,6 +3,7 @@ package io.conclave.member;
 import io.conclave.member.peer.Boot;
 import io.conclave.member.peer.Incarnation;
 import io.conclave.member.peer.PinStore;
+import io.conclave.member.peer.Release;
 import java.io.IOException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
@@ -18,6 +19,7 @@ import java.util.function.Predicate;
  *     member's own peer URLs; see {@link io.conclave.member.peer.PeerAddress}
  * @param mayReach whether messages to an address are sent; a test drops them to make a partition
  * @param isMoving whether the member has imported etcd's data, and its cluster has yet to form
+ * @param release the release of this program
  */
 public record PeerSetup(
     Incarnation incarnation,
@@ -25,7 +27,8 @@ public record PeerSetup(
     PinStore pins,
     String address,
     Predicate<String> mayReach,
-    BooleanSupplier isMoving) {
+    BooleanSupplier isMoving,
+    Release release) {
   /**
    * Counts the starts of the Raft subtree on one data dir. Called once before each of them, also
    * when it starts again under supervision; may block.

@@ -98,6 +98,7 @@ final class RaftSubtree {
                 streams,
                 setup.peers().mayReach(),
                 setup.peers().isMoving(),
+                setup.peers().release(),
                 peer -> setup.published().reachable().get().contains(peer),
                 files,
                 onPinsSaved,

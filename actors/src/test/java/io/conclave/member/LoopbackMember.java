@@ -18,6 +18,7 @@ import io.conclave.member.peer.Incarnation;
 import io.conclave.member.peer.NoStreams;
 import io.conclave.member.peer.PinStore;
 import io.conclave.member.peer.Pins;
+import io.conclave.member.peer.Release;
 import io.conclave.member.recovery.ForcedStart;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
@@ -124,7 +125,13 @@ final class LoopbackMember implements AutoCloseable {
                 id, CLUSTER, "m" + id, List.of("http://127.0.0.1:1"), VersionPolicy.DEFAULT),
             new NotedFounding(),
             new PeerSetup(
-                incarnation, this::boot, pins, "127.0.0.1:" + port.port(), to -> true, () -> false),
+                incarnation,
+                this::boot,
+                pins,
+                "127.0.0.1:" + port.port(),
+                to -> true,
+                () -> false,
+                new Release("test")),
             new NoStreams(),
             published,
             access,

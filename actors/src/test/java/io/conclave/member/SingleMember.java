@@ -17,6 +17,7 @@ import io.conclave.member.peer.Incarnation;
 import io.conclave.member.peer.NoStreams;
 import io.conclave.member.peer.PinStore;
 import io.conclave.member.peer.Pins;
+import io.conclave.member.peer.Release;
 import io.conclave.member.recovery.ForcedStart;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
@@ -73,7 +74,8 @@ final class SingleMember {
                 new PinStore(Pins.NONE, unused -> {}),
                 "127.0.0.1:2380",
                 to -> true,
-                () -> false),
+                () -> false,
+                new Release("test")),
             new NoStreams(),
             published,
             access,

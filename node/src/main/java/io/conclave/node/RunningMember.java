@@ -10,10 +10,12 @@ import io.conclave.member.peer.Boot;
 import io.conclave.member.peer.Incarnation;
 import io.conclave.member.peer.PeerAddress;
 import io.conclave.member.peer.PinStore;
+import io.conclave.member.peer.Release;
 import io.conclave.net.transport.MemberThreads;
 import io.conclave.node.bootstrap.ArteryAddress;
 import io.conclave.node.directory.DataDirectory;
 import io.conclave.node.directory.PinFile;
+import io.conclave.node.flags.BuildVersion;
 import io.conclave.node.flags.NodeSettings;
 import io.conclave.node.flags.StartRefused;
 import io.conclave.node.peerport.PeerTls;
@@ -122,7 +124,8 @@ public final class RunningMember implements AutoCloseable {
         new PinStore(pins.load(), pins::save),
         address.toString(),
         host::mayReach,
-        () -> isMoving);
+        () -> isMoving,
+        new Release(BuildVersion.conclave()));
   }
 
   /**

@@ -36,12 +36,12 @@ public final class PeerTransport implements PeerHandshakes.Effects {
   private final PeerStreams streams;
   private final Predicate<String> mayReach;
   private final BooleanSupplier isMoving;
+  private final Release release;
   private final Predicate<MemberId> isReachable;
   private final PeerMetrics metrics;
   private final Executor files;
   private final Consumer<Boolean> onPinsSaved;
   private final Consumer<SelfRefused> onSelfRefused;
-  private final Release release = Release.running();
   private final Set<String> warned = new HashSet<>();
 
   /**
@@ -69,6 +69,7 @@ public final class PeerTransport implements PeerHandshakes.Effects {
       PeerStreams streams,
       Predicate<String> mayReach,
       BooleanSupplier isMoving,
+      Release release,
       Predicate<MemberId> isReachable,
       Executor files,
       Consumer<Boolean> onPinsSaved,
@@ -79,6 +80,7 @@ public final class PeerTransport implements PeerHandshakes.Effects {
     this.streams = streams;
     this.mayReach = mayReach;
     this.isMoving = isMoving;
+    this.release = release;
     this.isReachable = isReachable;
     this.metrics = Metrics.of(system).peers;
     this.files = files;

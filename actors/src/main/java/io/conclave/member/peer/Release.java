@@ -1,10 +1,6 @@
 package io.conclave.member.peer;
 
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
 import java.lang.module.ModuleDescriptor.Version;
-import java.util.Properties;
 import java.util.regex.Pattern;
 
 /**
@@ -20,22 +16,6 @@ public record Release(String name) {
 
   private static final Pattern VERSION =
       Pattern.compile("(\\d{1,9}(?:\\.\\d{1,9}){2})(?:-[\\w.-]{1,64})?");
-
-  /** An application that merges its libraries keeps this file, but has a manifest of its own. */
-  private static final String BUILD_FILE = "/META-INF/maven/io.conclave/actors/pom.properties";
-
-  /** Returns the release of this program; {@code development} if it does not run from a jar. */
-  public static Release running() {
-    var build = new Properties();
-    try (InputStream file = Release.class.getResourceAsStream(BUILD_FILE)) {
-      if (file != null) {
-        build.load(file);
-      }
-    } catch (IOException e) {
-      throw new UncheckedIOException("cannot read what the build recorded", e);
-    }
-    return new Release(build.getProperty("version", "development"));
-  }
 
   /** Compares two versions without their suffixes. */
   public boolean isBefore(Release other) {

@@ -321,6 +321,7 @@ final class PeerTransportTest {
                     new NoStreams(),
                     unused -> true,
                     () -> false,
+                    new Release("test"),
                     unused -> true,
                     Runnable::run,
                     saved -> context.getSelf().tell(new Order(each -> each.saved(saved))),

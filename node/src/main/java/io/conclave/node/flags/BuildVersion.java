@@ -3,11 +3,11 @@ package io.conclave.node.flags;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.conclave.api.EtcdVersion;
-import io.conclave.member.peer.Release;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.Locale;
+import java.util.Properties;
 
 /** The version of this build, and the etcd version that it reports. */
 public final class BuildVersion {
@@ -16,9 +16,21 @@ public final class BuildVersion {
 
   private BuildVersion() {}
 
-  /** Our own version, {@code development} if the classes don't come from a jar. */
+  /**
+   * Our own version, {@code development} if the classes don't come from a jar. The manifest would
+   * not do, because an application that merges its libraries has a manifest of its own.
+   */
   public static String conclave() {
-    return Release.running().name();
+    var build = new Properties();
+    try (InputStream recorded =
+        BuildVersion.class.getResourceAsStream("/META-INF/maven/io.conclave/node/pom.properties")) {
+      if (recorded != null) {
+        build.load(recorded);
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot read what the build recorded", e);
+    }
+    return build.getProperty("version", "development");
   }
 
   /** Returns the Git commit that the build recorded, or {@code unknown} if it recorded none. */
