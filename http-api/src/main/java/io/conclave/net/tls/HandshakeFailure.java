@@ -4,6 +4,7 @@ import io.conclave.log.Causes;
 import io.netty.handler.ssl.NotSslRecordException;
 import java.nio.channels.ClosedChannelException;
 import java.util.Locale;
+import java.util.Objects;
 
 /** Explains to an operator why the TLS handshake of an incoming connection has failed. */
 public final class HandshakeFailure {
@@ -20,7 +21,7 @@ public final class HandshakeFailure {
    */
   public static String reason(Throwable failure) {
     Throwable first = Causes.root(failure);
-    String text = String.valueOf(first.getMessage());
+    String text = Objects.toString(first.getMessage(), first.getClass().getSimpleName());
     return switch (first) {
       case ClosedChannelException gone -> "the client closed the connection";
       case NotSslRecordException garbage -> "the client does not use TLS";
