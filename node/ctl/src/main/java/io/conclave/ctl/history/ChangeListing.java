@@ -3,20 +3,17 @@ package io.conclave.ctl.history;
 import io.conclave.base.Bytes;
 import io.conclave.ctl.time.LocalZone;
 import io.conclave.display.ValueDiff;
-import io.conclave.json.JsonFactories;
+import io.conclave.json.JsonDocument;
 import io.conclave.net.grpc.Change;
 import io.conclave.net.grpc.ChangeListRequest;
 import io.conclave.net.grpc.KeyValue;
 import java.io.IOException;
 import java.io.PrintStream;
-import java.io.StringWriter;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.util.List;
 import java.util.Optional;
 import tools.jackson.core.JsonGenerator;
-import tools.jackson.core.ObjectWriteContext;
-import tools.jackson.core.json.JsonFactory;
 
 /** Prints the changes of keys as they arrive. Remarks about the list go to standard error. */
 public final class ChangeListing {
@@ -140,24 +137,22 @@ public final class ChangeListing {
 
   /** Returns one line of JSON. Keys and values are in base64, as in the JSON of etcdctl. */
   private String json(Change change) {
-    StringWriter line = new StringWriter();
-    try (JsonGenerator json = Json.FACTORY.createGenerator(ObjectWriteContext.empty(), line)) {
-      json.writeStartObject();
-      json.writeNumberProperty("revision", change.revision());
-      json.writeStringProperty("time", time(change, zone).orElse(null));
-      json.writeStringProperty("user", change.user());
-      json.writeStringProperty("action", change.action());
-      json.writeStringProperty("api", change.api());
-      json.writeBinaryProperty("key", change.key().unsafeArray());
-      writeValue(json, "value", change.kv(), change.valueSize());
-      writeValue(json, "prev_value", change.prevKv(), change.prevValueSize());
-      if (query.diff) {
-        json.writeStringProperty("diff", String.join("\n", diff(change)));
-      }
-      json.writeEndObject();
-    }
     // Jackson's threshold for escapes cannot be set below the control character DEL.
-    return line.toString().replace("\177", "\\u007F");
+    return JsonDocument.forTerminal(json -> writeFields(json, change)).replace("\177", "\\u007F");
+  }
+
+  private void writeFields(JsonGenerator json, Change change) {
+    json.writeNumberProperty("revision", change.revision());
+    json.writeStringProperty("time", time(change, zone).orElse(null));
+    json.writeStringProperty("user", change.user());
+    json.writeStringProperty("action", change.action());
+    json.writeStringProperty("api", change.api());
+    json.writeBinaryProperty("key", change.key().unsafeArray());
+    writeValue(json, "value", change.kv(), change.valueSize());
+    writeValue(json, "prev_value", change.prevKv(), change.prevValueSize());
+    if (query.diff) {
+      json.writeStringProperty("diff", String.join("\n", diff(change)));
+    }
   }
 
   private void writeValue(JsonGenerator json, String name, Optional<KeyValue> state, long size) {
@@ -167,10 +162,5 @@ public final class ChangeListing {
         json.writeBinaryProperty(name, state.get().value().unsafeArray());
       }
     }
-  }
-
-  /** Loads Jackson only if JSON is requested. */
-  private static final class Json {
-    static final JsonFactory FACTORY = JsonFactories.builder().highestNonEscapedChar(127).build();
   }
 }
