@@ -1,7 +1,7 @@
 package io.conclave.ctl.history;
 
 import io.conclave.go.TypedDuration;
-import java.time.Duration;
+import java.util.Optional;
 
 /** Decides how an undo treats keys that had a v2 TTL, or a lease that has ended. */
 public sealed interface Expiring {
@@ -14,28 +14,20 @@ public sealed interface Expiring {
   /** They are restored with one new lease. */
   record Leased(long seconds) implements Expiring {}
 
-  /**
-   * Parses {@code skip}, {@code permanent} or a duration.
-   *
-   * @throws IllegalArgumentException with a message for the user
-   */
-  static Expiring parse(String text) {
+  /** Parses {@code skip}, {@code permanent} or a duration of at least a second. */
+  static Optional<Expiring> parse(String text) {
     if (text.equals("skip")) {
-      return new Skip();
+      return Optional.of(new Skip());
     }
     if (text.equals("permanent")) {
-      return new Permanent();
+      return Optional.of(new Permanent());
     }
-    String problem = "--expiring takes skip, permanent, or a TTL of at least 1s, such as 10m";
-    Duration ttl;
     try {
-      ttl = TypedDuration.parse(text);
+      return Optional.of(TypedDuration.parse(text))
+          .filter(ttl -> ttl.toSeconds() >= 1)
+          .map(ttl -> new Leased(Math.ceilDiv(ttl.toMillis(), 1000)));
     } catch (IllegalArgumentException malformed) {
-      throw new IllegalArgumentException(problem, malformed);
+      return Optional.empty();
     }
-    if (ttl.toSeconds() < 1) {
-      throw new IllegalArgumentException(problem);
-    }
-    return new Leased(Math.ceilDiv(ttl.toMillis(), 1000));
   }
 }

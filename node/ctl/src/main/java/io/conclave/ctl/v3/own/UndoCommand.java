@@ -76,7 +76,9 @@ public final class UndoCommand extends PastCommand {
   @Override
   void run(Scope scope) throws Failure, StoreFailure, IOException {
     requireSimpleFormat();
-    Expiring lifetime = expiring();
+    String problem = "--expiring takes skip, permanent, or a TTL of at least 1s, such as 10m";
+    Expiring lifetime =
+        Expiring.parse(expiring).orElseThrow(() -> Exit.BAD_ARGUMENTS.because(problem));
     try (Store store = store(console().out()::println)) {
       // The web page names its own address, which may be a proxy that passes on only the JSON
       // gateway. If the probe fails, the first call reports the cause.
@@ -143,13 +145,5 @@ public final class UndoCommand extends PastCommand {
       case DIFF -> diff;
       case LIST_ALL -> listsAll;
     };
-  }
-
-  private Expiring expiring() throws Failure {
-    try {
-      return Expiring.parse(expiring);
-    } catch (IllegalArgumentException invalid) {
-      throw Exit.BAD_ARGUMENTS.because(invalid.getMessage());
-    }
   }
 }
