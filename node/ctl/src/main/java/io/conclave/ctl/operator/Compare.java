@@ -11,8 +11,8 @@ import io.conclave.ctl.operator.StoredKeys.Stored;
 import io.conclave.ctl.process.Console;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.syntax.Arguments;
+import io.conclave.json.JsonFactories;
 import io.conclave.net.grpc.KeyValue;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -21,6 +21,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import tools.jackson.core.JacksonException;
 
 /**
  * Implements {@code compare}: checks whether two clusters hold the same keys, users and roles, for
@@ -79,8 +80,9 @@ public final class Compare {
         }
       }
       compareV3(first, second);
-    } catch (IOException failed) {
-      throw new Failure(Failure.REFUSED, "cannot read all keys: " + failed.getMessage());
+    } catch (JacksonException failed) {
+      String cause = JsonFactories.checked(failed).getMessage();
+      throw new Failure(Failure.REFUSED, "cannot read all keys: " + cause);
     }
     report();
   }
@@ -92,7 +94,7 @@ public final class Compare {
 
   private void compareV2(
       ComparedCluster one, StoredKeys ofFirst, ComparedCluster other, StoredKeys ofSecond)
-      throws Failure, IOException {
+      throws Failure {
     Optional<Stored> first = ofFirst.next();
     Optional<Stored> second = ofSecond.next();
     while (first.isPresent() || second.isPresent()) {

@@ -83,8 +83,8 @@ final class ComparedCluster implements AutoCloseable {
     return hasV2 && !hasOneStore;
   }
 
-  StoredKeys v2Keys() throws Failure, IOException {
-    return new StoredKeys(cluster, hasV2 ? List.of("/") : List.of());
+  StoredKeys v2Keys() throws Failure {
+    return new StoredKeys(cluster, hasV2);
   }
 
   /** Returns the next {@code KeyValue} of v3 in byte order, or empty at the end. */

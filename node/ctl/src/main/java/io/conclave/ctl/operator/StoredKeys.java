@@ -6,12 +6,9 @@ import io.conclave.ctl.connection.Json;
 import io.conclave.ctl.http.Cluster;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.v2.KeyRequestBuilder;
-import io.conclave.json.JsonFactories;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.List;
 import java.util.Optional;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
@@ -20,7 +17,8 @@ import tools.jackson.core.JsonToken;
 /**
  * Iterates over all v2 keys and directories of a cluster, holding only a few in memory. A directory
  * comes before its contents, and names are in byte order. If a member refuses to list a subtree
- * recursively, its directories are requested one by one.
+ * recursively, its directories are requested one by one. A listing that is malformed or breaks off
+ * causes a {@link JacksonException}.
  */
 final class StoredKeys implements AutoCloseable {
   /** Read timeout, which allows a member time to assemble a listing. */
@@ -51,15 +49,16 @@ final class StoredKeys implements AutoCloseable {
     }
   }
 
-  StoredKeys(Cluster cluster, List<String> directories) throws Failure, IOException {
+  /** A cluster that does not serve v2 has no entries. */
+  StoredKeys(Cluster cluster, boolean hasV2) throws Failure {
     this.cluster = cluster;
-    for (String directory : directories.reversed()) {
-      open(directory);
+    if (hasV2) {
+      open("/");
     }
   }
 
   /** Returns the next entry, or empty at the end. */
-  Optional<Stored> next() throws Failure, IOException {
+  Optional<Stored> next() throws Failure {
     while (!open.isEmpty()) {
       Listing listing = open.element();
       Optional<Stored> next = listing.next();
@@ -75,7 +74,7 @@ final class StoredKeys implements AutoCloseable {
     return Optional.empty();
   }
 
-  private void open(String key) throws Failure, IOException {
+  private void open(String key) throws Failure {
     try {
       open.push(new Listing(requestListing(key, true), true));
     } catch (Failure refused) { // the member has no budget for so large a response
@@ -99,7 +98,7 @@ final class StoredKeys implements AutoCloseable {
   }
 
   @Override
-  public void close() throws IOException {
+  public void close() {
     while (!open.isEmpty()) {
       open.remove().close();
     }
@@ -117,30 +116,18 @@ final class StoredKeys implements AutoCloseable {
     private long ttl;
     private long modified;
 
-    private Listing(Exchange response, boolean isRecursive) throws IOException {
+    private Listing(Exchange response, boolean isRecursive) {
       this.response = response;
       this.isRecursive = isRecursive;
-      try {
-        this.json = Json.stream(response.body());
-        while (json.nextToken() != null && !"nodes".equals(json.currentName())) {}
-      } catch (JacksonException failed) {
-        throw JsonFactories.checked(failed);
-      }
+      this.json = Json.stream(response.body());
+      while (json.nextToken() != null && !"nodes".equals(json.currentName())) {}
     }
 
     /**
      * Returns the next entry. A directory is returned at its {@code nodes} field, ahead of its
      * contents.
      */
-    private Optional<Stored> next() throws IOException {
-      try {
-        return parseNext();
-      } catch (JacksonException failed) {
-        throw JsonFactories.checked(failed);
-      }
-    }
-
-    private Optional<Stored> parseNext() {
+    private Optional<Stored> next() {
       for (JsonToken token = json.nextToken(); token != null; token = json.nextToken()) {
         if (token == JsonToken.START_OBJECT) {
           pending = true;
@@ -175,12 +162,8 @@ final class StoredKeys implements AutoCloseable {
     }
 
     @Override
-    public void close() throws IOException {
-      try {
-        json.close();
-      } catch (JacksonException failed) {
-        throw JsonFactories.checked(failed);
-      }
+    public void close() {
+      json.close();
       response.close();
     }
   }
