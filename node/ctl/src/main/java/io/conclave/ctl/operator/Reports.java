@@ -80,7 +80,8 @@ final class Reports {
             ? withSecuredEndpoint(replies, cluster, refusals)
             : throughEndpoint(replies, cluster, refusals::add);
     List<Json> bodies = all.stream().map(Reply::cluster).toList();
-    List<Json> named = bodies.stream().filter(ReportedClients::areListed).toList();
+    List<Json> named =
+        bodies.stream().filter(body -> body.fields().containsKey("clients")).toList();
     // The members describe the same prefixes, but one that lags may know fewer.
     List<String> prefixFindings =
         (named.isEmpty() ? bodies : named)
@@ -131,7 +132,7 @@ final class Reports {
       List<Reply> failed, Cluster cluster, Consumer<String> refused) {
     try {
       Json open = Json.parse(cluster.send(Request.get(Diagnosis.PATH), true).body());
-      Json body = ReportedClients.fetch(cluster.preferredUrl(), open, cluster, refused);
+      Json body = asRoot(cluster.preferredUrl(), open, cluster, refused);
       return failed.stream()
           .map(one -> new Reply(one.id(), one.name(), one.contact(), body))
           .toList();
@@ -159,7 +160,7 @@ final class Reports {
               id,
               name,
               new Contact(url, problems, clockAhead(response), tlsAdvice),
-              ReportedClients.fetch(url, body, cluster, refused));
+              asRoot(url, body, cluster, refused));
         }
         problems.add(url + " responds with " + status + ": " + response.body().utf8().strip());
         TlsAdvice.of(url, response).ifPresent(tlsAdvice::add);
@@ -169,6 +170,34 @@ final class Reports {
       }
     }
     return new Reply(id, name, new Contact("", problems, Optional.empty(), tlsAdvice), Json.NONE);
+  }
+
+  /**
+   * Returns the diagnosis that root gets. The public one is fetched first and stays valid if this
+   * fails, because a member without a quorum may be unable to check a password.
+   *
+   * @param open the public diagnosis from the same URL
+   * @param refused receives the reason for a failure
+   */
+  private static Json asRoot(String url, Json open, Cluster cluster, Consumer<String> refused) {
+    if (!open.fields().containsKey(Diagnosis.PREFIX_FINDINGS)) {
+      return open; // The server is an etcd that has yet to move.
+    }
+    try {
+      Response response = cluster.sendPatientlyTo(url, Request.get(Diagnosis.ROOT_PATH));
+      if (response.status() == 200) {
+        return Json.parse(response.body());
+      }
+      refused.accept(
+          response.status() == 401
+              ? "permission denied: only root sees the clients, so give --user root and its"
+                  + " password"
+              : "%s does not list its clients: %d %s"
+                  .formatted(url, response.status(), response.body().utf8().strip()));
+    } catch (IOException | Failure failure) {
+      refused.accept("the clients are unknown: " + failure.getMessage());
+    }
+    return open;
   }
 
   /** Returns whether a member of Conclave responds at {@code url}. */
@@ -187,8 +216,7 @@ final class Reports {
     List<String> notes = new ArrayList<>();
     for (MemberReport member : members) {
       if (member.contact().responded() && member.current(Figure.IGNORED_FLAGS).isPresent()) {
-        List<String> flags =
-            jsonAt(member.contact().url(), Diagnosis.PATH, cluster).at("ignoredFlags").texts();
+        List<String> flags = jsonAt(member, Diagnosis.PATH, cluster).at("ignoredFlags").texts();
         notes.add(
             member.title() + " ignores the value of --" + String.join(" and --", flags) + ".");
       }
