@@ -58,6 +58,15 @@ public record Json(
     }
   }
 
+  /** Parses the body of a response. One that is not JSON has no fields. */
+  public static Json parseOrNone(Bytes text) {
+    try {
+      return parse(text);
+    } catch (IOException none) {
+      return NONE;
+    }
+  }
+
   /** Returns a streaming parser, for long responses. It fails with a {@link JacksonException}. */
   public static JsonParser stream(InputStream text) {
     return FACTORY.createParser(ObjectReadContext.empty(), text);

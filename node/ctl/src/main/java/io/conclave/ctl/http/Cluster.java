@@ -392,13 +392,9 @@ public final class Cluster {
 
   /** Extracts the message and cause from an error response; empty if the body is not JSON. */
   private static String reason(Bytes body) {
-    try {
-      Json error = Json.parse(body);
-      String cause = error.at("cause").text();
-      String message = error.at("message").text();
-      return cause.isEmpty() ? message : message + ": " + cause;
-    } catch (IOException none) {
-      return "";
-    }
+    Json error = Json.parseOrNone(body);
+    String cause = error.at("cause").text();
+    String message = error.at("message").text();
+    return cause.isEmpty() ? message : message + ": " + cause;
   }
 }

@@ -166,7 +166,7 @@ public final class KeyCommands {
    * @throws Failure if the response is an error, with the message of etcd's client
    */
   public static KeyEvent event(int status, String index, Bytes body) throws Failure {
-    Json json = MemberCommands.body(body);
+    Json json = Json.parseOrNone(body);
     if (!json.isObject()) {
       throw Failure.error(Failure.SERVER, NO_JSON);
     }

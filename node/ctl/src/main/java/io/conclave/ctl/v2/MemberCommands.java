@@ -240,30 +240,13 @@ public final class MemberCommands {
 
   /** Returns the body of a successful response, or fails with the server's error. */
   static Json json(Response response) throws Failure {
-    if (response.status() / 100 != 2) {
-      throw refusal(response);
+    Json body = Json.parseOrNone(response.body());
+    if (response.status() / 100 == 2) {
+      return body;
     }
-    return body(response.body());
-  }
-
-  /** Converts an error response to a failure, with the server's message if there is one. */
-  static Failure refusal(Response response) {
-    String message = message(response);
+    String message = body.at("message").text();
     String unknown = "unexpected status code " + response.status() + " from " + response.endpoint();
-    return new Failure(Failure.REFUSED, message.isEmpty() ? unknown : message);
-  }
-
-  static String message(Response response) {
-    return body(response.body()).at("message").text();
-  }
-
-  /** Parses the body of a response. One that is not JSON has no fields. */
-  static Json body(Bytes text) {
-    try {
-      return Json.parse(text);
-    } catch (IOException none) {
-      return Json.NONE;
-    }
+    throw new Failure(Failure.REFUSED, message.isEmpty() ? unknown : message);
   }
 
   /**

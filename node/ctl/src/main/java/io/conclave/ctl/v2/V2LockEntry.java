@@ -89,7 +89,7 @@ record V2LockEntry(String key, long index, long ttlSeconds) implements LockEntry
   /** Checks the body too, because a server that is not a member may also respond with 404. */
   private static boolean isKeyNotFound(Response response) {
     return response.status() == NOT_FOUND
-        && MemberCommands.body(response.body()).at("errorCode").number() == KEY_NOT_FOUND;
+        && Json.parseOrNone(response.body()).at("errorCode").number() == KEY_NOT_FOUND;
   }
 
   @Override
