@@ -9,37 +9,6 @@ import java.util.function.Consumer;
  * once. Callbacks run later, on the thread of the member's loop.
  */
 public interface AgreementPort {
-  /** The port of a member that takes no part in checks. */
-  AgreementPort NONE =
-      new AgreementPort() {
-        @Override
-        public CheckSchedule schedule() {
-          return CheckSchedule.NEVER;
-        }
-
-        @Override
-        public Agreement initial() {
-          return Agreement.UNCHECKED;
-        }
-
-        @Override
-        public void hash(KeySpace tree, Consumer<OptionalLong> done) {}
-
-        @Override
-        public boolean isCopy() {
-          return false;
-        }
-
-        @Override
-        public void recordCopy(boolean isCopy, Consumer<Boolean> done) {}
-
-        @Override
-        public void keepFiles(Consumer<Boolean> done) {}
-
-        @Override
-        public void publish(Agreement result) {}
-      };
-
   CheckSchedule schedule();
 
   /** Returns the result to start with. An alarm outlasts a restart. */
@@ -55,6 +24,11 @@ public interface AgreementPort {
    * Makes the next result of {@link #isCopy} durable. {@code done} learns whether that succeeded.
    */
   void recordCopy(boolean isCopy, Consumer<Boolean> done);
+
+  /** Returns how many election timeouts a snapshot waits for the leader's alarms. */
+  default int alarmsWaitTimeouts() {
+    return 2;
+  }
 
   /** Keeps the member's files for inspection. {@code done} learns whether that succeeded. */
   void keepFiles(Consumer<Boolean> done);

@@ -7,9 +7,6 @@ package io.conclave.member.agreement;
  * @param compactionIntervalNanos the same if the history was compacted since the last check
  */
 public record CheckSchedule(AtStart atStart, long intervalNanos, long compactionIntervalNanos) {
-  /** A member with this schedule begins no check, but takes part in those of others. */
-  public static final CheckSchedule NEVER = new CheckSchedule(AtStart.OFF, 0, 0);
-
   /** Whether a member begins a check when it starts, and whether its clients wait for that. */
   public enum AtStart {
     OFF,

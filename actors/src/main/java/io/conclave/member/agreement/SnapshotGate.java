@@ -13,8 +13,7 @@ import java.util.function.Consumer;
  * data, and records durably that the member's state is a copy before it becomes one.
  */
 final class SnapshotGate {
-  // How many election timeouts to wait for the leader's alarms, whose reports may be lost.
-  private static final int ALARMS_WAIT = 2;
+  /** How many election timeouts to wait for the leader's alarms, whose reports may be lost. */
   private static final int ALARMS_WAIT_IF_DISPUTED = 15;
 
   /** How many election timeouts to wait after the disk has failed. */
@@ -54,8 +53,7 @@ final class SnapshotGate {
       return;
     }
     Input.SnapshotReceived snapshot = arrived.get();
-    if (port.equals(AgreementPort.NONE)
-        || snapshot.meta().position().index() <= core.commitIndex()) {
+    if (snapshot.meta().position().index() <= core.commitIndex()) {
       arrived = Optional.empty();
       isHeld = false;
       loop.step(snapshot);
@@ -65,7 +63,8 @@ final class SnapshotGate {
       waitingSinceNanos = nowNanos;
     }
     boolean hasNothingToLose = core.commitIndex() == 0;
-    int timeouts = alarm == Finding.NO_MAJORITY ? ALARMS_WAIT_IF_DISPUTED : ALARMS_WAIT;
+    int timeouts =
+        alarm == Finding.NO_MAJORITY ? ALARMS_WAIT_IF_DISPUTED : port.alarmsWaitTimeouts();
     Optional<Boolean> peerHasAlarm = loop.doesAnyPeerDispute(core.leader());
     Replacement decision =
         StateRules.replacement(alarm, hasNothingToLose, peerHasAlarm.orElse(false));

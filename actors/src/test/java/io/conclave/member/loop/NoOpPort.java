@@ -108,6 +108,6 @@ class NoOpPort implements MemberPort {
 
   @Override
   public AgreementPort agreement() {
-    return AgreementPort.NONE;
+    return new NoAgreement();
   }
 }

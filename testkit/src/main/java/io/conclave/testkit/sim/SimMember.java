@@ -580,6 +580,6 @@ final class SimMember implements MemberPort {
 
   @Override
   public AgreementPort agreement() {
-    return AgreementPort.NONE;
+    return new NoAgreement();
   }
 }
