@@ -55,8 +55,6 @@ final class Snapshots implements AutoCloseable {
   /** Grows with each early snapshot, so that a lasting cause does not fill the disk. */
   private Duration earlyPause = CHECK_INTERVAL;
 
-  private boolean sourceHasAttributes;
-
   /** The last revision that has arrived without its changes of attributes. */
   private long incompleteUntil;
 
@@ -75,7 +73,6 @@ final class Snapshots implements AutoCloseable {
    * @param attributesFrom the revision from which the member has the changes of attributes
    */
   void received(long first, long last, long attributesFrom) {
-    sourceHasAttributes = true;
     long lacking = Math.min(last, attributesFrom - 1);
     if (lacking >= first) {
       incompleteUntil = lacking;
@@ -143,14 +140,13 @@ final class Snapshots implements AutoCloseable {
     if (!check.restartIfDue(CHECK_INTERVAL)) {
       return false;
     }
-    Optional<String> reason = inspection.fault(newest, sourceHasAttributes);
-    if (sourceHasAttributes && incompleteUntil > newest.revision()) {
+    Optional<String> reason = inspection.fault(newest, origin.isConclave());
+    if (origin.isConclave() && incompleteUntil > newest.revision()) {
       reason = Optional.of(BaseInspection.INCOMPLETE);
     } else if (reason.isEmpty()
-        && !sourceHasAttributes
+        && !origin.isConclave()
         && usersCheck.restartIfDue(USERS_CHECK_INTERVAL)) {
-      // Conclave's revision of the users rises with every write, so it says nothing about them.
-      boolean comparesUsers = !origin.isConclave() && age.compareTo(USERS_INTERVAL) >= 0;
+      boolean comparesUsers = age.compareTo(USERS_INTERVAL) >= 0;
       reason = Source.authStatus(client).flatMap(now -> authChange(newest, now, comparesUsers));
     }
     if (reason.isPresent()) {
@@ -195,7 +191,6 @@ final class Snapshots implements AutoCloseable {
   @Override
   public void close() throws IOException {
     inspection.close();
-    sourceHasAttributes = false;
     incompleteUntil = 0;
     if (download != null) {
       download.thread.interrupt();
