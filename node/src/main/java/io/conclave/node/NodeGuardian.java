@@ -194,7 +194,6 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
             system,
             http,
             actors.gateways(),
-            actors.statuses(),
             member.settings().accessLog().map(AccessLogFlags::settings),
             System::nanoTime);
     var handlers = new RootHandlers(system, http, actors.gateways(), apis);

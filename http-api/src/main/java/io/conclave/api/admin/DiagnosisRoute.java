@@ -55,19 +55,16 @@ public final class DiagnosisRoute {
   private static final int TOP_LEVEL_KEYS_MAX = 100_000;
 
   private final MemberGateways gateways;
-  private final StatusBoard statuses;
   private final V3Settings settings;
   private final Metrics.Value ignoredFlags;
 
   private final Document forAnybody = new Document(false);
   private final Document forRoot = new Document(true);
 
-  public DiagnosisRoute(
-      MemberGateways gateways, StatusBoard statuses, V3Settings settings, Metrics metrics) {
+  public DiagnosisRoute(MemberGateways gateways, V3Settings settings, Metrics metrics) {
     this.ignoredFlags = metrics.ignoredFlags;
     this.settings = settings;
     this.gateways = gateways;
-    this.statuses = statuses;
     registerMetrics(metrics);
   }
 
@@ -80,7 +77,7 @@ public final class DiagnosisRoute {
   }
 
   private MemberStatus ownStatus() {
-    return statuses.of(self()).orElseThrow().status();
+    return gateways.statuses().of(self()).orElseThrow().status();
   }
 
   public CompletionStage<HttpResponse> respond() {
@@ -172,8 +169,8 @@ public final class DiagnosisRoute {
 
   private Optional<KnownStatus> statusWithClients(MemberId member) {
     return member.equals(self())
-        ? Optional.of(new KnownStatus(statuses.measureOwn(), Duration.ZERO))
-        : statuses.of(member);
+        ? Optional.of(new KnownStatus(gateways.statuses().measureOwn(), Duration.ZERO))
+        : gateways.statuses().of(member);
   }
 
   private static void writeLinks(JsonGenerator json, Map<String, Fitness.Link> links) {

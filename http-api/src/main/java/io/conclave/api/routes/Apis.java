@@ -51,7 +51,6 @@ import io.conclave.api.v3.WatchCalls;
 import io.conclave.api.v3.gateway.GatewayRoute;
 import io.conclave.api.v3.response.ReplyHeader;
 import io.conclave.api.v3.response.ResponseValues;
-import io.conclave.cluster.StatusBoard;
 import io.conclave.diagnosis.ClientFindings;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.lease.Lease;
@@ -144,7 +143,6 @@ public final class Apis {
       ActorSystem<?> system,
       HttpSettings settings,
       MemberGateways gateways,
-      StatusBoard statuses,
       Optional<AccessLog.Settings> accessLog,
       LongSupplier nanoTime) {
     ReadThreads threads = MemberThreads.reads(system.classicSystem());
@@ -195,8 +193,8 @@ public final class Apis {
     this.backup = new BackupRoute(system, gateways, access);
     this.servesV2 = settings.access().v2();
     this.servesUi = settings.ui() != UiMode.OFF;
-    statuses.readClientsFrom(() -> ClientFindings.summarize(clients.report()));
-    this.diagnosis = new DiagnosisRoute(gateways, statuses, settings.v3Api(), metrics);
+    gateways.statuses().readClientsFrom(() -> ClientFindings.summarize(clients.report()));
+    this.diagnosis = new DiagnosisRoute(gateways, settings.v3Api(), metrics);
     ReplyHeader header = new ReplyHeader(gateways);
     var executor = system.executionContext();
     boolean isStatusPublic = servesV2 && !settings.v3Api().etcd3Conventions();

@@ -109,8 +109,7 @@ public final class TestServer implements AutoCloseable {
                 false,
                 nanoTime));
     var settings = HttpSettings.from(config);
-    apis =
-        new Apis(kit.system(), settings, gateways, gateways.statuses(), Optional.empty(), nanoTime);
+    apis = new Apis(kit.system(), settings, gateways, Optional.empty(), nanoTime);
     var handlers = new RootHandlers(kit.system(), settings, gateways, apis);
     client =
         start(
