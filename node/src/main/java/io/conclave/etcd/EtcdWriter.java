@@ -24,7 +24,6 @@ import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.MemberIds;
 import java.io.BufferedOutputStream;
 import java.io.ByteArrayOutputStream;
-import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
@@ -371,14 +370,7 @@ public final class EtcdWriter {
    */
   private OutputStream open(Path file, String activity, long totalBytes) throws IOException {
     Progress written = new Progress(activity, totalBytes, progress);
-    OutputStream reporting =
-        new FilterOutputStream(Channels.newOutputStream(DurableFiles.open(file))) {
-          @Override
-          public void write(byte[] bytes, int from, int length) throws IOException {
-            out.write(bytes, from, length);
-            written.add(length);
-          }
-        };
+    OutputStream reporting = written.counting(Channels.newOutputStream(DurableFiles.open(file)));
     return new BufferedOutputStream(reporting, BUFFER_BYTES);
   }
 

@@ -1,6 +1,9 @@
 package io.conclave.persistence.backup;
 
 import io.conclave.base.Headway;
+import java.io.FilterOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
 import java.time.Duration;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
@@ -37,6 +40,17 @@ public final class Progress {
   public static Progress ofRevisions(String activity, long total, Consumer<String> lines) {
     return new Progress(
         count -> lines.accept("%s: %d of %d revisions".formatted(activity, count, total)));
+  }
+
+  /** Returns a stream that writes to {@code target}, and adds the length of each array. */
+  public OutputStream counting(OutputStream target) {
+    return new FilterOutputStream(target) {
+      @Override
+      public void write(byte[] bytes, int from, int length) throws IOException {
+        out.write(bytes, from, length);
+        add(length);
+      }
+    };
   }
 
   public void add(long amount) {

@@ -22,7 +22,6 @@ import io.conclave.keyspace.tree.StoredNode;
 import io.conclave.net.grpc.KeyValue;
 import io.conclave.persistence.backup.Progress;
 import io.conclave.raft.core.LogPosition;
-import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
@@ -129,9 +128,8 @@ public final class Restoration {
           store.finish(leases, warning -> notes.add("Warning: " + warning));
       KeySpace tree = result.tree();
       try (var export = EtcdExport.of(tree, LogPosition.ORIGIN, result.origin(), scratch)) {
-        export.writeTo(
-            counting(
-                out, new Progress("writing the snapshot", export.sizeBytes(), replay.progress())));
+        var written = new Progress("writing the snapshot", export.sizeBytes(), replay.progress());
+        export.writeTo(written.counting(out));
       }
       describeAttributes(tree.auth());
       if (!tree.quotas().isEmpty()) {
@@ -252,15 +250,5 @@ public final class Restoration {
           "The file has %s, which only Conclave restores. In etcd, such keys are permanent."
               .formatted(count(expiring, "v2 TTL")));
     }
-  }
-
-  private static OutputStream counting(OutputStream target, Progress progress) {
-    return new FilterOutputStream(target) {
-      @Override
-      public void write(byte[] bytes, int from, int length) throws IOException {
-        out.write(bytes, from, length);
-        progress.add(length);
-      }
-    };
   }
 }
