@@ -30,7 +30,6 @@ import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -116,10 +115,7 @@ public record EtcdData(
       List<Member> members,
       boolean servedV2) {
     KeySpace tree = imported.tree();
-    long withTtl = 0;
-    for (Iterator<StoredNode> nodes = tree.storedNodes(); nodes.hasNext(); ) {
-      withTtl += nodes.next().expires() ? 1 : 0;
-    }
+    long withTtl = tree.storedNodes().count(StoredNode::expires);
     AuthState auth = tree.auth();
     Counts counts = new Counts(tree.keyCount(), withTtl, auth.users().size(), auth.roles().size());
     return new EtcdData(

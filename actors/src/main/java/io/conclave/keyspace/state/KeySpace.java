@@ -40,14 +40,12 @@ import io.conclave.keyspace.tree.Leases;
 import io.conclave.keyspace.tree.Listing;
 import io.conclave.keyspace.tree.Node;
 import io.conclave.keyspace.tree.RangeReader;
-import io.conclave.keyspace.tree.StoredNode;
 import io.conclave.keyspace.tree.StoredNodes;
 import io.conclave.keyspace.tree.TreeBrowser;
 import io.conclave.keyspace.tree.TreeEdit;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Membership;
 import io.conclave.raft.core.Stamp;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -651,7 +649,7 @@ public final class KeySpace implements ClientView {
   }
 
   /** Returns all nodes but the root for a snapshot, depth first, with children ordered by name. */
-  public Iterator<StoredNode> storedNodes() {
+  public StoredNodes storedNodes() {
     return new StoredNodes(root);
   }
 

@@ -4,6 +4,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Iterator;
 import java.util.NoSuchElementException;
+import java.util.function.Predicate;
 
 /** Iterates over a whole tree depth first for a snapshot, keeping only the current path. */
 public final class StoredNodes implements Iterator<StoredNode> {
@@ -41,6 +42,15 @@ public final class StoredNodes implements Iterator<StoredNode> {
     }
     popFinishedLevels();
     return stored;
+  }
+
+  /** Consumes the remaining nodes, and returns how many of them meet the condition. */
+  public long count(Predicate<StoredNode> condition) {
+    long count = 0;
+    while (hasNext()) {
+      count += condition.test(next()) ? 1 : 0;
+    }
+    return count;
   }
 
   private void popFinishedLevels() {

@@ -7,7 +7,6 @@ import io.conclave.keyspace.AppliedTree;
 import io.conclave.keyspace.TreeCodec;
 import io.conclave.keyspace.state.Jump;
 import io.conclave.keyspace.state.KeySpace;
-import io.conclave.keyspace.tree.StoredNode;
 import io.conclave.persistence.disk.DamagedData;
 import io.conclave.persistence.disk.DataFile;
 import io.conclave.persistence.disk.DiskReserve;
@@ -42,7 +41,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
@@ -312,10 +310,7 @@ public record Backup(
 
   /** Describes the backup: {@code 43 keys (index 57, last change 2026-01-31T12:00:00Z)}. */
   public String summary() {
-    long keys = 0;
-    for (Iterator<StoredNode> nodes = tree.storedNodes(); nodes.hasNext(); ) {
-      keys += nodes.next().directory() ? 0 : 1;
-    }
+    long keys = tree.storedNodes().count(node -> !node.directory());
     return "%d %s (index %d, last change %s)"
         .formatted(
             keys,

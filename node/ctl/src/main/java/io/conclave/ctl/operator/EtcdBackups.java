@@ -25,7 +25,6 @@ import java.nio.channels.FileLock;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 
@@ -181,10 +180,7 @@ final class EtcdBackups {
           "The v2 store lacks %s with a lease or with a value that is not UTF-8."
               .formatted(count(written.onlyInV3(), "key")));
     }
-    long withTtl = 0;
-    for (Iterator<StoredNode> nodes = tree.storedNodes(); nodes.hasNext(); ) {
-      withTtl += nodes.next().expires() ? 1 : 0;
-    }
+    long withTtl = tree.storedNodes().count(StoredNode::expires);
     if (withTtl > 0) {
       lines.add(
           "The v3 store can't expire the %s: its keys stay until a client deletes them."

@@ -30,7 +30,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -241,10 +240,7 @@ public final class Restoration {
           "The file omits %s of v2 directories with keys that are newer than the snapshot. These directories are permanent until you run 'updatedir --ttl'."
               .formatted(count(result.droppedTtls(), "TTL")));
     }
-    long expiring = 0;
-    for (Iterator<StoredNode> nodes = result.tree().storedNodes(); nodes.hasNext(); ) {
-      expiring += nodes.next().expires() ? 1 : 0;
-    }
+    long expiring = result.tree().storedNodes().count(StoredNode::expires);
     if (expiring > 0) {
       notes.add(
           "The file has %s, which only Conclave restores. In etcd, such keys are permanent."
