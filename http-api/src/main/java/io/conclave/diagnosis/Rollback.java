@@ -14,17 +14,15 @@ public final class Rollback {
   private Rollback() {}
 
   /**
-   * Says which ways back are open; empty if no member reports the necessary figures. It is also
-   * empty for a cluster without a hold that has the new formats or only one version, which may
-   * never have run another release.
+   * Says which ways back are open. It is empty for a cluster without a hold that has the new
+   * formats or only one version, which may never have run another release.
    */
   public static Optional<String> note(List<MemberReport> members) {
     boolean isHeld = members.stream().anyMatch(member -> reports(member, Figure.HOLDS_VERSION, 1));
     boolean isMixed =
         members.stream().map(MemberReport::version).filter(one -> !one.isEmpty()).distinct().count()
             > 1;
-    if (members.stream().allMatch(member -> member.current(Figure.HOLDS_VERSION).isEmpty())
-        || (!isHeld && (isClosed(members) || !isMixed))) {
+    if (!isHeld && (isClosed(members) || !isMixed)) {
       return Optional.empty();
     }
     return Optional.of(

@@ -15,10 +15,20 @@ import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
 final class RollbackTest {
-  private static final MemberReport OLD = member("a", Role.FOLLOWER, Map.of());
+  private static final MemberReport OLD = member("a", "1.7.0", Role.FOLLOWER, figures(0, 0, 14));
 
-  private static MemberReport member(String name, Role role, Map<Figure, Long> figures) {
-    String version = figures.isEmpty() ? "1.1.0" : "1.3.0";
+  private static Map<Figure, Long> figures(long holds, long newFormats, long previousFormat) {
+    return Map.of(
+        Figure.HOLDS_VERSION,
+        holds,
+        Figure.NEW_FORMATS,
+        newFormats,
+        Figure.PREVIOUS_FORMAT,
+        previousFormat);
+  }
+
+  private static MemberReport member(
+      String name, String version, Role role, Map<Figure, Long> figures) {
     var status = new KnownStatus(new MemberStatus(role, version, figures, Map.of()), Duration.ZERO);
     return new MemberReport(
         name,
@@ -35,7 +45,7 @@ final class RollbackTest {
   }
 
   private static MemberReport upgraded(Role role, long holds, long newFormats) {
-    return member("b", role, Map.of(Figure.HOLDS_VERSION, holds, Figure.NEW_FORMATS, newFormats));
+    return member("b", "1.8.0", role, figures(holds, newFormats, 14));
   }
 
   private static void assertNote(String part, MemberReport... members) {
@@ -70,11 +80,19 @@ final class RollbackTest {
 
   @Test
   void aMemberOfThePreviousReleaseDoesNotCloseTheWayBack() {
-    var figures =
-        Map.of(Figure.HOLDS_VERSION, 1L, Figure.NEW_FORMATS, 0L, Figure.PREVIOUS_FORMAT, 11L);
+    // A build of the next release has this one's number until it is released itself.
+    for (String version : List.of("1.9.0", "1.8.0")) {
+      var next = member("a", version, Role.FOLLOWER, figures(1, 0, 15));
+      assertNote("on a keeps it open", next, upgraded(Role.LEADER, 0, 1));
+      assertEquals(List.of(), Rollback.findings(List.of(next, upgraded(Role.LEADER, 1, 1))));
+    }
+  }
+
+  @Test
+  void theWayBackIsUnknownWhileNoMemberReportsItsFormats() {
     assertNote(
-        "on a keeps it open", member("a", Role.FOLLOWER, figures), upgraded(Role.LEADER, 0, 1));
-    var rollingBack = List.of(member("a", Role.FOLLOWER, figures), upgraded(Role.LEADER, 1, 1));
-    assertEquals(List.of(), Rollback.findings(rollingBack));
+        "is unknown",
+        member("a", "1.7.0", Role.FOLLOWER, Map.of()),
+        member("b", "1.8.0", Role.LEADER, Map.of()));
   }
 }
