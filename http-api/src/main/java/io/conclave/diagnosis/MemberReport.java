@@ -11,6 +11,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
  * Everything that is known about one member, as input to {@link Diagnosis}.
@@ -76,6 +78,15 @@ public record MemberReport(
   /** Returns the name to display: the member's name, or its id if it has never started. */
   public String title() {
     return isStarted() ? name : id;
+  }
+
+  /** Returns the sorted titles of some members, separated by commas; empty if there are none. */
+  public static String titles(List<MemberReport> members, Predicate<MemberReport> isMeant) {
+    return members.stream()
+        .filter(isMeant)
+        .map(MemberReport::title)
+        .sorted()
+        .collect(Collectors.joining(", "));
   }
 
   /** Returns the status if the member runs and the status is young enough to judge it by. */

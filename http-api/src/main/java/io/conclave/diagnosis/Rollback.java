@@ -67,15 +67,10 @@ public final class Rollback {
           ? "is closed, because the cluster uses newer formats."
           : "is unknown until an upgraded member has caught up with a leader.";
     }
-    List<String> held =
-        members.stream()
-            .filter(member -> reports(member, Figure.HOLDS_VERSION, 1))
-            .map(MemberReport::title)
-            .sorted()
-            .toList();
+    String held = MemberReport.titles(members, member -> reports(member, Figure.HOLDS_VERSION, 1));
     return held.isEmpty()
         ? "is open, because the cluster uses no newer format, but no member reports --hold-version."
-        : "is open, and --hold-version on %s keeps it open.".formatted(String.join(", ", held));
+        : "is open, and --hold-version on %s keeps it open.".formatted(held);
   }
 
   /**

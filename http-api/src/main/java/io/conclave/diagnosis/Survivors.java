@@ -5,8 +5,6 @@ import io.conclave.raft.core.DiskState;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Advises how to continue with the members that still run after the quorum is lost. */
@@ -33,14 +31,15 @@ final class Survivors {
 
   private static Optional<String> choice(List<MemberReport> running) {
     // A member that has restarted without a quorum may get no status from its peers.
-    String unknown = titles(running, one -> one.current(Figure.LAST_LOG_INDEX).isEmpty());
+    String unknown =
+        MemberReport.titles(running, one -> one.current(Figure.LAST_LOG_INDEX).isEmpty());
     if (!unknown.isEmpty()) {
       return Optional.of(
           ("the newest log is unknown without the status of %s: before a forced start, run"
                   + " 'conclavectl doctor' where it reaches all running members.")
               .formatted(unknown));
     }
-    String differing = titles(running, Diagnosis::hasOtherData);
+    String differing = MemberReport.titles(running, Diagnosis::hasOtherData);
     return running.stream()
         .filter(one -> !Diagnosis.hasOtherData(one))
         .max(
@@ -56,14 +55,6 @@ final class Survivors {
                     differing.isEmpty()
                         ? ""
                         : " This leaves out " + differing + ", whose data differs."));
-  }
-
-  private static String titles(List<MemberReport> members, Predicate<MemberReport> isMeant) {
-    return members.stream()
-        .filter(isMeant)
-        .map(MemberReport::title)
-        .sorted()
-        .collect(Collectors.joining(", "));
   }
 
   /**

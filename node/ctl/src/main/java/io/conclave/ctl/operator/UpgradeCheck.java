@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Checks those conditions of docs/upgrade.md that the members' reports show. */
@@ -24,12 +23,7 @@ final class UpgradeCheck {
    */
   private record Step(Predicate<MemberReport> affects, String advice) {
     Optional<String> note(List<MemberReport> outdated) {
-      String names =
-          outdated.stream()
-              .filter(affects)
-              .map(MemberReport::title)
-              .sorted()
-              .collect(Collectors.joining(", "));
+      String names = MemberReport.titles(outdated, affects);
       return names.isEmpty() ? Optional.empty() : Optional.of(advice.formatted(names));
     }
   }
