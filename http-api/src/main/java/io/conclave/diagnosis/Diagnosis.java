@@ -433,7 +433,6 @@ public record Diagnosis(
         members.stream()
             .flatMap(member -> member.current().stream())
             .map(MemberStatus::version)
-            .filter(version -> !version.isEmpty())
             .collect(Collectors.toCollection(TreeSet::new));
     List<String> tooOld = tooOld(members);
     findings.addAll(tooOld);
