@@ -15,7 +15,6 @@ import io.conclave.testkit.process.LaunchCommand;
 import io.conclave.testkit.process.MemberProcess;
 import io.conclave.testkit.process.ProcessCluster;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -206,18 +205,6 @@ final class CommandLineTest {
     assertEquals(0, ask(member, "import", "--snap", file.toString()).status());
     assertEquals(0, ask(member, "set", "/old/web/host", "up").status());
     assertEquals("x\n", ask(member, "get", "/old/db").output());
-  }
-
-  @Test
-  void aSnapshotThatPowerShellHasSavedIsImported() throws Exception {
-    String store =
-        """
-        {"Root": {"Path": "/", "Children": {"city": {"Path": "/city", "Value": "Bern"}}}}
-        """;
-    Path file = Files.writeString(home.resolve("utf-16"), store, StandardCharsets.UTF_16);
-    String member = cluster.member(1).clientUrl().toString();
-    assertEquals(0, ask(member, "import", "--snap", file.toString()).status());
-    assertEquals("Bern\n", ask(member, "get", "/city").output());
   }
 
   @Test

@@ -10,7 +10,6 @@ import io.conclave.ctl.syntax.Arguments;
 import io.conclave.ctl.syntax.Option;
 import io.conclave.ctl.v2.KeyCommands;
 import io.conclave.ctl.v2.KeyRequestBuilder;
-import io.conclave.text.TextFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -84,11 +83,7 @@ public final class Import {
       if (Files.size(path) > SNAPSHOT_BYTES_MAX) {
         throw refused("the snapshot " + file + " is longer than " + SNAPSHOT_BYTES_MAX + " bytes");
       }
-      text =
-          TextFile.decode(Bytes.adopt(Files.readAllBytes(path)))
-              .map(Bytes::utf8)
-              .orElseThrow(() ->
-                  refused(file + " is not a snapshot of etcd 0.4, because it is not valid UTF-8"));
+      text = Bytes.adopt(Files.readAllBytes(path));
     } catch (IOException | IllegalArgumentException unreadable) {
       throw refused("cannot read snapshot file " + file);
     }
