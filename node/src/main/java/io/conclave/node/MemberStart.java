@@ -63,7 +63,12 @@ final class MemberStart {
     refuse(values, content);
     settings.peerTls().prepare(settings.listenPeerUrls(), log);
     settings.clientTls().prepare(settings.allClientUrls(), settings.listenMetricsUrls(), log);
-    if (content != DataDirectory.Content.MEMBER) {
+    // A forced import has no peers, unless --auto-join finds a cluster to join instead.
+    boolean importsAlone =
+        settings.forceNewCluster()
+            && (content != DataDirectory.Content.NOTHING
+                || (settings.restoreFrom().isPresent() && settings.autoJoin().isEmpty()));
+    if (content != DataDirectory.Content.MEMBER && !importsAlone) {
       OldPeers.refuseInitial(settings, values.clusterToJoin());
     }
     if (settings.accessLog().isPresent()) {

@@ -87,6 +87,9 @@ final class InPlaceMove {
     LogPosition rank = self.learner() ? LogPosition.ORIGIN : data.position();
     List<List<MemberUrl>> others =
         known.stream().filter(one -> !one.isSelf()).map(Founder::peerUrls).toList();
+    if (!settings.forceNewCluster()) { // The flags of an etcd often lack some of its peers.
+      OldPeers.refuseAt(settings, others.stream().flatMap(List::stream).toList());
+    }
     List<DataChoice.Peer> peers = DataChoice.ask(others, settings);
     Backup backup = EtcdMove.asForced(given, settings);
     String token = MoveNote.tokenOf(backup.mark(), text(founders), options);

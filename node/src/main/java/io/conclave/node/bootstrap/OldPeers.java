@@ -68,6 +68,11 @@ public final class OldPeers {
       throws StartRefused {
     var urls = new ArrayList<>(toJoin);
     urls.addAll(Joining.othersUrls(settings));
+    refuseAt(settings, urls);
+  }
+
+  /** Asks the future peers of a member that belongs to no cluster yet. */
+  static void refuseAt(NodeSettings settings, List<MemberUrl> urls) throws StartRefused {
     new OldPeers(settings, id -> true).refuse(urls);
   }
 

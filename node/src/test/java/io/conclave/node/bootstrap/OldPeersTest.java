@@ -75,6 +75,19 @@ final class OldPeersTest {
     assertFalse(Files.exists(root.resolve("data")));
   }
 
+  @Test
+  void aForcedRestoreIgnoresTheInitialCluster() {
+    peerRuns("1.6.0", "");
+    String text =
+        refusal(
+            "--name=b",
+            "--initial-advertise-peer-urls=" + OWN,
+            "--initial-cluster=a=%s,b=%s".formatted(peer.url(), OWN),
+            "--force-new-cluster",
+            "--restore-from=" + root.resolve("absent.db"));
+    assertTrue(text.contains("absent.db"), text);
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"1.7.0", "1.10.0", "2.0.0", "development"})
   void aLaterOrUnknownReleasePasses(String version) throws Exception {
