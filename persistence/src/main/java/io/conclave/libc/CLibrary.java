@@ -24,6 +24,7 @@ public final class CLibrary {
   private static final long DEFAULT_ACTION = 0;
 
   // The values of Linux.
+  private static final int F_GETFL = 3;
   private static final int F_SETFL = 4;
   private static final int O_APPEND = 0x400;
 
@@ -69,12 +70,13 @@ public final class CLibrary {
   }
 
   /**
-   * Makes each write to a descriptor go to the end of its file, and wait while its pipe is full.
-   * Does nothing except on Linux with native access.
+   * Makes each write to a descriptor go to the end of its file. Does nothing except on Linux with
+   * native access.
    */
-  public static void appendAndBlock(int descriptor) {
+  public static void switchToAppending(int descriptor) {
     if ("Linux".equals(System.getProperty("os.name")) && isAllowed()) {
-      call(Integer.class, "fcntl", descriptor, F_SETFL, O_APPEND); // This also clears O_NONBLOCK.
+      int flags = call(Integer.class, "fcntl", descriptor, F_GETFL, 0);
+      call(Integer.class, "fcntl", descriptor, F_SETFL, flags | O_APPEND);
     }
   }
 

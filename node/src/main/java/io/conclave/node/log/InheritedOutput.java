@@ -9,10 +9,15 @@ import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.ClosedByInterruptException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
 /**
@@ -29,19 +34,23 @@ public final class InheritedOutput implements AccessLog.Output {
   /** After this much of the access log, the member's log has its turn at a slow pipe. */
   private static final int TURN_BYTES = 512;
 
-  private final FileOutputStream out;
+  private static final long FULL_PIPE_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+
+  private final FileDescriptor descriptor;
   private final int number;
   private final Path device;
   private final boolean isJournal;
   private final Lock lock;
   private volatile boolean isShared;
+  private FileChannel channel;
 
   /** Whether the last write has failed, so that a full disk may have taken a part of a line. */
   private boolean mayBeInLine;
 
   private InheritedOutput(
       FileDescriptor descriptor, int number, String device, StandardStream standard) {
-    this.out = new FileOutputStream(descriptor);
+    this.descriptor = descriptor;
+    this.channel = newChannel();
     this.number = number;
     this.device = Path.of(device);
     this.isJournal = standard.isJournal();
@@ -60,7 +69,7 @@ public final class InheritedOutput implements AccessLog.Output {
             .toList();
     for (InheritedOutput output : found) {
       // Another descriptor may append to the same file, and logrotate may truncate it.
-      CLibrary.appendAndBlock(output.number);
+      CLibrary.switchToAppending(output.number);
       output.isShared = true;
     }
     return found.stream().findFirst();
@@ -98,13 +107,44 @@ public final class InheritedOutput implements AccessLog.Output {
     lock.lock();
     try {
       if (mayBeInLine) {
-        out.write('\n');
+        writeAll(Bytes.utf8("\n").asBuffer());
       }
       mayBeInLine = true;
-      out.write(lines.unsafeArray());
+      writeAll(lines.asBuffer());
       mayBeInLine = false;
     } finally {
       lock.unlock();
     }
+  }
+
+  /**
+   * Any process that shares a pipe can make it non-blocking, and only a channel copes with that.
+   */
+  private void writeAll(ByteBuffer rest) throws IOException {
+    boolean wasInterrupted = false;
+    try {
+      while (rest.hasRemaining()) {
+        try {
+          if (channel.write(rest) == 0) {
+            LockSupport.parkNanos(FULL_PIPE_PAUSE_NANOS);
+          }
+        } catch (ClosedByInterruptException closed) {
+          wasInterrupted |= Thread.interrupted();
+          channel = newChannel();
+        }
+      }
+    } finally {
+      if (wasInterrupted) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+
+  /** An interrupt closes the channel, which must leave the descriptor open. */
+  private FileChannel newChannel() {
+    return new FileOutputStream(descriptor) {
+      @Override
+      public void close() {}
+    }.getChannel();
   }
 }

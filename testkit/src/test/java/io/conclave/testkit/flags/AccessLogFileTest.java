@@ -162,7 +162,11 @@ final class AccessLogFileTest {
         "exec \"$@\" \"--access-log=$0\" >\"$0\" 2>&1",
         "exec \"$@\" \"--log-outputs=$0\" >\"$0\"",
         "mkfifo \"$0.pipe\"; (while IFS= read -r line; do printf '%s\\n"
-            + "' \"$line\"; done <\"$0.pipe\" >\"$0\") & exec \"$@\" >\"$0.pipe\" 2>&1"
+            + "' \"$line\"; done <\"$0.pipe\" >\"$0\") & exec \"$@\" >\"$0.pipe\" 2>&1",
+        // The option of dd makes the pipe non-blocking for all of its writers.
+        "mkfifo \"$0.pipe\"; (while IFS= read -r line; do printf '%s\n"
+            + "' \"$line\"; done <\"$0.pipe\" >\"$0\") & exec >\"$0.pipe\" 2>&1;"
+            + " dd if=/dev/null oflag=nonblock 2>/dev/null; exec \"$@\""
       })
   void aStandardOutputThatBothLogsShareGetsWholeLines(String script) throws Exception {
     Path file = home.resolve("output");
