@@ -96,7 +96,9 @@ final class Session implements AutoCloseable {
     try {
       while (!hasExpired) {
         try {
-          queue.join(value, lease);
+          if (queue.created() == 0) { // A full etcd would refuse to repeat the transaction.
+            queue.join(value, lease);
+          }
           while (queue.awaitPredecessor()) {
             hasWarned = false;
           }
