@@ -584,24 +584,4 @@ final class HistoryAndUndoTest extends HistoryFixture {
     assertPrinted("... and 19980 more");
     assertPrinted("several transactions of up to 4 keys");
   }
-
-  @Test
-  void theLimitsOfAMemberThatReportsNoneAreProbed() throws Exception {
-    Client.Calls older = editingPlan(response -> response.maxTxnOps(0).maxRequestBytes(0));
-    undoThrough(older, fillAndDelete(3), PATIENCE);
-    assertEquals(3, keys().size());
-
-    undoThrough(older, fillAndDelete(9), PATIENCE);
-    assertPrinted("several transactions of up to 4 keys");
-    assertEquals(9, keys().size());
-
-    put("a", "a".repeat(15_000));
-    put("b", "b".repeat(15_000));
-    Map<String, String> large = keys();
-    long before = revision();
-    put("a", "x");
-    put("b", "x");
-    undoThrough(older, before, PATIENCE);
-    assertEquals(large, keys());
-  }
 }

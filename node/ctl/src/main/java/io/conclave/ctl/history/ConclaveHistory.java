@@ -83,7 +83,7 @@ final class ConclaveHistory implements History {
     return new Extent(
         response.firstRevision(),
         response.headerOrEmpty().revision(),
-        TxnLimits.reportedIn(response),
+        Optional.of(TxnLimits.reportedIn(response)),
         response.directoryTtlsFrom() == 0 ? Long.MAX_VALUE : response.directoryTtlsFrom());
   }
 }

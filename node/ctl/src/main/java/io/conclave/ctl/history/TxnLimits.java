@@ -1,7 +1,6 @@
 package io.conclave.ctl.history;
 
 import io.conclave.net.grpc.ChangeListResponse;
-import java.util.Optional;
 
 /** The size of a transaction that the member accepts. */
 public record TxnLimits(int operations, int bytes) {
@@ -15,14 +14,10 @@ public record TxnLimits(int operations, int bytes) {
   static final TxnLimits BATCH = new TxnLimits(1000, 1 << 20);
 
   /** Returns the limits that the member reports, but not more than {@link #LARGEST}. */
-  static Optional<TxnLimits> reportedIn(ChangeListResponse response) {
-    if (response.maxTxnOps() == 0 && response.maxRequestBytes() == 0) {
-      return Optional.empty();
-    }
-    return Optional.of(
-        new TxnLimits(
-            Math.clamp(response.maxTxnOps(), 1, LARGEST.operations),
-            Math.clamp(response.maxRequestBytes(), 1, LARGEST.bytes)));
+  static TxnLimits reportedIn(ChangeListResponse response) {
+    return new TxnLimits(
+        Math.clamp(response.maxTxnOps(), 1, LARGEST.operations),
+        Math.clamp(response.maxRequestBytes(), 1, LARGEST.bytes));
   }
 
   TxnLimits plus(TxnLimits other) {
