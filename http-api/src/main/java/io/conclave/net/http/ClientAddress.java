@@ -51,6 +51,18 @@ public record ClientAddress(
         : InetAddress.getLoopbackAddress();
   }
 
+  /**
+   * Like {@link #of}, for requests that are not gRPC calls. An HTTP/2 client that has not offered
+   * HTTP/1.1 gets no name: it may be a proxy, which forwards such connections unmarked and with its
+   * own certificate.
+   */
+  static ClientAddress ofHttp(Channel connection) {
+    ClientAddress client = of(connection);
+    return isHttp2(connection) && !ServerTls.hasOfferedHttp1(connection)
+        ? client.withoutName()
+        : client;
+  }
+
   private static boolean isHttp2(Channel connection) {
     return connection.pipeline().get(Http2ServerConnection.class) != null;
   }

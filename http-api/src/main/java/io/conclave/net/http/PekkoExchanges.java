@@ -157,7 +157,7 @@ final class PekkoExchanges implements Exchanges {
     if (template.isEmpty() || !templateHost.equals(head.host())) {
       templateHost = head.host();
       HttpRequest get = HttpRequest.create().addHeader(RawHeader.create("Host", templateHost));
-      ClientAddress address = ClientAddress.of(channel);
+      ClientAddress address = ClientAddress.ofHttp(channel);
       client.setCertificate(address.commonName());
       template =
           Optional.of(

@@ -78,6 +78,8 @@ public final class ServerTls implements AutoCloseable {
   private static final Exception PLAIN = new NotSslRecordException("HTTP");
 
   private static final AttributeKey<String> COMMON_NAME = AttributeKey.valueOf("common-name");
+  private static final AttributeKey<Boolean> OFFERED_HTTP_1 =
+      AttributeKey.valueOf("offered-http-1");
 
   private static final int DIGITAL_SIGNATURE = 0;
   private static final byte HANDSHAKE_RECORD = 22;
@@ -132,6 +134,7 @@ public final class ServerTls implements AutoCloseable {
           if (!done.isSuccess()) {
             failed(connection.remoteAddress(), plain.responded ? PLAIN : done.cause());
           } else if (demandsCertificate) {
+            recordOffer(connection);
             verifyClient(connection, tls.engine().getSession());
           }
         });
@@ -139,6 +142,9 @@ public final class ServerTls implements AutoCloseable {
     live.revocations().watch(connection);
     String name = connection.pipeline().context(tls).name();
     connection.pipeline().addBefore(name, null, new LingeringClose(tls.handshakeFuture()));
+    if (demandsCertificate) {
+      connection.pipeline().addFirst(new Http1Offer());
+    }
     connection.pipeline().addFirst(plain);
   }
 
@@ -158,6 +164,19 @@ public final class ServerTls implements AutoCloseable {
                 connection.pipeline().fireChannelRead(first);
               }
             });
+  }
+
+  private static void recordOffer(Channel connection) {
+    Http1Offer offer = connection.pipeline().get(Http1Offer.class);
+    if (offer != null) {
+      connection.attr(OFFERED_HTTP_1).set(offer.isFound());
+      connection.pipeline().remove(offer);
+    }
+  }
+
+  /** Returns whether a client with a certificate has offered {@code http/1.1} with ALPN. */
+  public static boolean hasOfferedHttp1(Channel connection) {
+    return Boolean.TRUE.equals(connection.attr(OFFERED_HTTP_1).get());
   }
 
   /**

@@ -71,7 +71,6 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
@@ -143,11 +142,8 @@ final class ServerTlsTest {
   }
 
   @ParameterizedTest
-  @CsvSource(
-      delimiter = '|',
-      value = {"h2 | alice", "h2,http/1.1 | alice", ServerTls.FORWARDED_HTTP_2 + ",h2 | ''"})
-  void anHttp2RequestHasANameUnlessAProxyForwardsIt(String offer, String expected)
-      throws Exception {
+  @ValueSource(strings = {"h2", "h2,http/1.1"})
+  void anHttp2RequestHasANameOnlyIfHttp11WasOfferedToo(String offer) throws Exception {
     SSLContext alice =
         new TlsFiles(
                 made.file("alice.crt"),
@@ -180,7 +176,7 @@ final class ServerTlsTest {
         name += (byte) lengthAndType == 0 ? new String(payload, StandardCharsets.UTF_8) : "";
       }
       assertEquals(1, served.handled().get());
-      assertEquals(expected, name);
+      assertEquals(offer.equals("h2") ? "" : "alice", name);
     }
   }
 
