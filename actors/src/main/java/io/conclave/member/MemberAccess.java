@@ -147,6 +147,13 @@ public final class MemberAccess {
     return ended;
   }
 
+  /** See {@link Request.PrepareStop}. The caller must limit the wait. */
+  public CompletableFuture<Void> prepareStop() {
+    CompletableFuture<Void> ended = new CompletableFuture<>();
+    session.send(new Request.PrepareStop(() -> ended.complete(null)));
+    return ended;
+  }
+
   /**
    * Reports that a connection from some peer has closed. Unless the leader sends something within
    * two heartbeat intervals, the member then campaigns without waiting for its election timeout.

@@ -69,12 +69,18 @@ import org.slf4j.LoggerFactory;
 /**
  * The root actor of a member. It starts the other actors and the listeners, and reports when the
  * member is ready. It also runs the graceful stop: clients move to other members and leadership is
- * transferred, requests in progress finish, and then the Raft subtree stops.
+ * transferred, requests in progress finish beside a last snapshot, and then the Raft subtree stops.
  */
 final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> {
   private static final Logger LOG = LoggerFactory.getLogger(NodeGuardian.class);
   private static final Duration READY_CHECK = Duration.ofMillis(10);
   private static final Duration HANDOVER_TIMEOUT = Duration.ofMillis(300);
+
+  /**
+   * A snapshot gets the grace period, up to this much, and what the handover leaves of its time.
+   */
+  private static final Duration SNAPSHOT_GRACE_MAX = Duration.ofSeconds(1);
+
   private static final Duration PEER_URLS_CHECK = Duration.ofSeconds(1);
 
   private final TimerScheduler<Command> timers;
@@ -106,6 +112,7 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
 
   private Optional<ActorRef<Done>> stopping = Optional.empty();
   private boolean listeningReported;
+  private long handOverEndNanos;
   private boolean handedOver;
   private boolean refused;
 
@@ -506,7 +513,7 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
       savePeerUrls();
       saving.join(); // the next start needs these URLs, and nothing may be written after the stop
       stopping = Optional.of(replyTo);
-      long deadline = System.nanoTime() + HANDOVER_TIMEOUT.toNanos();
+      handOverEndNanos = System.nanoTime() + HANDOVER_TIMEOUT.toNanos();
       CompletionStage<Void> moved =
           listeners.map(Listeners::moveClients).orElse(CompletableFuture.completedFuture(null));
       getContext()
@@ -514,7 +521,7 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
               actors
                   .gateways()
                   .member()
-                  .handOver(MemberId.NONE, deadline)
+                  .handOver(MemberId.NONE, handOverEndNanos)
                   .runAfterBoth(moved, () -> {}),
               (done, failure) -> Event.HANDED_OVER);
     }
@@ -535,6 +542,16 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
   private void stopHttp() {
     CompletableFuture<Void> withdrawn =
         apis.stop().completeOnTimeout(null, stopGrace.toMillis(), TimeUnit.MILLISECONDS);
+    long snapshotNanos =
+        Math.min(stopGrace.toNanos(), SNAPSHOT_GRACE_MAX.toNanos())
+            + handOverEndNanos
+            - System.nanoTime();
+    CompletableFuture<Void> saved =
+        actors
+            .gateways()
+            .member()
+            .prepareStop()
+            .completeOnTimeout(null, snapshotNanos, TimeUnit.NANOSECONDS);
     published.caughtUp().completeExceptionally(new CancellationException("stopping"));
     published.founded().completeExceptionally(new CancellationException("stopping"));
     if (refused) {
@@ -543,7 +560,7 @@ final class NodeGuardian extends AbstractMatchingBehavior<NodeGuardian.Command> 
     listeners.ifPresent(open ->
         getContext()
             .pipeToSelf(
-                open.stopHttp().runAfterBoth(withdrawn, () -> {}),
+                open.stopHttp().runAfterBoth(CompletableFuture.allOf(withdrawn, saved), () -> {}),
                 (done, failure) -> Event.HTTP_STOPPED));
   }
 

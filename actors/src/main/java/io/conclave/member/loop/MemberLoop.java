@@ -253,6 +253,7 @@ public final class MemberLoop {
       case Request.Read read -> requests.read(read);
       case Request.Leases leaseRequest -> leases.take(leaseRequest, applied.tree(), clock.nanos());
       case Request.HandOver transfer -> handOver(transfer);
+      case Request.PrepareStop(Runnable ended) -> snapshots.prepareStop(ended);
       case Request.PeerSilent(MemberId peer) -> probePeer(peer);
       case Request.ConnectionLost() -> connectionLost();
       case Request.FoundConflict(Conflict conflict) -> handshakes.found(conflict);
@@ -685,6 +686,9 @@ public final class MemberLoop {
       effects.forEach(this::carryOut);
       if (!snapshots.saveIfDurable()) {
         step(new Input.SnapshotFailed());
+      }
+      if (snapshots.isWantedByStop(applied.tree())) {
+        step(new Input.SnapshotWanted());
       }
     } while (stepped);
     requests.completeReads(applied);

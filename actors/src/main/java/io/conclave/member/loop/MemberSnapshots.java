@@ -30,9 +30,15 @@ final class MemberSnapshots {
   private final RaftCore core;
   private final PeerDirectory directory;
   private final SpaceRecovery recovery = new SpaceRecovery();
+  private final RestartSnapshots restarts = new RestartSnapshots();
   private final AtomicBoolean advanced = new AtomicBoolean();
   private Optional<MemberLoop.Applied> held = Optional.empty();
   private Optional<SnapshotMeta> saving = Optional.empty();
+
+  /** Lets the stop that waits for a snapshot go on. */
+  private Optional<Runnable> stop = Optional.empty();
+
+  private boolean hasAskedForStop;
 
   /** Whether the snapshot that a follower needs could not be read, so that a new one may help. */
   private boolean unreadable;
@@ -111,11 +117,44 @@ final class MemberSnapshots {
       return false;
     }
     intervalsUntilCheck = CHECK_INTERVALS;
+    long roomBytes = roomBytes(tree);
     boolean freesSpace =
-        recovery.wantsSnapshot(
-            port.diskSpareBytes() - DiskLimit.workBytes(tree),
-            tree.treeBytes() + tree.changes().bytes());
-    return port.wantsSnapshot(tree) || freesSpace || unreadable;
+        recovery.wantsSnapshot(roomBytes, tree.treeBytes() + tree.changes().bytes());
+    boolean shortensRestart =
+        restarts.isWantedInPause(core.bytesAfterSnapshot(), tree.treeHeapBytes()) && roomBytes >= 0;
+    return port.wantsSnapshot(tree) || freesSpace || shortensRestart || unreadable;
+  }
+
+  private long roomBytes(KeySpace tree) {
+    return port.diskSpareBytes() - DiskLimit.workBytes(tree);
+  }
+
+  void prepareStop(Runnable ended) {
+    stop = Optional.of(ended);
+  }
+
+  /**
+   * Whether to take a snapshot for the stop, which happens once and after any running one. The stop
+   * goes on as soon as there is no such snapshot to wait for.
+   */
+  boolean isWantedByStop(KeySpace tree) {
+    if (stop.isEmpty()) {
+      return false;
+    }
+    boolean helps =
+        RestartSnapshots.isWantedAtStop(core.bytesAfterSnapshot(), tree.treeHeapBytes())
+            && roomBytes(tree) >= 0
+            && core.stall().isEmpty();
+    if (helps && isBusy()) {
+      return false;
+    }
+    if (helps && !hasAskedForStop) {
+      hasAskedForStop = true;
+      return true;
+    }
+    stop.get().run();
+    stop = Optional.empty();
+    return false;
   }
 
   /** Starts to offer a snapshot, unless the follower is fetching or its lookup is still running. */

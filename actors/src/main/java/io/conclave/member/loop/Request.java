@@ -111,6 +111,18 @@ public sealed interface Request {
     }
   }
 
+  /**
+   * The member is about to stop, and may save a snapshot to shorten its next start.
+   *
+   * @param ended runs when no such snapshot is left to wait for
+   */
+  record PrepareStop(Runnable ended) implements Request {
+    @Override
+    public void failed(Failure why) {
+      ended.run();
+    }
+  }
+
   /** Pekko Cluster can't reach this peer, so a leader should probe it. */
   record PeerSilent(MemberId peer) implements Request {}
 

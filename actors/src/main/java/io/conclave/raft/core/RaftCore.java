@@ -106,6 +106,11 @@ public final class RaftCore {
     return member.snapshots.covered();
   }
 
+  /** Returns the heap of the applied entries that the newest snapshot lacks. */
+  public long bytesAfterSnapshot() {
+    return member.snapshots.heapBytesSince();
+  }
+
   /**
    * Returns the effects to carry out now, in order. Journal writes and messages are batched here.
    */

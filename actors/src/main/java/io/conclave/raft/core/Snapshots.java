@@ -114,6 +114,10 @@ final class Snapshots {
     return newest.map(meta -> meta.position().index()).orElse(0L);
   }
 
+  long heapBytesSince() {
+    return heapBytesSince;
+  }
+
   private boolean isOverLimit() {
     return member.log.heapBytes() >= member.options.compaction().logBytesMax();
   }

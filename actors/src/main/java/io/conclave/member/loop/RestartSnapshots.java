@@ -1,0 +1,43 @@
+package io.conclave.member.loop;
+
+/**
+ * Decides when a snapshot that is not due is saved to shorten the next start. Under load, the log
+ * may grow to three times the snapshot, and replaying it takes several times as long as loading the
+ * same keys from a snapshot.
+ *
+ * <p>All sizes are bytes of heap, which also count the cost of each entry and each key.
+ */
+final class RestartSnapshots {
+  /** A shorter log is replayed in a small part of the time that every start takes. */
+  private static final long LOG_BYTES_MIN = 4 << 20;
+
+  /** Replaying a log takes about as long as saving a tree of this many times its size. */
+  private static final int REPLAY_COST = 16;
+
+  /** Writes count as paused if the log grows by no more between two checks. Leases add entries. */
+  private static final long PAUSE_BYTES_MAX = 16 << 10;
+
+  /** A larger tree would not be saved within the time of a stop. */
+  private static final long STOP_TREE_BYTES_MAX = 384 << 20;
+
+  private long checkedLogBytes;
+
+  /**
+   * Whether writes have paused since the last call, and a snapshot is worth its cost.
+   *
+   * @param logBytes the applied entries that the newest snapshot lacks
+   */
+  boolean isWantedInPause(long logBytes, long treeBytes) {
+    boolean hasPaused = Math.abs(logBytes - checkedLogBytes) <= PAUSE_BYTES_MAX;
+    checkedLogBytes = logBytes;
+    return hasPaused && isWorthSaving(logBytes, treeBytes);
+  }
+
+  static boolean isWantedAtStop(long logBytes, long treeBytes) {
+    return treeBytes <= STOP_TREE_BYTES_MAX && isWorthSaving(logBytes, treeBytes);
+  }
+
+  private static boolean isWorthSaving(long logBytes, long treeBytes) {
+    return logBytes >= Math.max(LOG_BYTES_MIN, treeBytes / REPLAY_COST);
+  }
+}
