@@ -155,25 +155,25 @@ final class StoredParts {
         .writeVarint(revisions.modified());
   }
 
-  /** Reads a node of a kind that v3 introduced: a key with revisions, or a loose directory. */
-  static StoredNode readNode(BinaryReader in, StoredNode.Kind kind, ValueReader values) {
-    StoredNode plain = readNode(in, kind == StoredNode.Kind.LOOSE_DIRECTORY, values);
-    Revisions revisions = plain.revisions();
-    if (kind != StoredNode.Kind.LOOSE_DIRECTORY) {
-      long version = in.readNatural();
-      revisions = new Revisions(in.readNatural(), in.readNatural(), version);
-    }
+  /** Reads a node. Its revisions follow it only if they are not those of its indexes. */
+  static StoredNode readNode(
+      BinaryReader in, StoredNode.Kind kind, boolean hasRevisions, ValueReader values) {
+    boolean directory =
+        kind == StoredNode.Kind.DIRECTORY || kind == StoredNode.Kind.LOOSE_DIRECTORY;
+    int depth = readInt(in);
+    Bytes name = in.readBytes();
+    long modified = in.readNatural();
+    boolean expires = in.readBoolean();
+    long deadline = expires ? in.readSignedVarint() : 0;
+    long created = directory ? modified : modified - in.readNatural();
+    Value value = directory ? Bytes.EMPTY : values.read(in);
+    long version = hasRevisions ? in.readNatural() : 1;
+    Revisions revisions =
+        hasRevisions
+            ? new Revisions(in.readNatural(), in.readNatural(), version)
+            : new Revisions(created, modified, version);
     return new StoredNode(
-        plain.depth(),
-        plain.name(),
-        kind,
-        plain.content(),
-        plain.createdIndex(),
-        plain.modifiedIndex(),
-        plain.expires(),
-        plain.deadline(),
-        revisions,
-        0);
+        depth, name, kind, value, created, modified, expires, deadline, revisions, 0);
   }
 
   /** Writes the state of a key before or after a change; empty if the key did not exist. */
@@ -188,19 +188,8 @@ final class StoredParts {
 
   static Optional<StoredNode> readFile(BinaryReader in, ValueReader values) {
     return in.readBoolean()
-        ? Optional.of(readNode(in, StoredNode.Kind.FILE, values).withLease(in.readLong()))
+        ? Optional.of(readNode(in, StoredNode.Kind.FILE, true, values).withLease(in.readLong()))
         : Optional.empty();
-  }
-
-  static StoredNode readNode(BinaryReader in, boolean directory, ValueReader values) {
-    int depth = readInt(in);
-    Bytes name = in.readBytes();
-    long modified = in.readNatural();
-    boolean expires = in.readBoolean();
-    long deadline = expires ? in.readSignedVarint() : 0;
-    long created = directory ? modified : modified - in.readNatural();
-    Value value = directory ? Bytes.EMPTY : values.read(in);
-    return new StoredNode(depth, name, directory, value, created, modified, expires, deadline);
   }
 
   static void write(BinaryWriter out, StoredPage page, ValueWriter values) {

@@ -508,12 +508,11 @@ public final class TreeCodec {
         }
         switch (kind) {
           case HEADER -> readHeader(in);
-          case FILE -> readNode(StoredParts.readNode(in, false, values));
-          case DIRECTORY -> readNode(StoredParts.readNode(in, true, values));
-          case REVISED_FILE -> readNode(StoredParts.readNode(in, StoredNode.Kind.FILE, values));
-          case LOOSE_DIRECTORY ->
-              readNode(StoredParts.readNode(in, StoredNode.Kind.LOOSE_DIRECTORY, values));
-          case OWN_KEY -> readNode(StoredParts.readNode(in, StoredNode.Kind.OWN_KEY, values));
+          case FILE -> readNode(in, StoredNode.Kind.FILE, false);
+          case DIRECTORY -> readNode(in, StoredNode.Kind.DIRECTORY, false);
+          case REVISED_FILE -> readNode(in, StoredNode.Kind.FILE, true);
+          case LOOSE_DIRECTORY -> readNode(in, StoredNode.Kind.LOOSE_DIRECTORY, false);
+          case OWN_KEY -> readNode(in, StoredNode.Kind.OWN_KEY, true);
           case EVENT -> readEvent(Optional.of(StoredParts.readEvent(in, index + events, values)));
           case SILENT_EVENT -> readEvent(Optional.empty());
           case OMITTED_EVENTS -> {
@@ -575,7 +574,8 @@ public final class TreeCodec {
       index = header.index() - header.historySize() + 1;
     }
 
-    private void readNode(StoredNode node) {
+    private void readNode(BinaryReader in, StoredNode.Kind kind, boolean hasRevisions) {
+      StoredNode node = StoredParts.readNode(in, kind, hasRevisions, values);
       restore.node(keyLease == 0 ? node : node.withLease(keyLease));
       keyLease = 0;
       nodes++;

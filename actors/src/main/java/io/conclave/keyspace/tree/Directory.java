@@ -352,11 +352,13 @@ public final class Directory extends Node {
     long bytes = 0;
     long largeBytes = 0;
     int count = 0;
+    boolean holdsLease = false;
     for (Node child : all) {
       entries.add(child.entry());
       bytes += bytesOf(child);
       largeBytes += child.largeValueBytes();
       count += keysOf(child);
+      holdsLease |= child.hasLease();
     }
     return withChildren(
         OrderedMap.ofSorted(BY_NAME, entries),
@@ -364,7 +366,7 @@ public final class Directory extends Node {
         largeBytes,
         ExpiryIndex.ofAll(all),
         count,
-        all.stream().anyMatch(Node::hasLease));
+        holdsLease);
   }
 
   /**

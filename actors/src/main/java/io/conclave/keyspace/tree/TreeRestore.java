@@ -39,7 +39,7 @@ public final class TreeRestore {
       requireNoSlash(name);
     }
     switch (stored.kind()) {
-      case FILE -> addToOpen(stored.file());
+      case FILE -> addToOpen(name, stored.file());
       case DIRECTORY ->
           push(Directory.empty(name, stored.createdIndex(), stored.deadlineOrNever()));
       case LOOSE_DIRECTORY ->
@@ -74,20 +74,23 @@ public final class TreeRestore {
   }
 
   private void closeLevel() {
-    addToOpen(open.remove().complete());
+    Directory directory = open.remove().complete();
+    addToOpen(directory.name(), directory);
   }
 
-  private void addToOpen(Node node) {
+  private void addToOpen(byte[] name, Node node) {
     List<Node> siblings = open.element().children;
     require(
-        siblings.isEmpty() || Arrays.compareUnsigned(siblings.getLast().name(), node.name()) < 0,
+        siblings.isEmpty() || Arrays.compareUnsigned(siblings.getLast().name(), name) < 0,
         "names are out of order");
     siblings.add(node);
   }
 
   private static void requireNoSlash(byte[] name) {
     for (byte b : name) {
-      require(b != '/', "a node name contains a slash");
+      if (b == '/') {
+        throw new IllegalStateException("a node name contains a slash");
+      }
     }
   }
 }
