@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 /**
  * Keeps the heap at 1.5 to 2 times the live data plus room for new objects, however large its
  * maximum is. That room follows the load. Under a light load, the whole heap is about 1.5 times the
- * live data.
+ * live data, and only an idle member has less than 64 MiB.
  *
  * <p>G1 resizes the heap when it has marked it, by the share that is free at that moment. But it
  * marks when the heap is nearly full, whether of garbage or of live data. So fixed ratios either
@@ -58,6 +58,12 @@ final class HeapResizer {
   /** Below this rate of allocation, marking a small heap takes little processor time. */
   private static final long LIGHT_BYTES_PER_SECOND = 10 << 20;
 
+  /** Below this rate of allocation, the member serves hardly any requests. */
+  private static final long IDLE_BYTES_PER_SECOND = 1 << 20;
+
+  /** The least heap of a member that is not idle, which would otherwise collect too often. */
+  private static final long SERVING_BYTES = 64 << 20;
+
   /** Of the allocation above this rate, the room for new objects holds {@link #YOUNG_SECONDS}. */
   private static final long HEAVY_BYTES_PER_SECOND = 30 << 20;
 
@@ -67,7 +73,8 @@ final class HeapResizer {
   private static final double AVERAGED_SECONDS = 10;
 
   /**
-   * For this long after a heavy load, G1 marks after {@link #RETURN_MILLIS} without a collection.
+   * For this long after the start or a heavy load, G1 marks after {@link #RETURN_MILLIS} without a
+   * collection.
    */
   private static final Duration RETURN_MAX = Duration.ofSeconds(100);
 
@@ -88,9 +95,10 @@ final class HeapResizer {
      * garbage accumulates while the machine is busy. With a range of ratios, the heap would grow
      * then and keep that size.
      */
-    static Ratios underLightLoad(long liveBytes, long oldBytes) {
-      int free =
+    static Ratios underLightLoad(long liveBytes, long oldBytes, long heapBytesMin) {
+      int share =
           Math.min(free(oldBytes, liveBytes * 100 / LIGHT_LIVE_PERCENT), 100 - LIGHT_LIVE_PERCENT);
+      int free = Math.max(share, free(oldBytes, Math.max(oldBytes, heapBytesMin)));
       return new Ratios(free, free);
     }
 
@@ -160,8 +168,9 @@ final class HeapResizer {
     long youngBytesMax = Math.min(number(jvm, "MaxNewSize"), PlannedHeap.maximum() / 2);
     long usualPeriod = number(jvm, PERIOD);
     long allocated = threads.getTotalThreadAllocatedBytes();
-    long heavyNanos = System.nanoTime() - RETURN_MAX.toNanos();
-    double bytesPerSecond = 0;
+    long heavyNanos = System.nanoTime();
+    double bytesPerSecond = LIGHT_BYTES_PER_SECOND / 2.0; // The start must not count as idle.
+    long releasedAtBytes = 0;
     for (Duration pause = INTERVAL;
         !thread.isInterrupted();
         LockSupport.parkNanos(pause.toNanos())) {
@@ -171,16 +180,23 @@ final class HeapResizer {
           (allocated - before - bytesPerSecond * pause.toMillis() / 1000) / AVERAGED_SECONDS;
       long youngBytes = youngBytes((long) bytesPerSecond, youngBytesMax);
       heavyNanos = youngBytes > YOUNG_BYTES ? System.nanoTime() : heavyNanos;
-      Ratios next = choose(old, bytesPerSecond < LIGHT_BYTES_PER_SECOND, youngBytes);
+      boolean isIdle = bytesPerSecond < IDLE_BYTES_PER_SECOND;
+      Ratios next = choose(old, bytesPerSecond < LIGHT_BYTES_PER_SECOND, isIdle, youngBytes);
       if (number(jvm, FREE_MIN) != next.freeMin || number(jvm, FREE_MAX) != next.freeMax) {
         jvm.setVMOption(FREE_MIN, "0"); // the minimum must never exceed the maximum
         jvm.setVMOption(FREE_MAX, Integer.toString(next.freeMax));
         jvm.setVMOption(FREE_MIN, Integer.toString(next.freeMin));
       }
       // Only a marking returns memory, and a large heap would not need one for a long time.
+      long heapBytes = Runtime.getRuntime().totalMemory();
       boolean returns =
           System.nanoTime() - heavyNanos < RETURN_MAX.toNanos()
-              && Runtime.getRuntime().totalMemory() > 2 * liveBytes(old) + youngBytes;
+              && heapBytes > 2 * liveBytes(old) + (isIdle ? 0 : youngBytes);
+      // The heap changes its size after a start, a load or a marking, which all read many classes.
+      if (isIdle && heapBytes != releasedAtBytes) {
+        releasedAtBytes = heapBytes;
+        MappedFiles.releasePages();
+      }
       long period = returns ? Math.min(usualPeriod, RETURN_MILLIS) : usualPeriod;
       if (number(jvm, PERIOD) != period) {
         jvm.setVMOption(PERIOD, Long.toString(period));
@@ -199,18 +215,20 @@ final class HeapResizer {
     return old.getCollectionUsage().getUsed();
   }
 
-  private Ratios choose(MemoryPoolMXBean old, boolean isLoadLight, long youngBytes) {
+  private Ratios choose(
+      MemoryPoolMXBean old, boolean isLoadLight, boolean isIdle, long youngBytes) {
     long heapBytes = Runtime.getRuntime().totalMemory();
     if (recovers.getAsBoolean() && heapBytes < RECOVERY_HEAP_MAX) {
       return RECOVERY;
     }
     long liveBytes = liveBytes(old);
-    if (liveBytes == 0) {
-      return new Ratios(Ratios.KEEP.freeMin, 50);
-    }
     long oldBytes = old.getUsage().getUsed();
-    return isLoadLight
-        ? Ratios.underLightLoad(liveBytes, oldBytes)
+    if (isLoadLight && oldBytes > 0) {
+      return Ratios.underLightLoad(
+          liveBytes == 0 ? oldBytes : liveBytes, oldBytes, isIdle ? 0 : SERVING_BYTES);
+    }
+    return liveBytes == 0
+        ? new Ratios(Ratios.KEEP.freeMin, 50)
         : Ratios.underLoad(liveBytes, oldBytes, youngBytes, heapBytes);
   }
 }

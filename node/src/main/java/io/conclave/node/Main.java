@@ -179,7 +179,7 @@ public final class Main {
       RunningMember member = new ServerHost(values, settings, log).start();
       heap.growUntil(member::hasBecomeReady);
       CompilerPriority.lower();
-      MappedFiles.limitReadAhead(log);
+      MappedFiles.limitReadAhead();
       return member::closeWithinGrace;
     } catch (ClusterIsFull full) {
       if (values.text(Flag.DISCOVERY_FALLBACK).equals("exit")) {

@@ -43,6 +43,15 @@ final class HeapResizerTest {
   }
 
   @ParameterizedTest
+  @CsvSource({"16, 16, 64", "16, 32, 64", "65, 65, 100"})
+  void aMemberThatServesKeepsTheLeastHeap(long liveMib, long oldMib, long heapMib) {
+    Ratios ratios = Ratios.underLightLoad(liveMib << 20, oldMib << 20, 64 << 20);
+
+    assertEquals(heapMib, oldMib * 100 / (100 - ratios.freeMin()));
+    assertEquals(heapMib, oldMib * 100 / (100 - ratios.freeMax()));
+  }
+
+  @ParameterizedTest
   @CsvSource({
     "65, 65, 100",
     "65, 80, 100",
@@ -52,7 +61,7 @@ final class HeapResizerTest {
     "650, 65, 100" // large arrays were freed after the last marking
   })
   void underALightLoadGarbageDoesNotEnlargeTheHeap(long liveMib, long oldMib, long heapMib) {
-    Ratios ratios = Ratios.underLightLoad(liveMib << 20, oldMib << 20);
+    Ratios ratios = Ratios.underLightLoad(liveMib << 20, oldMib << 20, 0);
 
     assertEquals(heapMib, oldMib * 100 / (100 - ratios.freeMin()));
     assertEquals(heapMib, oldMib * 100 / (100 - ratios.freeMax()));
