@@ -4,6 +4,7 @@ import io.conclave.base.Bytes;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
@@ -133,18 +134,29 @@ public final class AccessRule {
   public static boolean allowsRange(AuthState auth, Caller caller, Scope keys, boolean write) {
     return keys.end().isEmpty()
         ? allowsKey(auth, caller, keys.key(), write, false)
-        : allows(
-            auth,
-            caller,
-            roles -> keys.isCoveredBy(roles.stream().flatMap(role -> role.scopes(write)).toList()));
+        : allows(auth, caller, roles -> keys.isCoveredBy(scopes(roles, write)));
+  }
+
+  /**
+   * Returns whether {@code caller} may read, or write, each key of a set, as of a lease. Every
+   * caller may if the set is empty.
+   *
+   * @param firstFrom returns the lowest key of the set that is not below a given key
+   */
+  public static boolean allowsAll(
+      AuthState auth, Caller caller, Function<Bytes, Optional<Bytes>> firstFrom, boolean write) {
+    Optional<Bytes> first = firstFrom.apply(Bytes.EMPTY);
+    return first.isEmpty()
+        || allows(auth, caller, roles -> Scope.cover(scopes(roles, write), first.get(), firstFrom));
   }
 
   /** Returns the keys that the caller's roles allow it to read, unless it is root. */
   public static List<Scope> readScopes(AuthState auth, Caller caller) {
-    return user(auth, caller).stream()
-        .flatMap(user -> roles(auth, user).stream())
-        .flatMap(role -> role.scopes(false))
-        .toList();
+    return user(auth, caller).map(user -> scopes(roles(auth, user), false)).orElse(List.of());
+  }
+
+  private static List<Scope> scopes(List<Role> roles, boolean write) {
+    return roles.stream().flatMap(role -> role.scopes(write)).toList();
   }
 
   /**

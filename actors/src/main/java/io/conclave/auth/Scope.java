@@ -5,6 +5,8 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * The keys that a permission pattern covers, as a v3 key range: {@code /a/*} is the range from
@@ -78,9 +80,24 @@ public record Scope(Bytes key, Bytes end) {
    * as in etcd 3.4.
    */
   boolean isCoveredBy(List<Scope> allowed) {
+    return cover(
+        allowed,
+        key,
+        from -> hasEnd() && from.compareTo(end) >= 0 ? Optional.empty() : Optional.of(from));
+  }
+
+  /**
+   * Returns whether the union of {@code allowed} covers a set of keys. It skips to the end of each
+   * range, so the work does not depend on the number of keys.
+   *
+   * @param first the lowest key of the set
+   * @param firstFrom returns the lowest key of the set that is not below a given key
+   */
+  static boolean cover(
+      List<Scope> allowed, Bytes first, Function<Bytes, Optional<Bytes>> firstFrom) {
     List<Scope> inOrder = new ArrayList<>(allowed);
     inOrder.sort(Comparator.comparing(Scope::key));
-    Bytes next = key; // all keys of the range before this one are covered
+    Bytes next = first; // all keys of the set before this one are covered
     for (Scope each : inOrder) {
       if (each.key.compareTo(next) > 0) {
         return false;
@@ -89,10 +106,11 @@ public record Scope(Bytes key, Bytes end) {
         return true;
       }
       Bytes behind = each.end.isEmpty() ? only(each.key).end : each.end;
-      next = behind.compareTo(next) > 0 ? behind : next;
-      if (hasEnd() && next.compareTo(end) >= 0) {
+      Optional<Bytes> uncovered = firstFrom.apply(behind.compareTo(next) > 0 ? behind : next);
+      if (uncovered.isEmpty()) {
         return true;
       }
+      next = uncovered.get();
     }
     return false;
   }

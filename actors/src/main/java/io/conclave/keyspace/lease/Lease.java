@@ -6,6 +6,7 @@ import io.conclave.collection.OrderedMap;
 import io.conclave.keyspace.key.HeapBytes;
 import io.conclave.keyspace.key.KeyRange;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 
@@ -115,6 +116,12 @@ public final class Lease {
       count++;
     }
     return new LazyList<>(count, () -> LazyList.map(keys.iterator(), Bytes::adopt));
+  }
+
+  /** Returns the lowest attached key that is not below {@code from}. */
+  public Optional<Bytes> firstKeyFrom(Bytes from) {
+    Iterator<byte[]> rest = keys.iteratorFrom(from.unsafeArray());
+    return rest.hasNext() ? Optional.of(Bytes.adopt(rest.next())) : Optional.empty();
   }
 
   /** Returns the smallest range that holds all keys, without visiting them; empty for no keys. */

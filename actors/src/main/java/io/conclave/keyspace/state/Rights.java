@@ -152,8 +152,6 @@ record Rights(AuthState auth, Leases leases, Directory root, int commandVersion)
   /** Whether {@code caller} may read, or write, all keys of a lease. */
   boolean allowKeysOfLease(Caller caller, long id, boolean write) {
     Lease lease = leases.findOrNull(id);
-    return lease == null
-        || lease.span().map(span -> allow(caller, span, write)).orElse(true)
-        || lease.lazyKeys().stream().allMatch(key -> allow(caller, KeyRange.of(key), write));
+    return lease == null || AccessRule.allowsAll(auth, caller, lease::firstKeyFrom, write);
   }
 }
