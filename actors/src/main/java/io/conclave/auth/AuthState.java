@@ -9,12 +9,9 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
-import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.SortedSet;
-import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.Consumer;
 
 /**
  * The users, the roles and whether authentication is enabled: an immutable value that is the same
@@ -32,12 +29,13 @@ public record AuthState(
     boolean hasBegun,
     long switches,
     boolean isEnabled,
-    NavigableMap<Bytes, User> usersByName,
-    NavigableMap<Bytes, Role> rolesByName,
+    NameMap<User> usersByName,
+    NameMap<Role> rolesByName,
     V3Marks marks) {
   /** The initial state, before any change. */
   public static final AuthState NONE =
-      new AuthState(false, 0, false, new TreeMap<>(), new TreeMap<>(), V3Marks.NONE);
+      new AuthState(
+          false, 0, false, NameMap.empty(User::bytes), NameMap.empty(Role::bytes), V3Marks.NONE);
 
   /** Estimated heap cost of a name in addition to its length, in bytes. */
   static final int OVERHEAD_BYTES = 64;
@@ -48,12 +46,9 @@ public record AuthState(
   private static final Role ROOT_ROLE = Role.of(Role.ROOT, Permissions.EVERYTHING);
 
   public AuthState {
-    usersByName = Collections.unmodifiableNavigableMap(usersByName);
-    rolesByName = Collections.unmodifiableNavigableMap(rolesByName);
-    marks =
-        usersByName.isEmpty() && rolesByName.isEmpty()
-            ? V3Marks.NONE
-            : marks.limitedTo(rolesByName.navigableKeySet());
+    if (usersByName.isEmpty() && rolesByName.isEmpty()) {
+      marks = V3Marks.NONE;
+    }
   }
 
   /**
@@ -63,16 +58,20 @@ public record AuthState(
    */
   public static AuthState of(
       boolean enabled, long switches, Collection<User> users, Collection<Role> roles) {
-    NavigableMap<Bytes, User> usersByName = new TreeMap<>();
-    users.forEach(user -> usersByName.put(user.name(), user));
-    NavigableMap<Bytes, Role> rolesByName = new TreeMap<>();
-    roles.forEach(role -> rolesByName.put(role.name(), role));
+    NameMap<User> usersByName = NONE.usersByName;
+    for (User user : users) {
+      usersByName = usersByName.with(user.name(), user);
+    }
+    NameMap<Role> rolesByName = NONE.rolesByName;
+    for (Role role : roles) {
+      rolesByName = rolesByName.with(role.name(), role);
+    }
     return new AuthState(true, switches, enabled, usersByName, rolesByName, V3Marks.NONE);
   }
 
   /** Returns this state with other marks. Marks of roles that do not exist are dropped. */
   public AuthState withMarks(V3Marks other) {
-    return new AuthState(hasBegun, switches, isEnabled, usersByName, rolesByName, other);
+    return marked(other.limitedTo(rolesByName.keySet()));
   }
 
   /**
@@ -122,7 +121,7 @@ public record AuthState(
       case AuthChange.Permit permit -> permit(permit, false);
       case AuthChange.DropRole(Bytes name) -> dropRole(name, false);
       case AuthChange.Enable() -> enable(false);
-      case AuthChange.ThroughV3(AuthChange inner) -> withMarks(marks.used()).applyV3(inner);
+      case AuthChange.ThroughV3(AuthChange inner) -> marked(marks.used()).applyV3(inner);
     };
   }
 
@@ -148,7 +147,7 @@ public record AuthState(
         after = after.withPrivateGuest();
       }
     }
-    return new Applied(applied.after().withMarks(after), applied.result(), applied.steps());
+    return new Applied(applied.after().marked(after), applied.result(), applied.steps());
   }
 
   /** Returns the role of clients without credentials; empty if they have none. */
@@ -208,8 +207,7 @@ public record AuthState(
 
   /** Returns the estimated heap size of this state, in bytes. */
   public long bytes() {
-    return users().stream().mapToLong(User::bytes).sum()
-        + rolesByName.values().stream().mapToLong(Role::bytes).sum();
+    return usersByName.bytes() + rolesByName.bytes();
   }
 
   private Applied put(AuthChange.PutUser put) {
@@ -270,7 +268,7 @@ public record AuthState(
           Reason.ROOT_USER_NEEDED, "auth: Cannot delete root user while auth is enabled.");
     }
     return usersByName.containsKey(name)
-        ? changed(Step.DELETED, withUsers(users -> users.remove(name)), new Result.Done())
+        ? changed(Step.DELETED, withUsers(usersByName.without(name)), new Result.Done())
         : failed(
             Step.DELETE_FAILED,
             Reason.USER_NOT_FOUND,
@@ -339,7 +337,7 @@ public record AuthState(
       return rejectRootRoleChange();
     }
     return rolesByName.containsKey(name)
-        ? changed(Step.DELETED, withRoles(roles -> roles.remove(name)), new Result.Done())
+        ? changed(Step.DELETED, withoutRole(name), new Result.Done())
         : failed(
             Step.DELETE_FAILED,
             Reason.ROLE_NOT_FOUND,
@@ -388,8 +386,8 @@ public record AuthState(
       return refused(Reason.ROOT_USER_MISSING, "auth: No root user available, please create one");
     }
     if (!forGuests || rolesByName.containsKey(Role.GUEST)) {
-      AuthState closed =
-          marks.isUsed() ? withMarks(marks.withPrivateGuest()).withRootGranted() : this;
+      V3Marks closing = rolesByName.containsKey(Role.GUEST) ? marks.withPrivateGuest() : marks;
+      AuthState closed = marks.isUsed() ? marked(closing).withRootGranted() : this;
       return changed(Step.UPDATED, closed.switched(true), new Result.Done());
     }
     AuthState withGuest = with(Role.of(Role.GUEST, Permissions.EVERYTHING));
@@ -400,8 +398,7 @@ public record AuthState(
   /** Adds and grants the role {@code root}, as etcdctl 3 does before it enables authentication. */
   private AuthState withRootGranted() {
     Role empty = Role.of(Role.ROOT, permissions(new TreeSet<>(), new TreeSet<>()));
-    return withRoles(roles -> roles.putIfAbsent(Role.ROOT, empty))
-        .with(user(User.ROOT).orElseThrow());
+    return with(rolesByName.getOrDefault(Role.ROOT, empty)).with(user(User.ROOT).orElseThrow());
   }
 
   private Applied disable() {
@@ -435,27 +432,37 @@ public record AuthState(
   }
 
   private AuthState with(User user) {
-    return withUsers(users -> users.put(user.name(), user));
+    return withUsers(usersByName.with(user.name(), user));
   }
 
   private AuthState with(Role role) {
-    return withRoles(roles -> roles.put(role.name(), role));
+    NameMap<Role> changed = rolesByName.with(role.name(), role);
+    return new AuthState(true, switches, isEnabled, usersByName, changed, marks);
   }
 
+  private AuthState withoutRole(Bytes name) {
+    return new AuthState(
+        true, switches, isEnabled, usersByName, rolesByName.without(name), marks.withoutRole(name));
+  }
+
+  /** Visits all users, as etcd does, but copies only those that have the role. */
   private AuthState withoutGrantsOf(Bytes role) {
-    return withUsers(users -> users.replaceAll((name, user) -> user.without(role)));
+    NameMap<User> changed = usersByName;
+    for (User user : users()) {
+      if (user.hasRole(role)) {
+        changed = changed.with(user.name(), user.without(role));
+      }
+    }
+    return withUsers(changed);
   }
 
-  private AuthState withUsers(Consumer<NavigableMap<Bytes, User>> change) {
-    NavigableMap<Bytes, User> changed = new TreeMap<>(usersByName);
-    change.accept(changed);
+  private AuthState withUsers(NameMap<User> changed) {
     return new AuthState(true, switches, isEnabled, changed, rolesByName, marks);
   }
 
-  private AuthState withRoles(Consumer<NavigableMap<Bytes, Role>> change) {
-    NavigableMap<Bytes, Role> changed = new TreeMap<>(rolesByName);
-    change.accept(changed);
-    return new AuthState(true, switches, isEnabled, usersByName, changed, marks);
+  /** Replaces the marks by others that name only existing roles. */
+  private AuthState marked(V3Marks other) {
+    return new AuthState(hasBegun, switches, isEnabled, usersByName, rolesByName, other);
   }
 
   private AuthState switched(boolean on) {

@@ -54,7 +54,7 @@ public record User(Bytes name, Bytes passwordHash, Names roles) {
 
   User without(Bytes role) {
     List<Bytes> others = roles.list().stream().filter(each -> !each.equals(role)).toList();
-    return hasRole(role) ? new User(name, passwordHash, Names.of(others)) : this;
+    return new User(name, passwordHash, Names.of(others));
   }
 
   long bytes() {

@@ -1,9 +1,9 @@
 package io.conclave.auth;
 
 import io.conclave.base.Bytes;
-import java.util.Collections;
-import java.util.SortedSet;
-import java.util.TreeSet;
+import java.util.Collection;
+import java.util.List;
+import java.util.Set;
 
 /**
  * Records which parts of the users and roles were set up through v3. The rules of etcd 2 give more
@@ -12,36 +12,54 @@ import java.util.TreeSet;
  * @param isUsed whether any user or role was changed through v3. Enabling authentication then
  *     leaves no anonymous access, whichever API enables it
  * @param isGuestPrivate whether the role {@code guest} applies only to the users that have it
- * @param roles the roles that were created, or granted a permission, through v3. Their permissions
+ * @param byName the roles that were created, or granted a permission, through v3. Their permissions
  *     cover exactly the same keys in every API
  */
-public record V3Marks(boolean isUsed, boolean isGuestPrivate, SortedSet<Bytes> roles) {
+public record V3Marks(boolean isUsed, boolean isGuestPrivate, NameMap<Boolean> byName) {
   /** The marks of a set-up that was made only through v2. */
-  public static final V3Marks NONE = new V3Marks(false, false, new TreeSet<>());
+  public static final V3Marks NONE = new V3Marks(false, false, List.of());
 
-  public V3Marks {
-    roles = Collections.unmodifiableSortedSet(new TreeSet<>(roles));
+  public V3Marks(boolean isUsed, boolean isGuestPrivate, Collection<Bytes> roles) {
+    this(isUsed, isGuestPrivate, byName(roles));
+  }
+
+  private static NameMap<Boolean> byName(Collection<Bytes> roles) {
+    NameMap<Boolean> all = NameMap.empty(mark -> 0);
+    for (Bytes role : roles) {
+      all = all.with(role, true);
+    }
+    return all;
+  }
+
+  /** Returns the names of the marked roles, in their order. */
+  public Set<Bytes> roles() {
+    return byName.keySet();
   }
 
   public V3Marks used() {
-    return new V3Marks(true, isGuestPrivate, roles);
+    return new V3Marks(true, isGuestPrivate, byName);
   }
 
   V3Marks withPrivateGuest() {
-    return new V3Marks(true, true, roles);
+    return new V3Marks(true, true, byName);
   }
 
   /** Returns these marks with one more role. */
   public V3Marks withRole(Bytes name) {
-    SortedSet<Bytes> more = new TreeSet<>(roles);
-    more.add(name);
-    return new V3Marks(true, isGuestPrivate, more);
+    return new V3Marks(true, isGuestPrivate, byName.with(name, true));
   }
 
-  /** Drops the marks of roles that no longer exist, so that a new role does not inherit them. */
-  V3Marks limitedTo(SortedSet<Bytes> existing) {
-    SortedSet<Bytes> remaining = new TreeSet<>(roles);
-    remaining.retainAll(existing);
-    return new V3Marks(isUsed, isGuestPrivate && existing.contains(Role.GUEST), remaining);
+  /** Drops the marks of a deleted role, so that a new role does not inherit them. */
+  V3Marks withoutRole(Bytes name) {
+    return new V3Marks(isUsed, isGuestPrivate && !name.equals(Role.GUEST), byName.without(name));
+  }
+
+  /** Drops the marks of all roles that do not exist. */
+  V3Marks limitedTo(Set<Bytes> existing) {
+    V3Marks remaining = existing.contains(Role.GUEST) ? this : withoutRole(Role.GUEST);
+    for (Bytes role : roles()) {
+      remaining = existing.contains(role) ? remaining : remaining.withoutRole(role);
+    }
+    return remaining;
   }
 }

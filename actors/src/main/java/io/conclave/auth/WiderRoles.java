@@ -1,27 +1,43 @@
 package io.conclave.auth;
 
 import io.conclave.base.Bytes;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * Finds the roles that give more in v1 and v2 than in v3, because no {@link PathRights} limit them.
+ * Tracks the roles that give more in v1 and v2 than in v3, because no {@link PathRights} limit
+ * them. These are the roles under etcd 2's rules that have a permission for one key, for a range,
+ * or only for writing. There are none while authentication is off. Not thread-safe.
  */
 public final class WiderRoles {
-  private WiderRoles() {}
+  private final SortedSet<Bytes> names = new TreeSet<>();
 
-  /**
-   * Returns the roles under etcd 2's rules that have a permission for one key, for a range, or only
-   * for writing; none while authentication is off.
-   */
-  public static List<Bytes> of(AuthState auth) {
-    return auth.roles().stream()
-        .filter(role -> auth.isEnabled() && !auth.marks().roles().contains(role.name()))
-        .filter(WiderRoles::isWider)
-        .map(Role::name)
-        .toList();
+  /** Returns the names of the roles, in their order. */
+  public Stream<Bytes> names() {
+    return names.stream();
+  }
+
+  /** Examines all roles, and returns whether the result has changed. */
+  public boolean examineAll(AuthState auth) {
+    return examine(auth, Stream.concat(names(), auth.rolesByName().keySet().stream()).toList());
+  }
+
+  /** Examines roles that were added, changed or deleted, and returns whether the result changed. */
+  public boolean examine(AuthState auth, Collection<Bytes> roles) {
+    boolean hasChanged = false;
+    for (Bytes name : roles) {
+      boolean isWider =
+          auth.isEnabled()
+              && !auth.marks().roles().contains(name)
+              && auth.role(name).filter(WiderRoles::isWider).isPresent();
+      hasChanged |= isWider ? names.add(name) : names.remove(name);
+    }
+    return hasChanged;
   }
 
   private static boolean isWider(Role role) {

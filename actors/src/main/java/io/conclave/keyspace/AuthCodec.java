@@ -14,7 +14,6 @@ import io.conclave.base.MalformedData;
 import io.conclave.keyspace.command.CommandVersion;
 import java.util.Collection;
 import java.util.List;
-import java.util.TreeSet;
 
 /**
  * Encodes and decodes users, roles and their changes, as part of commands and snapshots. Kinds are
@@ -144,7 +143,7 @@ public final class AuthCodec {
     V3Marks marks =
         (flags & V3_USED) == 0
             ? V3Marks.NONE
-            : new V3Marks(true, (flags & GUEST_PRIVATE) != 0, new TreeSet<>(readList(in)));
+            : new V3Marks(true, (flags & GUEST_PRIVATE) != 0, readList(in));
     long switches = in.readNatural();
     List<User> users =
         in.readList(1, from -> new User(from.readBytes(), from.readBytes(), readNames(from)));

@@ -13,6 +13,7 @@ import io.conclave.keyspace.AppliedTree;
 import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.command.Outcome;
 import io.conclave.keyspace.state.KeySpace;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -40,15 +41,22 @@ final class AuthLog implements AppliedTree.Observer {
   private AuthState examined = AuthState.NONE;
 
   private Optional<String> warning = Optional.empty();
-  private List<Bytes> widerRoles = List.of();
+  private final WiderRoles widerRoles = new WiderRoles();
+
+  /** The state before the current batch, and the roles that its commands have changed. */
+  private AuthState beforeBatch = AuthState.NONE;
+
+  private final List<Bytes> changedRoles = new ArrayList<>();
 
   AuthLog(Publications published) {
     this.published = published;
-    var _ = published.caughtUp().thenRun(() -> reportAccess(published.tree().get().auth()));
+    var _ = published.caughtUp().thenRun(() -> reportAccess(published.tree().get().auth(), false));
   }
 
   @Override
   public void batchBegins(KeySpace tree) {
+    beforeBatch = tree.auth();
+    changedRoles.clear();
     isReplaying =
         !published.caughtUp().isDone()
             || Long.compareUnsigned(tree.index(), published.tree().get().index()) < 0;
@@ -68,33 +76,45 @@ final class AuthLog implements AppliedTree.Observer {
   @Override
   public void batchEnds(KeySpace tree) {
     if (!isReplaying) {
-      reportAccess(tree.auth());
+      reportAccess(tree.auth(), true);
     }
   }
 
   @SuppressWarnings("ReferenceEquality") // an unchanged state is the same object
-  private synchronized void reportAccess(AuthState auth) {
+  private synchronized void reportAccess(AuthState auth, boolean endsBatch) {
     if (auth == examined) {
       return;
     }
+    boolean hasOtherWiderRoles =
+        endsBatch && followsFromChangedRoles(auth)
+            ? widerRoles.examine(auth, changedRoles)
+            : widerRoles.examineAll(auth);
     examined = auth;
     Optional<String> current = AnonymousAccess.warning(auth);
     if (!current.equals(warning)) {
       warning = current;
       current.ifPresent(LOG::warn);
     }
-    List<Bytes> wider = WiderRoles.of(auth);
-    if (!wider.isEmpty() && !wider.equals(widerRoles)) {
-      new Line(LOG.atInfo().setMessage(WIDER_ROLES)).with("roles", names(wider)).event.log();
+    if (hasOtherWiderRoles && widerRoles.names().findAny().isPresent()) {
+      List<Bytes> shown = widerRoles.names().limit(TEXT_CHARS_MAX).toList();
+      new Line(LOG.atInfo().setMessage(WIDER_ROLES)).with("roles", names(shown)).event.log();
     }
-    widerRoles = wider;
   }
 
-  private static void log(Command command, Caller caller, Bytes certificate) {
+  /** False after a replay, a snapshot, a switch or inferred marks, which can affect all roles. */
+  @SuppressWarnings("ReferenceEquality") // an unchanged state is the same object
+  private boolean followsFromChangedRoles(AuthState auth) {
+    return examined == beforeBatch
+        && examined.isEnabled() == auth.isEnabled()
+        && auth.marks().roles().size() <= examined.marks().roles().size() + changedRoles.size();
+  }
+
+  private void log(Command command, Caller caller, Bytes certificate) {
     if (command instanceof Command.WithCaller outer) {
       log(outer.command(), outer.caller(), outer.certificate());
     } else if (command instanceof Command.ChangeAuth(AuthChange change)) {
       describe(change).logBy(caller, certificate);
+      roleOf(change).ifPresent(changedRoles::add);
     } else if (command instanceof Command.SetQuota(Bytes prefix, long limitBytes)) {
       Line line =
           limitBytes == 0
@@ -102,6 +122,17 @@ final class AuthLog implements AppliedTree.Observer {
               : Line.of("set a quota", "prefix", prefix).with("bytes", Long.toString(limitBytes));
       line.logBy(caller, certificate);
     }
+  }
+
+  private static Optional<Bytes> roleOf(AuthChange change) {
+    return switch (change) {
+      case AuthChange.ThroughV3(AuthChange inner) -> roleOf(inner);
+      case AuthChange.PutRole put -> Optional.of(put.name());
+      case AuthChange.Permit permit -> Optional.of(permit.role());
+      case AuthChange.DeleteRole(Bytes name) -> Optional.of(name);
+      case AuthChange.DropRole(Bytes name) -> Optional.of(name);
+      default -> Optional.empty();
+    };
   }
 
   private static String name(Caller caller) {

@@ -7,6 +7,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import com.sun.management.ThreadMXBean;
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.auth.AuthChange;
 import io.conclave.auth.Role;
@@ -19,6 +20,7 @@ import io.conclave.keyspace.command.Command;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.raft.core.MemberId;
 import io.conclave.raft.core.Stamp;
+import java.lang.management.ManagementFactory;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -94,12 +96,30 @@ final class AuthLogTest {
     apply(new AuthChange.Switch(true));
     addRole("prefix", Bytes.utf8("/a/*"), true);
     apply(new AuthChange.ThroughV3(new AuthChange.Permit(Bytes.utf8("key"), ANN, true, true)));
+    addRole("late", ANN, true);
+    apply(new AuthChange.DeleteRole(Bytes.utf8("range")));
     assertEquals(
-        List.of("[roles=key,range,writer]", "[roles=range,writer]"),
+        List.of(
+            "[roles=key,range,writer]",
+            "[roles=range,writer]",
+            "[roles=late,range,writer]",
+            "[roles=late,writer]"),
         lines().stream()
             .filter(line -> line.contains("rules of etcd 2"))
             .map(line -> line.substring(line.lastIndexOf('[')))
             .toList());
+  }
+
+  @Test
+  void aChangeExaminesOnlyItsOwnRole() {
+    var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+    for (int i = 0; i < 1_000; i++) {
+      addRole("prefix" + i, Bytes.utf8("/a/*"), true);
+    }
+    long before = threads.getCurrentThreadAllocatedBytes();
+    addRole("last", Bytes.utf8("/a/*"), true);
+    long bytes = threads.getCurrentThreadAllocatedBytes() - before;
+    assertTrue(bytes < 50_000, bytes + " bytes");
   }
 
   private void addRole(String name, Bytes pattern, boolean reads) {

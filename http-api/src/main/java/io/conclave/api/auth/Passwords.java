@@ -26,8 +26,8 @@ import java.util.regex.Pattern;
 /**
  * Verifies and hashes passwords. The first check of a password runs bcrypt, which is slow on
  * purpose and therefore goes through a {@link FairQueue}. Valid credentials are then cached, as a
- * fast hash with a salt private to this process, until the user changes or authentication is
- * switched on or off.
+ * fast hash with a salt private to this process, and count until the password changes or
+ * authentication is switched on or off.
  */
 public final class Passwords {
   /**
@@ -87,9 +87,6 @@ public final class Passwords {
 
   private volatile Map<Bytes, Remembered> old = Map.of();
 
-  /** The state against which the young generation was last validated. */
-  private volatile AuthState seen = AuthState.NONE;
-
   /**
    * The checks in progress, shared because hundreds of machines may start with the same
    * credentials.
@@ -122,14 +119,15 @@ public final class Passwords {
   }
 
   /**
-   * A cached successful login.
+   * A cached successful login, which is validated at each use.
    *
-   * @param user the user at the time of the login
+   * @param user the user with the password hash that it had at the login
    * @param switches the state's count of authentication switches at that time
    */
-  private record Remembered(User user, long switches) {
+  private record Remembered(Caller.Known user, long switches) {
     boolean isValid(AuthState auth) {
-      return switches == auth.switches() && auth.user(user.name()).filter(user::equals).isPresent();
+      return switches == auth.switches()
+          && auth.user(user.name()).map(Passwords::caller).filter(user::equals).isPresent();
     }
   }
 
@@ -171,7 +169,7 @@ public final class Passwords {
     Bytes hash = fastHash(header);
     Optional<Remembered> known = remembered(hash, auth);
     if (known.isPresent()) {
-      return CompletableFuture.completedFuture(caller(known.get().user()));
+      return CompletableFuture.completedFuture(known.get().user());
     }
     Optional<Credentials> given = Credentials.parse(header);
     return given.isEmpty()
@@ -199,7 +197,7 @@ public final class Passwords {
     Bytes same = fastHash(given);
     Optional<Remembered> known = remembered(same, auth);
     if (known.isPresent()) {
-      return CompletableFuture.completedFuture(caller(known.get().user()));
+      return CompletableFuture.completedFuture(known.get().user());
     }
     CheckKey key = new CheckKey(hash, auth);
     CompletableFuture<Caller> mine = new CompletableFuture<>();
@@ -260,7 +258,7 @@ public final class Passwords {
   private Caller verify(Credentials given, AuthState auth, List<Bytes> hashes, InetAddress from) {
     Optional<Remembered> meanwhile = remembered(hashes.getLast(), auth);
     if (meanwhile.isPresent()) {
-      return caller(meanwhile.get().user());
+      return meanwhile.get().user();
     }
     Optional<User> user = auth.user(given.name()).filter(known -> !known.passwordHash().isEmpty());
     Bytes expected = user.map(User::bcryptHash).orElse(unknownUserHash);
@@ -270,19 +268,16 @@ public final class Passwords {
       failures.add(given.name(), from);
       return STRANGER;
     }
-    hashes.forEach(hash -> remember(hash, new Remembered(user.get(), auth.switches())));
-    return caller(user.get());
+    var login = new Remembered(caller(user.get()), auth.switches());
+    hashes.forEach(hash -> remember(hash, login));
+    return login.user();
   }
 
-  private static Caller caller(User user) {
+  private static Caller.Known caller(User user) {
     return new Caller.Known(user.name(), user.passwordHash());
   }
 
   private Optional<Remembered> remembered(Bytes hash, AuthState auth) {
-    if (auth != seen) {
-      young.values().removeIf(known -> !known.isValid(auth));
-      seen = auth;
-    }
     Remembered known = young.get(hash);
     if (known == null) {
       known = old.get(hash);

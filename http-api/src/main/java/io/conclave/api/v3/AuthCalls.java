@@ -268,7 +268,8 @@ public final class AuthCalls implements Calls {
    * The role {@code root} can be granted without being added, and clients look up a user's roles.
    */
   private static boolean isListedOrGranted(AuthState auth, Bytes role) {
-    return auth.v3RoleNames().contains(role)
+    return auth.rolesByName().containsKey(role)
+        || (auth.isEnabled() && role.equals(Role.ROOT))
         || auth.users().stream().anyMatch(user -> user.hasRole(role));
   }
 

@@ -10,7 +10,7 @@ import io.conclave.etcd.v3.ImportOptions.Store;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.NavigableMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -111,9 +111,9 @@ public final class AuthMerge {
     return auth.anonymousRole().filter(guest -> guest.patterns() > 0).isPresent();
   }
 
-  private <T> NavigableMap<Bytes, T> union(
-      String kind, NavigableMap<Bytes, T> v2, NavigableMap<Bytes, T> v3, BiPredicate<T, T> same) {
-    NavigableMap<Bytes, T> union = new TreeMap<>(v3);
+  private <T> Map<Bytes, T> union(
+      String kind, Map<Bytes, T> v2, Map<Bytes, T> v3, BiPredicate<T, T> same) {
+    Map<Bytes, T> union = new TreeMap<>(v3);
     v2.forEach((name, ofV2) -> {
       T ofV3 = union.putIfAbsent(name, ofV2);
       if (ofV3 == null || same.test(ofV2, ofV3)) {

@@ -290,11 +290,7 @@ public final class V3Auth {
   }
 
   private static Bytes encode(List<User> users, List<Role> roles, V3Marks all) {
-    SortedSet<Bytes> marked =
-        roles.stream()
-            .map(Role::name)
-            .filter(all.roles()::contains)
-            .collect(Collectors.toCollection(TreeSet::new));
+    List<Bytes> marked = roles.stream().map(Role::name).filter(all.roles()::contains).toList();
     var marks = new V3Marks(all.isUsed(), all.isGuestPrivate(), marked);
     var out = new BinaryWriter(256);
     AuthCodec.write(out, AuthState.of(false, 0, users, roles).withMarks(marks));
