@@ -128,7 +128,7 @@ public record Role(Bytes name, Permissions permissions, Permissions grant, Permi
       return requested.isCoveredBy(List.of(Scope.of(pattern)));
     }
     return pattern.at(last) == '*'
-        ? key.startsWith(pattern.slice(0, last))
+        ? key.startsWith(pattern.view(0, last))
         : !recursive && pattern.equals(key);
   }
 
