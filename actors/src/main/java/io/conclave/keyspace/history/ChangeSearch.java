@@ -3,12 +3,13 @@ package io.conclave.keyspace.history;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.command.KeyResult.KeyValue;
 import io.conclave.keyspace.key.KeyRange;
+import io.conclave.keyspace.key.KeyRanges;
 import io.conclave.keyspace.tree.Directory;
 import io.conclave.keyspace.tree.FileNode;
+import io.conclave.keyspace.tree.KeyCount;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -25,13 +26,14 @@ public final class ChangeSearch {
 
   private final PagedHistory history;
   private final Query query;
+  private final boolean seesAll;
   private final List<Change> found = new ArrayList<>();
   private long foundBytes;
 
   /**
    * Selects the changes of a search, and limits the size of one result.
    *
-   * @param visible whether the caller may see a key
+   * @param visible the keys that the caller may see
    * @param first the lowest revision
    * @param last the highest revision
    * @param newestFirst the order of the revisions; the changes of one revision keep their order
@@ -40,7 +42,7 @@ public final class ChangeSearch {
    */
   public record Query(
       KeyRange keys,
-      Predicate<Bytes> visible,
+      KeyRanges visible,
       long first,
       long last,
       boolean newestFirst,
@@ -75,6 +77,7 @@ public final class ChangeSearch {
   private ChangeSearch(PagedHistory history, Query query) {
     this.history = history;
     this.query = query;
+    this.seesAll = query.visible.encloses(query.keys);
   }
 
   /**
@@ -203,7 +206,7 @@ public final class ChangeSearch {
               || add(one.key(), one.afterOrNull(), () -> State.of(one.key(), one.beforeOrNull()));
         }
         case RevisionChanges.Removed removed -> {
-          for (RemovalWalk walk = new RemovalWalk(removed, query.keys); walk.next(); ) {
+          for (RemovalWalk walk = walkAfterSkipped(removed); walk.next(); ) {
             RemovedKey key = walk.current();
             boolean hadTtl = walk.hadTtl();
             if (!add(key.key(), null, () -> key.last().map(last -> new State(last, hadTtl)))) {
@@ -215,8 +218,31 @@ public final class ChangeSearch {
       }
     }
 
+    /**
+     * Passes skipped keys by counting, so the parts of a large delete do not all begin at its
+     * start.
+     */
+    private RemovalWalk walkAfterSkipped(RevisionChanges.Removed removed) {
+      if (!seesAll || passed >= skip) {
+        return new RemovalWalk(removed, query.keys);
+      }
+      List<PackedKeys> packed = removed.packed();
+      Directory root = removed.root();
+      for (int i = 0; i < packed.size(); i++) {
+        int count = packed.get(i).count(query.keys);
+        if (passed + count > skip) {
+          var rest = new RevisionChanges.Removed(packed.subList(i, packed.size()), root);
+          return new RemovalWalk(rest, query.keys);
+        }
+        passed += count;
+      }
+      KeyRange rest = KeyCount.skip(root, query.keys, skip - passed);
+      passed += KeyCount.of(root, query.keys) - KeyCount.of(root, rest);
+      return new RemovalWalk(new RevisionChanges.Removed(root), rest);
+    }
+
     private boolean add(Bytes key, FileNode afterOrNull, Supplier<Optional<State>> before) {
-      if (!query.visible.test(key)) {
+      if (!seesAll && !query.visible.encloses(KeyRange.of(key))) {
         return true;
       }
       if (passed >= skip) {

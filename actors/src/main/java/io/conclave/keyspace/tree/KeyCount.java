@@ -1,5 +1,6 @@
 package io.conclave.keyspace.tree;
 
+import io.conclave.base.Bytes;
 import io.conclave.keyspace.key.FlatKey;
 import io.conclave.keyspace.key.KeyRange;
 import java.util.ArrayList;
@@ -20,6 +21,9 @@ import java.util.List;
 public final class KeyCount {
   private static final byte SLASH = '/';
 
+  /** {@link #skip} finds at most this many bytes of a key, because each costs eight ranks. */
+  private static final int SOUGHT_BYTES_MAX = 256;
+
   private KeyCount() {}
 
   /** Returns the number of keys of {@code keys} that exist below {@code root}. */
@@ -29,6 +33,32 @@ public final class KeyCount {
     }
     int end = keys.hasEnd() ? rank(root, keys.end().unsafeArray()) : root.keys();
     return Math.max(0, end - rank(root, keys.key().unsafeArray()));
+  }
+
+  /**
+   * Returns the rest of a range after at most {@code count} of its keys, without visiting them. It
+   * finds the first remaining key byte by byte, each by a binary search. It skips fewer keys if
+   * none would remain, or if they share a very long prefix.
+   */
+  public static KeyRange skip(Directory root, KeyRange keys, long count) {
+    long skipped = Math.min(count, of(root, keys) - 1);
+    if (skipped <= 0) {
+      return keys;
+    }
+    long target = rank(root, keys.key().unsafeArray()) + skipped;
+    byte[] start = {};
+    while (start.length < SOUGHT_BYTES_MAX && rank(root, start) < target) {
+      int at = start.length;
+      start = Arrays.copyOf(start, at + 1);
+      for (int bit = 0x80; bit > 0; bit >>= 1) {
+        start[at] ^= (byte) bit;
+        if (rank(root, start) > target) {
+          start[at] ^= (byte) bit;
+        }
+      }
+    }
+    Bytes first = Bytes.adopt(start);
+    return keys.contains(first) ? new KeyRange(first, keys.end()) : keys;
   }
 
   private static int rank(Directory root, byte[] key) {

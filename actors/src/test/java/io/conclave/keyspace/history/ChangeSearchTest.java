@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.sun.management.ThreadMXBean;
 import io.conclave.auth.AccessRule.Caller;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.CommandCodec;
@@ -15,9 +16,11 @@ import io.conclave.keyspace.command.KeyChange;
 import io.conclave.keyspace.command.KeyOperation;
 import io.conclave.keyspace.key.KeyPath;
 import io.conclave.keyspace.key.KeyRange;
+import io.conclave.keyspace.key.KeyRanges;
 import io.conclave.keyspace.key.Ttl;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.raft.core.Stamp;
+import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -27,8 +30,8 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Random;
 import java.util.TreeMap;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -71,7 +74,7 @@ final class ChangeSearchTest {
       assertEquals(tree, reader.finish());
       assertEquals(
           expected,
-          all(PREFIX, false, 100, unused -> true).stream()
+          all(PREFIX, false, 100, KeyRanges.ALL).stream()
               .map(ChangeSearch.Change::origin)
               .map(o -> "%d %s %s".formatted(o.time() % WALL_OFFSET, o.user().utf8(), o.cause()))
               .toList());
@@ -102,10 +105,16 @@ final class ChangeSearchTest {
         }
       }
       apply(new Command.Compact(1 + random.nextInt(300)));
-      Predicate<Bytes> visible = key -> !key.utf8().equals("/a/3");
+      KeyRanges visible =
+          seed % 2 == 0
+              ? KeyRanges.ALL
+              : KeyRanges.of(
+                  List.of(
+                      new KeyRange(Bytes.utf8("/"), Bytes.utf8("/a/3")),
+                      KeyRange.from(Bytes.utf8("/a/4"))));
       for (KeyRange keys : List.of(PREFIX, KeyRange.of(Bytes.utf8("/a/1")), KeyRange.ALL)) {
         assertEquals(
-            watched(keys, key -> true).stream()
+            watched(keys, KeyRanges.ALL).stream()
                 .collect(Collectors.groupingBy(KeyChange::revision, Collectors.counting())),
             keysByRevision(keys));
         List<KeyChange> watched = watched(keys, visible);
@@ -115,6 +124,37 @@ final class ChangeSearchTest {
               watched.stream().sorted(Comparator.comparingLong(each -> -each.revision())).toList();
           assertEquals(texts(newestFirst), found(keys, true, limit, visible));
         }
+      }
+    }
+  }
+
+  /** Later writes pack the removed keys, so the rounds meet all of their forms. */
+  @Test
+  @Tag("gate")
+  void aLatePartOfALargeDeleteDoesNotVisitTheEarlierKeys() {
+    tree = KeySpace.initial(new HistoryLimits(10, 1 << 30));
+    apply(new Command.RaiseVersion(CommandCodec.VERSION));
+    List<String> keys = IntStream.range(0, 30_000).mapToObj("/a/%05d"::formatted).toList();
+    keys.forEach(key -> apply(put(key, 0)));
+    apply(delete(PREFIX));
+    long at = tree.revision();
+    var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+    for (int round = 0; round < 10; round++) {
+      for (int skip = 0; skip < keys.size(); skip += 2_999) {
+        var query =
+            new ChangeSearch.Query(PREFIX, KeyRanges.ALL, at, at, false, skip, 3, 999, true);
+        var _ = tree.searchChanges(query); // loads classes and pages
+        long before = threads.getCurrentThreadAllocatedBytes();
+        ChangeSearch.Result part = tree.searchChanges(query);
+        long bytes = threads.getCurrentThreadAllocatedBytes() - before;
+        assertEquals(
+            keys.subList(skip, skip + 3),
+            part.changes().stream().map(change -> change.key().utf8()).toList());
+        assertEquals(Optional.of(new ChangeSearch.Position(at, skip + 3)), part.next());
+        assertTrue(bytes < 1 << 20, bytes + " bytes to skip " + skip);
+      }
+      for (int i = 0; i < 1_000; i++) {
+        apply(put("/b/k", 0));
       }
     }
   }
@@ -170,7 +210,7 @@ final class ChangeSearchTest {
       tree = reader.finish();
       assertEquals(
           count,
-          all(PREFIX, false, 10_000, unused -> true).stream()
+          all(PREFIX, false, 10_000, KeyRanges.ALL).stream()
               .filter(change -> change.before().filter(ChangeSearch.State::hasTtl).isPresent())
               .count());
       for (int i = 0; i < 500; i++) {
@@ -188,7 +228,8 @@ final class ChangeSearchTest {
     }
     apply(new Command.Compact(tree.revision()));
     var history = (PagedHistory) tree.changes();
-    var query = new ChangeSearch.Query(PREFIX, key -> true, first, 99, false, 0, 99, 1 << 20, true);
+    var query =
+        new ChangeSearch.Query(PREFIX, KeyRanges.ALL, first, 99, false, 0, 99, 1 << 20, true);
     assertEquals(1, tree.searchChanges(query).changes().size());
     assertEquals(20, ChangeSearch.runWithRetained(history, query).changes().size());
     assertTrue(history.retains(first, now + 9_000));
@@ -266,14 +307,14 @@ final class ChangeSearchTest {
     return TimeSearch.run(tree.changes(), WALL_OFFSET + time, tree.revision());
   }
 
-  private List<KeyChange> watched(KeyRange keys, Predicate<Bytes> visible) {
+  private List<KeyChange> watched(KeyRange keys, KeyRanges visible) {
     List<KeyChange> all = new ArrayList<>();
     for (var next = tree.changes().from(0);
         next.isPresent();
         next = tree.changes().from(next.get().revision() + 1)) {
       next.get().forEach(keys, all::add);
     }
-    return all.stream().filter(change -> visible.test(change.key())).toList();
+    return all.stream().filter(change -> visible.encloses(KeyRange.of(change.key()))).toList();
   }
 
   private static List<String> texts(List<KeyChange> changes) {
@@ -282,15 +323,14 @@ final class ChangeSearchTest {
         .toList();
   }
 
-  private List<String> found(
-      KeyRange keys, boolean newestFirst, int limit, Predicate<Bytes> visible) {
+  private List<String> found(KeyRange keys, boolean newestFirst, int limit, KeyRanges visible) {
     return all(keys, newestFirst, limit, visible).stream()
         .map(each -> each.revision() + each.key().utf8() + each.after().isPresent())
         .toList();
   }
 
   private List<ChangeSearch.Change> all(
-      KeyRange keys, boolean newestFirst, int limit, Predicate<Bytes> visible) {
+      KeyRange keys, boolean newestFirst, int limit, KeyRanges visible) {
     List<ChangeSearch.Change> all = new ArrayList<>();
     var next = Optional.of(new ChangeSearch.Position(newestFirst ? Long.MAX_VALUE : 0, 0));
     while (next.isPresent()) {

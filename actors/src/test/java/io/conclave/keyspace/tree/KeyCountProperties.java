@@ -69,6 +69,11 @@ final class KeyCountProperties {
     String context = range.key().utf8() + " to " + range.end().utf8();
     assertEquals(version.keys.stream().filter(range::contains).count(), walked, context);
     assertEquals(walked, KeyCount.of(version.root, range), context);
+    for (int count : new int[] {0, 1, walked / 3, walked}) {
+      KeyRange rest = KeyCount.skip(version.root, range, count);
+      assertEquals(Math.max(walked - count, Math.min(walked, 1)), KeyCount.of(version.root, rest));
+      assertEquals(range.end(), rest.end(), context);
+    }
   }
 
   private static Bytes key(RandomGenerator random, String alphabet, int lengthMax) {

@@ -120,7 +120,7 @@ public final class HistoryCalls {
     long limit = request.limit();
     return new ChangeSearch.Query(
         range,
-        readable.encloses(range) ? key -> true : key -> readable.encloses(KeyRange.of(key)),
+        readable,
         request.minRevision(),
         last > 0 ? last : Long.MAX_VALUE,
         request.newestFirst(),

@@ -7,6 +7,7 @@ import io.conclave.display.ValueDiff;
 import io.conclave.keyspace.history.ChangeSearch;
 import io.conclave.keyspace.history.PagedHistory;
 import io.conclave.keyspace.key.KeyRange;
+import io.conclave.keyspace.key.KeyRanges;
 import io.conclave.keyspace.state.ClientView;
 import io.conclave.net.grpc.BrowseCompareRequest;
 import io.conclave.net.grpc.BrowseCompareResponse;
@@ -61,7 +62,7 @@ public final class ValueViews {
     var query =
         new ChangeSearch.Query(
             KeyRange.of(request.key()),
-            key -> true,
+            KeyRanges.ALL,
             revision,
             revision,
             false,
