@@ -6,6 +6,7 @@ import io.conclave.collection.OrderedMap;
 import io.conclave.keyspace.key.HeapBytes;
 import io.conclave.keyspace.key.KeyRange;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
@@ -20,6 +21,26 @@ public final class Lease {
    * deleted in bulk. Before command version 6 a large lease takes no further keys.
    */
   static final long KEY_BYTES_MAX = 2 << 20;
+
+  /** Each key weighs one, so the map can count the keys of a range without visiting them. */
+  private static final OrderedMap<byte[]> NO_KEYS =
+      OrderedMap.empty(
+          new OrderedMap.Weighing<>() {
+            @Override
+            public byte[] name(byte[] key) {
+              return key;
+            }
+
+            @Override
+            public int compare(byte[] name, byte[] key) {
+              return Arrays.compareUnsigned(name, key);
+            }
+
+            @Override
+            public int weight(byte[] key) {
+              return 1;
+            }
+          });
 
   private final long id;
   private final long seconds;
@@ -58,15 +79,7 @@ public final class Lease {
    * Returns a lease without keys that expires at {@code deadline} and was not paused or extended.
    */
   public static Lease of(long id, long seconds, long deadline) {
-    return new Lease(
-        id,
-        seconds,
-        deadline - seconds * 1000,
-        0,
-        deadline,
-        OrderedMap.empty(OrderedMap.ITSELF),
-        0,
-        false);
+    return new Lease(id, seconds, deadline - seconds * 1000, 0, deadline, NO_KEYS, 0, false);
   }
 
   /** Returns the id, which is never 0, because 0 means "no lease". */
@@ -111,17 +124,23 @@ public final class Lease {
 
   /** Returns the same keys without copying them into a list. */
   public LazyList<Bytes> lazyKeys() {
-    int count = 0;
-    for (byte[] key : keys) {
-      count++;
-    }
-    return new LazyList<>(count, () -> LazyList.map(keys.iterator(), Bytes::adopt));
+    return new LazyList<>(span().map(this::count).orElse(0), () -> keysFrom(Bytes.EMPTY));
+  }
+
+  /** Counts the attached keys in a part of the {@link #span}, without visiting them. */
+  public int count(KeyRange part) {
+    return keys.weightBelow(part.end().unsafeArray()) - keys.weightBelow(part.key().unsafeArray());
+  }
+
+  /** Iterates in byte order over the attached keys that are not below {@code from}. */
+  public Iterator<Bytes> keysFrom(Bytes from) {
+    return LazyList.map(keys.iteratorFrom(from.unsafeArray()), Bytes::adopt);
   }
 
   /** Returns the lowest attached key that is not below {@code from}. */
   public Optional<Bytes> firstKeyFrom(Bytes from) {
-    Iterator<byte[]> rest = keys.iteratorFrom(from.unsafeArray());
-    return rest.hasNext() ? Optional.of(Bytes.adopt(rest.next())) : Optional.empty();
+    Iterator<Bytes> rest = keysFrom(from);
+    return rest.hasNext() ? Optional.of(rest.next()) : Optional.empty();
   }
 
   /** Returns the smallest range that holds all keys, without visiting them; empty for no keys. */
@@ -190,7 +209,7 @@ public final class Lease {
         renewedAt,
         pausedBefore,
         checkAt,
-        keys.with(name, name, owner),
+        keys.with(name, name, null, owner),
         bytes,
         wasKeptAlive);
   }

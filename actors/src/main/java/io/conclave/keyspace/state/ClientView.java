@@ -38,7 +38,12 @@ public sealed interface ClientView extends ReadView permits KeySpace {
   Optional<Lease> lease(long id);
 
   /** Returns all leases, ordered by id. */
-  Iterable<Lease> allLeases();
+  default Iterable<Lease> allLeases() {
+    return leasesFrom(0);
+  }
+
+  /** Returns the leases whose ids, as unsigned numbers, are at least {@code id}, in that order. */
+  Iterable<Lease> leasesFrom(long id);
 
   /** Returns the clock from which the deadlines of leases are computed. */
   LeaseClock leaseClock();

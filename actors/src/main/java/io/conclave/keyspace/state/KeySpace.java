@@ -466,8 +466,8 @@ public final class KeySpace implements ClientView {
   }
 
   @Override
-  public Iterable<Lease> allLeases() {
-    return leases;
+  public Iterable<Lease> leasesFrom(long id) {
+    return leases.from(id);
   }
 
   /** Returns the v2 event history, for watches that start in the past. */

@@ -69,6 +69,11 @@ public final class Leases implements Iterable<Lease> {
     return byId.iterator();
   }
 
+  /** Returns the leases whose ids, as unsigned numbers, are at least {@code id}, in that order. */
+  public Iterable<Lease> from(long id) {
+    return () -> byId.iteratorFrom(name(id));
+  }
+
   public int size() {
     return size;
   }

@@ -54,6 +54,19 @@ final class LeaseTest {
     return result.outcome();
   }
 
+  @Test
+  void leasesAndTheirKeysAreListedAndCountedFromAnyPlace() {
+    apply(new Command.Grant(OTHER, SECONDS));
+    assertEquals(LEASE, tree.leasesFrom(0).iterator().next().id());
+    assertEquals(OTHER, tree.leasesFrom(LEASE + 1).iterator().next().id());
+    IntStream.range(100, 900).forEach(i -> put("/k" + i, LEASE));
+    IntStream.range(200, 500).forEach(i -> put("/k" + i, OTHER));
+    var lease = tree.lease(LEASE).orElseThrow();
+    assertEquals(500, lease.lazyKeys().size());
+    assertEquals(150, lease.count(new KeyRange(Bytes.utf8("/k150"), Bytes.utf8("/k6"))));
+    assertEquals("/k500", lease.keysFrom(Bytes.utf8("/k2")).next().utf8());
+  }
+
   private Outcome put(String key, long lease) {
     return apply(new Command.Operate(ofPut(key, lease)));
   }

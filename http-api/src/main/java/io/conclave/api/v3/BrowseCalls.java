@@ -52,6 +52,7 @@ import io.conclave.net.grpc.Rpc;
 import io.conclave.net.http.ResponseBudget;
 import io.conclave.reading.ReadThreads.Pool;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -191,23 +192,24 @@ public final class BrowseCalls {
 
     private BrowseLeasesResponse listLeases(BrowseLeasesRequest request) {
       int limit = limit(request.limit());
-      List<Lease> visible = LeaseCalls.visible(tree, caller).toList();
-      var response = new BrowseLeasesResponse().count(visible.size());
+      long count =
+          mayReadBelow(Bytes.EMPTY)
+              ? tree.leaseCount()
+              : LeaseCalls.visible(tree, caller, 0).count();
+      var response = new BrowseLeasesResponse().count(count);
       long id = request.id();
       if (id != 0) {
         return response.leases(
             tree.lease(id).map(l -> message(l, request.fromKey(), limit)).stream().toList());
       }
-      long from = request.from();
       List<BrowsedLease> leases = new ArrayList<>();
-      for (Lease lease : visible) {
+      for (Lease lease :
+          LeaseCalls.visible(tree, caller, request.from()).limit(limit + 1).toList()) {
         if (leases.size() == limit || bytes >= BYTES_MAX) {
           response.next(lease.id());
           break;
         }
-        if (Long.compareUnsigned(lease.id(), from) >= 0) {
-          leases.add(message(lease, request.fromKey(), KEYS_OF_LISTED_LEASE_MAX));
-        }
+        leases.add(message(lease, request.fromKey(), KEYS_OF_LISTED_LEASE_MAX));
       }
       return response.leases(leases);
     }
@@ -347,14 +349,10 @@ public final class BrowseCalls {
       var message = new BrowsedLease();
       List<Bytes> listed = new ArrayList<>();
       boolean isFull = false;
-      long count = 0;
       bytes += ITEM_BYTES;
-      for (Bytes key : lease.lazyKeys()) {
-        if (!mayRead(key)) {
-          continue;
-        }
-        count++;
-        if (!isFull && key.compareTo(from) >= 0) {
+      for (Iterator<Bytes> rest = lease.keysFrom(from); !isFull && rest.hasNext(); ) {
+        Bytes key = rest.next();
+        if (mayRead(key)) {
           bytes += key.length();
           isFull = listed.size() == keysMax || !listed.isEmpty() && bytes >= BYTES_MAX;
           if (isFull) {
@@ -364,13 +362,14 @@ public final class BrowseCalls {
           }
         }
       }
+      List<KeyRange> parts = lease.span().map(readable::within).orElse(List.of());
       return message
           .id(lease.id())
           .ttl(secondsUntil(tree.leaseClock().deadline(lease)))
           .grantedTtl(lease.seconds())
           .renewed(lease.wasKeptAlive())
           .keys(listed)
-          .keyCount(count);
+          .keyCount(parts.stream().mapToLong(lease::count).sum());
     }
 
     private BrowsedLock message(KeyBrowser.Lock lock) {

@@ -195,9 +195,9 @@ public final class LeaseCalls implements Calls {
             });
   }
 
-  /** Returns the leases that have no key that is hidden from {@code caller}. */
-  static Stream<Lease> visible(ClientView tree, Caller caller) {
-    Stream<Lease> all = StreamSupport.stream(tree.allLeases().spliterator(), false);
+  /** Returns the leases from an id on that have no key that is hidden from {@code caller}. */
+  static Stream<Lease> visible(ClientView tree, Caller caller, long from) {
+    Stream<Lease> all = StreamSupport.stream(tree.leasesFrom(from).spliterator(), false);
     return Permission.toRead(KeyRange.ALL).isGranted(tree, caller)
         ? all
         : all.filter(lease -> tree.allowsKeysOf(caller, lease.id()));
@@ -206,7 +206,7 @@ public final class LeaseCalls implements Calls {
   /** Lists the visible leases. As in etcd, the one that expires next comes first. */
   private Message list(ClientView tree, Caller caller) {
     List<Lease> all =
-        visible(tree, caller)
+        visible(tree, caller, 0)
             .sorted(Comparator.comparingLong(tree.leaseClock()::deadline))
             .toList();
     List<Lease> listed =
