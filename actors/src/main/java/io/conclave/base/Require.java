@@ -10,4 +10,18 @@ public final class Require {
       throw new IllegalStateException(String.format(format, arguments));
     }
   }
+
+  /** Boxes its numbers only for a failure. Code that is not optimized yet would always do that. */
+  public static void require(boolean holds, String format, long first, long second) {
+    if (!holds) {
+      throw new IllegalStateException(String.format(format, first, second));
+    }
+  }
+
+  /** Like {@link #require(boolean, String, long, long)}, for three numbers. */
+  public static void require(boolean holds, String format, long first, long second, long third) {
+    if (!holds) {
+      throw new IllegalStateException(String.format(format, first, second, third));
+    }
+  }
 }

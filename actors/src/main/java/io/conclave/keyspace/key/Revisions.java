@@ -1,5 +1,7 @@
 package io.conclave.keyspace.key;
 
+import static io.conclave.base.Require.require;
+
 /**
  * The v3 create revision, mod revision and version of a key. The revisions differ from the v2
  * indexes in two cases. A v2 set of an existing key creates a new node for v2, but modifies the key
@@ -10,12 +12,12 @@ package io.conclave.keyspace.key;
  */
 public record Revisions(long created, long modified, long version) {
   public Revisions {
-    // Until it is optimized, a call of require would box these numbers for every key.
-    if (created < 0 || created > modified || version < 1) {
-      throw new IllegalStateException(
-          "invalid revisions: version %d, created at %d, modified at %d"
-              .formatted(version, created, modified));
-    }
+    require(
+        created >= 0 && created <= modified && version >= 1,
+        "invalid revisions: version %d, created at %d, modified at %d",
+        version,
+        created,
+        modified);
   }
 
   public static Revisions first(long revision) {

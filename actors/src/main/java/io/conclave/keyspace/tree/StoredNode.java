@@ -46,11 +46,12 @@ public record StoredNode(
   }
 
   public StoredNode {
-    if (depth < 1 || createdIndex < 0 || createdIndex > modifiedIndex) {
-      throw new IllegalStateException(
-          "invalid stored node at depth %d: created at %d, modified at %d"
-              .formatted(depth, createdIndex, modifiedIndex));
-    }
+    require(depth >= 1, "invalid depth %d of a stored node", depth);
+    require(
+        createdIndex >= 0 && createdIndex <= modifiedIndex,
+        "invalid node indexes: created at %d, modified at %d",
+        createdIndex,
+        modifiedIndex);
     require(!expires || deadline != Deadline.NEVER, "an expiring node has no deadline");
   }
 
