@@ -12,6 +12,12 @@ import io.netty.handler.ssl.SslHandler;
  * record waits outside the heap, because no budget counts it.
  */
 final class HeapRecords {
+  /**
+   * The JDK's engine puts at most this much into a record of TLS 1.3, because it adds padding.
+   * Netty would offer it 16 KiB, and then copy all following data to join it with the rest.
+   */
+  private static final int CONTENT_BYTES_MAX = 16_367;
+
   private static final int HEADER_BYTES = 5;
 
   private HeapRecords() {}
@@ -20,6 +26,7 @@ final class HeapRecords {
   static SslHandler in(SslHandler tls) {
     if (!(tls.engine() instanceof ReferenceCountedOpenSslEngine)) {
       tls.setCumulator(HeapRecords::cumulate);
+      tls.setWrapDataSize(CONTENT_BYTES_MAX);
     }
     return tls;
   }
