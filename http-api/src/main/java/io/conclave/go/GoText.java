@@ -1,6 +1,5 @@
 package io.conclave.go;
 
-import java.math.BigDecimal;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Optional;
@@ -110,8 +109,9 @@ public final class GoText {
     return minutes < 60 ? rest : minutes / 60 + "h" + rest;
   }
 
+  /** Divides by a power of ten. Initializing {@code BigDecimal} would slow down a probe. */
   private static String decimal(long nanos, long unit) {
-    BigDecimal exact = BigDecimal.valueOf(nanos).divide(BigDecimal.valueOf(unit));
-    return exact.signum() == 0 ? "0" : exact.stripTrailingZeros().toPlainString();
+    String fraction = Long.toString(unit + nanos % unit).substring(1).replaceFirst("0+$", "");
+    return nanos / unit + (fraction.isEmpty() ? "" : "." + fraction);
   }
 }

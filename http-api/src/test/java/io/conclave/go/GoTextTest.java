@@ -34,6 +34,9 @@ class GoTextTest {
     for (String text : List.of("0s", "1ns", "1.5µs", "2.25ms", "2.5s", "1m3.2s", "1h0m2s")) {
       assertEquals(text, GoText.text(GoText.duration(text)));
     }
+    assertEquals("10.000000001s", GoText.text(Duration.ofSeconds(10, 1)));
+    assertEquals("100.05ms", GoText.text(Duration.ofNanos(100_050_000)));
+    assertEquals("1m0s", GoText.text(Duration.ofMinutes(1)));
     assertEquals(Duration.ofMillis(-1500), GoText.duration("-1.5s"));
     assertEquals(Duration.ZERO, GoText.duration("0"));
     for (String none : List.of("", "5", "s", "1x", "1.2.3s")) {

@@ -2,7 +2,6 @@ package io.conclave.node.flags;
 
 import java.util.Arrays;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.Optional;
 
 /** Suggests the intended word for a mistyped one. */
@@ -21,9 +20,18 @@ public final class NearestWord {
             typed.length() > NEAR + 1 && candidate.startsWith(typed)
                 || isSwapped(typed, candidate)
                 || distance(typed, candidate) <= Math.min(NEAR, typed.length() / 2))
-        .min(
-            Comparator.<String>comparingInt(candidate -> distance(typed, candidate))
-                .thenComparingInt(candidate -> Math.abs(candidate.length() - typed.length())));
+        .min((one, other) -> compare(typed, one, other));
+  }
+
+  /**
+   * Puts the nearer word first. A command with a flag that v2 lacks comes here, and the AOT cache
+   * cannot hold the lambdas of {@code Comparator.comparingInt}.
+   */
+  private static int compare(String typed, String one, String other) {
+    int byDistance = distance(typed, one) - distance(typed, other);
+    return byDistance != 0
+        ? byDistance
+        : Math.abs(one.length() - typed.length()) - Math.abs(other.length() - typed.length());
   }
 
   /** Returns whether the words differ only in the order of two neighbouring letters. */

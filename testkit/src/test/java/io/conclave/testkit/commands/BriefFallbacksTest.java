@@ -1,6 +1,7 @@
 package io.conclave.testkit.commands;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Runs the brief commands and their errors through the launcher, whose short class path lacks most
@@ -107,12 +109,30 @@ final class BriefFallbacksTest {
     assertTrue(outcome.output().contains(printed), outcome::output);
   }
 
+  /** Each of these classes takes a command several milliseconds (ADR 5). */
+  @ParameterizedTest
+  @ValueSource(strings = {"get plain --prefix --limit 1", "put a b", "del a", "endpoint health"})
+  void aCommonCommandInitializesNoCostlyClass(String line) throws Exception {
+    ShellScript.Outcome outcome = run(url(2), line + " --command-timeout 120s");
+    assertEquals(0, outcome.exitCode(), outcome::output);
+    String log = Files.readString(home.resolve("path"));
+    assertTrue(log.contains("Initializing 'io/conclave/ctl/grpc/Client'"));
+    for (String name :
+        List.of("math/BigDecimal", "lang/runtime/ObjectMethods", "lang/runtime/SwitchBootstraps")) {
+      assertFalse(log.contains("Initializing 'java/" + name + "'"), name);
+    }
+  }
+
   private static ShellScript.Outcome run(String endpoints, String line) throws Exception {
     ShellScript.Outcome outcome =
         ShellScript.run(
             List.of("-c", "exec \"$0\" " + line, LaunchCommand.conclavectl().toString()),
             home,
-            Map.of("ETCDCTL_ENDPOINTS", endpoints, "JAVA_OPTS", "-Xlog:class+path:file=path"));
+            Map.of(
+                "ETCDCTL_ENDPOINTS",
+                endpoints,
+                "JAVA_OPTS",
+                "-Xlog:class+path,class+init:file=path"));
     assertTrue(
         Files.readString(home.resolve("path")).contains("brief.jar"),
         "the launcher has not chosen the short class path");

@@ -501,7 +501,8 @@ public final class Client implements AutoCloseable {
    * yet respond, and one with a full disk names that cause.
    */
   private boolean takesCallBack(Duration left, Duration timeout) {
-    return addresses.size() > 1 || (!isForOneMember && left.compareTo(timeout.dividedBy(2)) > 0);
+    Duration spent = timeout.minus(left); // dividedBy would initialize BigDecimal (ADR 5)
+    return addresses.size() > 1 || (!isForOneMember && left.compareTo(spent) > 0);
   }
 
   private CallFailure timedOut(Map<Address, String> problems) {
@@ -524,10 +525,11 @@ public final class Client implements AutoCloseable {
     }
     connectionsOpened.incrementAndGet();
     Duration timeout = timeToConnect(left);
-    if (!protocols.isEmpty() && !protocols.containsKey(address)) {
+    boolean probes = !protocols.isEmpty(); // hashing a record would link a call site (ADR 5)
+    if (probes && !protocols.containsKey(address)) {
       probe(address, timeout);
     }
-    return protocols.get(address) == Protocol.JSON
+    return probes && protocols.get(address) == Protocol.JSON
         ? new GatewayChannel(address, settings)
         : Connection.open(address, settings, timeout);
   }

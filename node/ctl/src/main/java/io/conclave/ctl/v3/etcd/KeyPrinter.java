@@ -36,39 +36,35 @@ record KeyPrinter(Printer printer, boolean valuesOnly) {
     return event.eventType() == Event.EventType.PUT ? "PUT" : "DELETE";
   }
 
+  /** Has no pattern switch, because linking one would slow down a brief command (ADR 5). */
   void simple(Message message) {
-    switch (message) {
-      case KeyValue kv -> {
-        if (!valuesOnly) {
-          printer.line(kv.key());
-        }
-        printer.line(kv.value());
+    if (message instanceof KeyValue kv) {
+      if (!valuesOnly) {
+        printer.line(kv.key());
       }
-      case PutResponse put -> {
-        printer.line("OK");
-        put.prevKv().ifPresent(this::simple);
+      printer.line(kv.value());
+    } else if (message instanceof PutResponse put) {
+      printer.line("OK");
+      put.prevKv().ifPresent(this::simple);
+    } else if (message instanceof RangeResponse range) {
+      range.kvs().forEach(this::simple);
+    } else if (message instanceof DeleteRangeResponse delete) {
+      printer.line(Long.toString(delete.deleted()));
+      delete.prevKvs().forEach(this::simple);
+    } else if (message instanceof TxnResponse txn) {
+      printer.line(txn.succeeded() ? "SUCCESS" : "FAILURE");
+      for (Message result : results(txn).toList()) {
+        printer.line("");
+        simple(result);
       }
-      case RangeResponse range -> range.kvs().forEach(this::simple);
-      case DeleteRangeResponse delete -> {
-        printer.line(Long.toString(delete.deleted()));
-        delete.prevKvs().forEach(this::simple);
+    } else if (message instanceof WatchResponse watch) {
+      for (Event event : watch.events()) {
+        printer.line(eventType(event));
+        event.prevKv().ifPresent(this::simple);
+        event.kv().ifPresent(this::simple);
       }
-      case TxnResponse txn -> {
-        printer.line(txn.succeeded() ? "SUCCESS" : "FAILURE");
-        results(txn)
-            .forEach(result -> {
-              printer.line("");
-              simple(result);
-            });
-      }
-      case WatchResponse watch -> {
-        for (Event event : watch.events()) {
-          printer.line(eventType(event));
-          event.prevKv().ifPresent(this::simple);
-          event.kv().ifPresent(this::simple);
-        }
-      }
-      default -> throw new IllegalArgumentException("not a response about keys");
+    } else {
+      throw new IllegalArgumentException("not a response about keys");
     }
   }
 
