@@ -6,6 +6,11 @@ import java.lang.classfile.ClassFileVersion;
 import java.lang.classfile.ClassHierarchyResolver;
 import java.lang.classfile.ClassTransform;
 import java.lang.classfile.CodeTransform;
+import java.lang.classfile.constantpool.PoolEntry;
+import java.lang.classfile.constantpool.Utf8Entry;
+import java.lang.constant.ClassDesc;
+import java.lang.constant.ConstantDescs;
+import java.lang.constant.MethodTypeDesc;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.charset.StandardCharsets;
@@ -19,6 +24,7 @@ import java.util.Map;
 import java.util.jar.Attributes;
 import java.util.jar.JarFile;
 import java.util.jar.Manifest;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.zip.ZipEntry;
@@ -33,18 +39,22 @@ import java.util.zip.ZipOutputStream;
  *   <li>{@code picocli.jar} is picocli in the class version of Java 8, which a cache can hold.
  *   <li>{@code brief.jar} is {@code ctl.jar} with a short class path. The JDK opens every jar of
  *       the path when it looks up a host name or begins TLS. It also has the table for {@code
- *       QuickModel}.
+ *       QuickModel}, and copies of the classes of Bouncy Castle that check the name constraints of
+ *       a CA. Their own jar is slow to open, because its manifest has a hash of each file.
  * </ul>
  */
 final class CommandJars {
   /**
-   * The libraries of the brief commands, which the launcher {@code conclavectl} lists. The last two
-   * check the name constraints of a CA.
+   * The libraries of the brief commands, which the launcher {@code conclavectl} lists. The last one
+   * helps to check the name constraints of a CA.
    */
   private static final Pattern BRIEF_LIBRARIES =
       Pattern.compile(
           "lib/(node|actors|persistence|http-api|jackson-(core|databind|annotations)|dnsjava"
-              + "|slf4j-api|logback-(core|classic)|bcprov-jdk18on|netty-common)-\\d.*");
+              + "|slf4j-api|logback-(core|classic)|netty-common)-\\d.*");
+
+  private static final Pattern BOUNCY_CASTLE_CLASS = Pattern.compile("org/bouncycastle/[\\w/$]+");
+  private static final String STORED_TABLE = "io/conclave/ctl/v3/command/StoredTable";
 
   private static final LocalDateTime ENTRY_TIME = LocalDateTime.of(2000, 1, 1, 0, 0);
 
@@ -58,8 +68,7 @@ final class CommandJars {
     }
     List<String> libraries =
         List.of(manifest.getMainAttributes().getValue(Attributes.Name.CLASS_PATH).split(" +"));
-    String picocli = libraries.stream().filter(name -> name.contains("/picocli-")).findAny().get();
-    write(directory.resolve("picocli.jar"), upgraded(directory.resolve(picocli)));
+    write(directory.resolve("picocli.jar"), upgraded(library(directory, libraries, "picocli")));
 
     manifest
         .getMainAttributes()
@@ -72,15 +81,64 @@ final class CommandJars {
     var text = new ByteArrayOutputStream();
     manifest.write(text);
     brief.put(JarFile.MANIFEST_NAME, text.toByteArray());
-    brief.put("conclave-commands.txt", modelTable(directory.resolve("ctl.jar")));
+    brief.put(STORED_TABLE + ".class", storedTable(modelTable(directory.resolve("ctl.jar"))));
+    copyNeededClasses(
+        read(library(directory, libraries, "http-api"))
+            .get("io/conclave/net/tls/IssuerNames.class"),
+        read(library(directory, libraries, "bcprov")),
+        brief);
     write(directory.resolve("brief.jar"), brief);
   }
 
-  private static byte[] modelTable(Path ctl) throws IOException, ReflectiveOperationException {
+  private static Path library(Path directory, List<String> libraries, String name) {
+    return directory.resolve(
+        libraries.stream().filter(jar -> jar.startsWith("lib/" + name + "-")).findAny().get());
+  }
+
+  private static String modelTable(Path ctl) throws IOException, ReflectiveOperationException {
     try (var classes = new URLClassLoader(new URL[] {ctl.toUri().toURL()})) {
       Object table =
           classes.loadClass("io.conclave.ctl.v3.Root").getMethod("modelTable").invoke(null);
-      return table.toString().getBytes(StandardCharsets.UTF_8);
+      return table.toString();
+    }
+  }
+
+  /** Returns a class whose {@code toString} returns the table. */
+  private static byte[] storedTable(String table) {
+    return ClassFile.of()
+        .build(
+            ClassDesc.ofInternalName(STORED_TABLE),
+            type ->
+                type.withMethodBody(
+                        ConstantDescs.INIT_NAME,
+                        ConstantDescs.MTD_void,
+                        ClassFile.ACC_PUBLIC,
+                        code ->
+                            code.aload(0)
+                                .invokespecial(
+                                    ConstantDescs.CD_Object,
+                                    ConstantDescs.INIT_NAME,
+                                    ConstantDescs.MTD_void)
+                                .return_())
+                    .withMethodBody(
+                        "toString",
+                        MethodTypeDesc.of(ConstantDescs.CD_String),
+                        ClassFile.ACC_PUBLIC,
+                        code -> code.ldc(table).areturn()));
+  }
+
+  /** Copies the classes of Bouncy Castle that a class file names, and those that they name. */
+  private static void copyNeededClasses(
+      byte[] user, Map<String, byte[]> from, Map<String, byte[]> to) {
+    for (PoolEntry constant : ClassFile.of().parse(user).constantPool()) {
+      if (constant instanceof Utf8Entry text) {
+        for (MatchResult name : BOUNCY_CASTLE_CLASS.matcher(text).results().toList()) {
+          String file = name.group() + ".class";
+          if (from.containsKey(file) && to.putIfAbsent(file, from.get(file)) == null) {
+            copyNeededClasses(from.get(file), from, to);
+          }
+        }
+      }
     }
   }
 

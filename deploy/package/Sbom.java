@@ -41,7 +41,9 @@ final class Sbom {
     describeProduct(bom, hash(jars.resolve("ctl.jar")));
     describeDerivedJar(bom, jars.resolve("picocli.jar"), "picocli with a newer class version");
     describeDerivedJar(
-        bom, jars.resolve("brief.jar"), "the classes of the other jars that common commands need");
+        bom,
+        jars.resolve("brief.jar"),
+        "the classes of ctl.jar, and those of Bouncy Castle that check name constraints");
     keepShippedJars(bom.withArray("components"), jars);
     describeRuntime(bom.withArray("components").addObject());
     removeDanglingReferences(bom);

@@ -1,10 +1,7 @@
 package io.conclave.ctl.v3.command;
 
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
-import java.lang.reflect.Field;
-import java.nio.charset.StandardCharsets;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -27,8 +24,11 @@ import picocli.CommandLine.ScopeType;
  * line names. That model has no texts, so help and errors need the one from the annotations.
  */
 public final class QuickModel {
-  /** The build puts the table into {@code brief.jar} under this name. */
-  public static final String RESOURCE = "conclave-commands.txt";
+  /**
+   * The class in {@code brief.jar} whose {@code toString} returns the table. The AOT cache holds
+   * it, whereas reading a resource would open jars.
+   */
+  private static final String STORED = "io.conclave.ctl.v3.command.StoredTable";
 
   static final char COMMAND = 'c';
   static final char OPTION = 'o';
@@ -45,12 +45,10 @@ public final class QuickModel {
 
   /** Reads the table of the build, if the class path has one. */
   public static Optional<QuickModel> stored() {
-    try (InputStream in = QuickModel.class.getResourceAsStream("/" + RESOURCE)) {
-      return in == null
-          ? Optional.empty()
-          : Optional.of(new QuickModel(new String(in.readAllBytes(), StandardCharsets.UTF_8)));
-    } catch (IOException unreadable) {
-      throw new UncheckedIOException(unreadable);
+    try {
+      return Optional.of(new QuickModel(create(STORED).toString()));
+    } catch (ReflectiveOperationException missing) {
+      return Optional.empty();
     }
   }
 
@@ -142,7 +140,7 @@ public final class QuickModel {
       throws ReflectiveOperationException {
     OptionSpec.Builder option =
         OptionSpec.builder(names)
-            .type(binding.field.getType())
+            .type(binding.field.varType())
             .getter(binding)
             .setter(binding)
             .hasInitialValue(false)
@@ -176,26 +174,42 @@ public final class QuickModel {
     return constructor.newInstance();
   }
 
-  /** A field of a command or of one of its mixins. */
-  private record Binding(Object holder, Field field) implements IGetter, ISetter {
+  /**
+   * A field of a command or of one of its mixins. Reflection, or a handle that must convert the
+   * value, would generate classes in every run.
+   */
+  private record Binding(Object holder, VarHandle field) implements IGetter, ISetter {
     /** Follows a path of steps such as {@code Class#field}, which slashes separate. */
     static Binding of(Object holder, String path) throws ReflectiveOperationException {
       String[] steps = path.split("/", 2);
       String[] names = steps[0].split("#", 2);
-      Field field = Class.forName(names[0]).getDeclaredField(names[1]);
-      field.setAccessible(true);
-      return steps.length == 1 ? new Binding(holder, field) : of(field.get(holder), steps[1]);
+      Class<?> type = Class.forName(names[0]);
+      var lookup = MethodHandles.privateLookupIn(type, MethodHandles.lookup());
+      var binding = new Binding(holder, lookup.unreflectVarHandle(type.getDeclaredField(names[1])));
+      return steps.length == 1 ? binding : of(binding.get(), steps[1]);
     }
 
     @Override
     @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"}) // picocli's signature
-    public <T> T get() throws IllegalAccessException {
+    public <T> T get() {
+      if (field.varType() == boolean.class) {
+        return (T) Boolean.valueOf((boolean) field.get(holder));
+      }
+      if (field.varType() == long.class) {
+        return (T) Long.valueOf((long) field.get(holder));
+      }
       return (T) field.get(holder);
     }
 
     @Override
-    public <T> T set(T value) throws IllegalAccessException {
-      field.set(holder, value);
+    public <T> T set(T value) {
+      if (field.varType() == boolean.class) {
+        field.set(holder, ((Boolean) value).booleanValue());
+      } else if (field.varType() == long.class) {
+        field.set(holder, ((Long) value).longValue());
+      } else {
+        field.set(holder, value);
+      }
       return value;
     }
   }
