@@ -51,7 +51,8 @@ launch() {
     ! user_sets -Xshare: SharedArchiveFile= SharedClassListFile= DumpLoadedClassList= ArchiveClassesAtExit= || conclave_cache=
   fi
   case ${conclave_cache##*/} in
-    ctl.aot | brief.aot) conclave_classes=$conclave_target/picocli.jar:${conclave_cache%.aot}.jar ;;
+    ctl.aot) conclave_classes=$conclave_target/picocli.jar:$conclave_classes ;;
+    brief.aot | plain.aot) conclave_classes=$conclave_target/picocli.jar:$conclave_target/brief.jar ;;
   esac
   # Without /proc, Linux does not tell the JVM where its own libraries are.
   [ -e /proc/self/exe ] || [ -d /System/Library ] || override LD_LIBRARY_PATH "$CONCLAVE_JDK/lib${LD_LIBRARY_PATH:+:$LD_LIBRARY_PATH}"

@@ -56,14 +56,18 @@ public final class Conclavectl {
   /** The system property in which the launcher passes the {@link Console.Name}. */
   private static final String NAME = "conclavectl.name";
 
+  /** The system property with which the launcher says that the command will probably use TLS. */
+  private static final String EXPECTS_TLS = "conclavectl.expects-tls";
+
   private static final List<String> VERSION = List.of("--version", "-version", "-v", "version");
 
   private Conclavectl() {}
 
   /** Runs the command and ends the process with its status. */
-  public static void main(String[] words) {
+  public static void main(String[] arguments) {
+    List<String> words = Words.ofProcess(arguments);
     Console console = prepare(words);
-    int status = run(Words.ofProcess(words), console);
+    int status = run(words, console);
 
     if (status == 0 && console.out().checkError()) {
       console.err().println("cannot write the output");
@@ -74,10 +78,12 @@ public final class Conclavectl {
   }
 
   /** Sets up this process for a command, and returns its console. */
-  public static Console prepare(String[] words) {
+  public static Console prepare(List<String> words) {
     Locale.setDefault(Locale.ROOT); // other locales format digits differently
-    TlsWarmUp.startIfLikely(List.of(words), System.getenv());
-    if (!BriefCommands.ARE_ALONE && !ApiChoice.isBrief(List.of(words))) {
+    if (Boolean.getBoolean(EXPECTS_TLS)) {
+      TlsWarmUp.start();
+    }
+    if (!BriefCommands.ARE_ALONE && !ApiChoice.isBrief(words)) {
       DnsCache.shorten(); // takes long, because the JVM searches every jar for a logger
     }
     LogbackFile.selectForCommand();

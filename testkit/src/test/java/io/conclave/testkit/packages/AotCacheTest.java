@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The caches that the build makes for the launchers. */
@@ -55,6 +56,28 @@ final class AotCacheTest {
         "no class comes from the cache");
   }
 
+  /** The JVM loads all classes of a cache at its start, so the help shows which one it has. */
+  @ParameterizedTest
+  @CsvSource({
+    "get --keys-only --endpoints=http://a:1, ETCDCTL_USER, u:p, false",
+    "get --endpoints=https://a:1, ETCDCTL_USER, u:p, true",
+    "--ca-file a get, ETCDCTL_USER, u:p, true",
+    "put --cert=a, ETCDCTL_USER, u:p, true",
+    "get -d example.org, ETCDCTL_USER, u:p, true",
+    "get, ETCDCTL_ENDPOINTS, https://a:1, true",
+    "get, ETCDCTL_CACERT, a, true"
+  })
+  void aBriefCommandLoadsTlsOnlyIfItsSettingsSuggestIt(
+      String line, String variable, String value, boolean loadsTls) throws Exception {
+    Outcome outcome =
+        run(
+            "conclavectl " + line + " --help",
+            Map.of("JAVA_OPTS", NEEDED + " -Xlog:class+load", variable, value));
+    assertEquals(0, outcome.exitCode(), outcome.output());
+    assertTrue(outcome.output().contains(".StoredTable source: shared objects file"));
+    assertEquals(loadsTls, outcome.output().contains("sun.security.ssl.ClientHello source"));
+  }
+
   @Test
   void aGetLoadsNeitherASignedJarNorLogback() throws Exception {
     String get = "conclavectl --endpoints http://127.0.0.1:" + FreePort.take() + " get /a";
@@ -73,8 +96,12 @@ final class AotCacheTest {
   }
 
   private Outcome run(String command, String javaOpts) throws Exception {
+    return run(command, Map.of("JAVA_OPTS", javaOpts));
+  }
+
+  private Outcome run(String command, Map<String, String> variables) throws Exception {
     List<String> words = new ArrayList<>(List.of(command.split(" ")));
     words.set(0, ShellScript.root().resolve("deploy/bin").resolve(words.getFirst()).toString());
-    return ShellScript.run(words, directory, Map.of("JAVA_OPTS", javaOpts));
+    return ShellScript.run(words, directory, variables);
   }
 }

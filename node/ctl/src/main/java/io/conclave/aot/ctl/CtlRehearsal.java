@@ -6,8 +6,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.conclave.aot.TrainingCertificates;
 import io.conclave.client.DnsCache;
 import io.conclave.ctl.Conclavectl;
+import io.conclave.ctl.connection.TlsWarmUp;
 import io.conclave.ctl.process.BriefCommands;
 import io.conclave.ctl.process.Console;
+import io.conclave.ctl.process.Words;
 import io.conclave.node.log.LogbackFile;
 import java.io.BufferedReader;
 import java.io.ByteArrayInputStream;
@@ -66,6 +68,7 @@ final class CtlRehearsal {
           "member list -w table",
           "member list",
           "get a",
+          "get a --user u:p",
           "get a --prefix --keys-only",
           "endpoint status",
           "endpoint health",
@@ -79,17 +82,24 @@ final class CtlRehearsal {
 
   private CtlRehearsal() {}
 
-  /** Starts the stub and runs the commands. An exception here would also occur in real use. */
+  /**
+   * Starts the stub and runs the commands. An exception here would also occur in real use.
+   *
+   * @param words a directory for temporary files, and the name of the cache
+   */
   public static void main(String[] words)
       throws IOException, GeneralSecurityException, InterruptedException {
     DnsCache.shorten();
     LogbackFile.selectForCommand();
     InetAddress loopback = InetAddress.getLoopbackAddress();
     rehearse(new ServerSocket(0, BACKLOG, loopback), "http://localhost", List.of());
-    rehearseTls(Path.of(words[0]), "RSA", 2048);
-    rehearseTls(Path.of(words[0]), "EC", 256);
+    if (!words[1].equals("plain")) {
+      rehearseTls(Path.of(words[0]), "RSA", 2048);
+      rehearseTls(Path.of(words[0]), "EC", 256);
+      TlsWarmUp.start();
+    }
     // A class that the cache lacks makes the JVM open a jar, so this covers what only main does.
-    Conclavectl.prepare(new String[] {"get", "https://"});
+    Conclavectl.prepare(Words.ofProcess(new String[] {"get"}));
   }
 
   private static void rehearseTls(Path directory, String algorithm, int bits)
@@ -152,19 +162,29 @@ final class CtlRehearsal {
     }
   }
 
-  /** Responds to each gRPC call of a connection with a message that has only an empty header. */
+  /**
+   * Responds to each gRPC call of a connection with an empty header, and to a read of keys or
+   * members also with one empty element.
+   */
   private static void serveGrpc(BufferedReader in, DataOutputStream out) throws IOException {
     in.skip("\r\nSM\r\n\r\n".length()); // the rest of the preface
     frame(out, SETTINGS, 0, 0, "");
+    boolean isRead = false;
     while (true) {
       int length = number(in, 3);
       int type = number(in, 1);
       int flags = number(in, 1);
       int stream = number(in, 4);
-      in.skip(length);
-      if (type == DATA && flags == END_STREAM) {
+      var payload = new StringBuilder();
+      while (payload.length() < length) {
+        payload.append((char) number(in, 1));
+      }
+      if (type == HEADERS) {
+        isRead = payload.indexOf("KV/Range") >= 0 || payload.indexOf("/MemberList") >= 0;
+      } else if (type == DATA && flags == END_STREAM) {
+        String message = isRead ? "\n\0\22\0" : "\n\0";
         frame(out, HEADERS, END_HEADERS, stream, "\210"); // :status 200
-        frame(out, DATA, 0, stream, "\0\0\0\0\2\n\0");
+        frame(out, DATA, 0, stream, "\0\0\0\0" + (char) message.length() + message);
         frame(out, HEADERS, END_HEADERS | END_STREAM, stream, "\0\13grpc-status\1" + "0");
       }
     }

@@ -3,8 +3,6 @@ package io.conclave.ctl.connection;
 import java.security.GeneralSecurityException;
 import java.security.KeyPairGenerator;
 import java.security.spec.ECGenParameterSpec;
-import java.util.List;
-import java.util.Map;
 
 /**
  * Initializes the slowest parts of the JDK's TLS on another thread, while the command reads its
@@ -13,14 +11,9 @@ import java.util.Map;
 public final class TlsWarmUp {
   private TlsWarmUp() {}
 
-  /** Starts the thread if the words or the variables of a command suggest that it will use TLS. */
-  public static void startIfLikely(List<String> words, Map<String, String> variables) {
-    if (variables.containsKey("ETCDCTL_CACERT")
-        || variables.getOrDefault("ETCDCTL_ENDPOINTS", "").contains("https://")
-        || words.stream()
-            .anyMatch(word -> word.contains("https://") || word.startsWith("--cacert"))) {
-      Thread.ofPlatform().daemon().name("tls-warm-up").start(TlsWarmUp::run);
-    }
+  /** Starts the thread. */
+  public static void start() {
+    Thread.ofPlatform().daemon().name("tls-warm-up").start(TlsWarmUp::run);
   }
 
   private static void run() {
