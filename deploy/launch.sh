@@ -54,6 +54,9 @@ launch() {
     ctl.aot) conclave_classes=$conclave_target/picocli.jar:$conclave_classes ;;
     brief.aot | plain.aot) conclave_classes=$conclave_target/picocli.jar:$conclave_target/brief.jar ;;
   esac
+  # With this file, DnsCache has nothing left to set, for which the JDK would open every jar (ADR 5).
+  [ "${conclave_cache##*/}" != plain.aot ] || user_sets inetaddr java.security.properties ||
+    set -- "-Djava.security.properties=$conclave_target/plain.security" "$@"
   # Without /proc, Linux does not tell the JVM where its own libraries are.
   [ -e /proc/self/exe ] || [ -d /System/Library ] || override LD_LIBRARY_PATH "$CONCLAVE_JDK/lib${LD_LIBRARY_PATH:+:$LD_LIBRARY_PATH}"
   [ "${SYSTEMD_EXEC_PID-}" != $$ ] || require_executable_memory

@@ -16,6 +16,7 @@ import java.net.URLClassLoader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.Security;
 import java.time.LocalDateTime;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -27,12 +28,13 @@ import java.util.jar.Manifest;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 import java.util.zip.ZipOutputStream;
 
 /**
- * Writes the jars for the AOT caches of {@code conclavectl} beside {@code ctl.jar} (ADR 5). Its
+ * Writes the files for the AOT caches of {@code conclavectl} beside {@code ctl.jar} (ADR 5). Its
  * argument is that directory.
  *
  * <ul>
@@ -41,6 +43,7 @@ import java.util.zip.ZipOutputStream;
  *       the path when it looks up a host name or begins TLS. It also has the table for {@code
  *       QuickModel}, and copies of the classes of Bouncy Castle that check the name constraints of
  *       a CA. Their own jar is slow to open, because its manifest has a hash of each file.
+ *   <li>{@code plain.security} has the security properties that {@code DnsCache} sets.
  * </ul>
  */
 final class CommandJars {
@@ -88,6 +91,18 @@ final class CommandJars {
         read(library(directory, libraries, "bcprov")),
         brief);
     write(directory.resolve("brief.jar"), brief);
+    Files.write(directory.resolve("plain.security"), dnsProperties(directory.resolve("ctl.jar")));
+  }
+
+  private static List<String> dnsProperties(Path ctl)
+      throws IOException, ReflectiveOperationException {
+    try (var classes = new URLClassLoader(new URL[] {ctl.toUri().toURL()})) {
+      classes.loadClass("io.conclave.client.DnsCache").getMethod("shorten").invoke(null);
+    }
+    return Stream.of("networkaddress.cache.ttl", "networkaddress.cache.negative.ttl")
+        .filter(name -> Security.getProperty(name) != null)
+        .map(name -> name + "=" + Security.getProperty(name))
+        .toList();
   }
 
   private static Path library(Path directory, List<String> libraries, String name) {

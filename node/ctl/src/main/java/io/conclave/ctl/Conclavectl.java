@@ -82,6 +82,9 @@ public final class Conclavectl {
     Locale.setDefault(Locale.ROOT); // other locales format digits differently
     if (Boolean.getBoolean(EXPECTS_TLS)) {
       TlsWarmUp.start();
+    } else if (BriefCommands.ARE_ALONE) {
+      // The JDK would open the jars of this loader in search of another resolver for host names.
+      Thread.currentThread().setContextClassLoader(ClassLoader.getPlatformClassLoader());
     }
     if (!BriefCommands.ARE_ALONE && !ApiChoice.isBrief(words)) {
       DnsCache.shorten(); // takes long, because the JVM searches every jar for a logger

@@ -79,6 +79,15 @@ final class AotCacheTest {
   }
 
   @Test
+  void aLookupWithoutTlsOpensNoJar() throws Exception {
+    String put =
+        "conclavectl put a b --command-timeout 1s --endpoints localhost:" + FreePort.take();
+    String log = run(put, "-Xlog:class+init").output();
+    assertTrue(log.contains("Initializing 'sun/net/InetAddressCachePolicy'"));
+    assertFalse(log.contains("Initializing 'jdk/internal/loader/URLClassPath$JarLoader'"));
+  }
+
+  @Test
   void aGetLoadsNeitherASignedJarNorLogback() throws Exception {
     String get = "conclavectl --endpoints http://127.0.0.1:" + FreePort.take() + " get /a";
     String loaded = run(get, "-Xlog:class+load").output();

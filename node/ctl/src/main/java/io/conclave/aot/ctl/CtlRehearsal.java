@@ -85,15 +85,19 @@ final class CtlRehearsal {
   /**
    * Starts the stub and runs the commands. An exception here would also occur in real use.
    *
-   * @param words a directory for temporary files, and the name of the cache
+   * @param words the directory and the name of the cache
    */
   public static void main(String[] words)
       throws IOException, GeneralSecurityException, InterruptedException {
+    boolean isPlain = words[1].equals("plain");
+    if (isPlain) {
+      System.setProperty("java.security.properties", words[0] + "/plain.security"); // as launch.sh
+    }
     DnsCache.shorten();
     LogbackFile.selectForCommand();
     InetAddress loopback = InetAddress.getLoopbackAddress();
     rehearse(new ServerSocket(0, BACKLOG, loopback), "http://localhost", List.of());
-    if (!words[1].equals("plain")) {
+    if (!isPlain) {
       rehearseTls(Path.of(words[0]), "RSA", 2048);
       rehearseTls(Path.of(words[0]), "EC", 256);
       TlsWarmUp.start();
