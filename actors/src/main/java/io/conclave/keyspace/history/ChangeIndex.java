@@ -2,6 +2,7 @@ package io.conclave.keyspace.history;
 
 import io.conclave.base.Bytes;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.WeakHashMap;
@@ -10,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Remembers which keys the pages of the history change. The first watch that resumes across a page
  * reads it, and all others skip it unless it has one of their keys. Runs of 16 and of 256 pages
- * have the keys of all their pages, so a watch skips a long history in a few steps. The index is
+ * know which of their parts have each key, so a watch finds its pages in a few steps. The index is
  * local to a member, and only speed depends on it. Thread-safe.
  */
 public final class ChangeIndex {
@@ -20,7 +21,10 @@ public final class ChangeIndex {
   static final int TOP_LEVEL = 2;
 
   /** A run consists of this many runs of the level below. Those of level 0 are single pages. */
-  private static final int FAN_OUT = 16;
+  static final int FAN_OUT = 16;
+
+  /** A larger blob is not kept, because decoding it would hold up an event loop. */
+  private static final int BLOB_BYTES_MAX = 256 << 10;
 
   private final long bytesMax;
 
@@ -34,8 +38,20 @@ public final class ChangeIndex {
   /** The places of the changes in the pages that a second watch has had to read. */
   private final Map<Page, PageRows> rows = new WeakHashMap<>();
 
+  /**
+   * The blobs of those pages, until the next {@link #sweep}. Watches that resume together then
+   * share one read of each page, and need no thread that may block.
+   */
+  private final Map<Page, Loaded> loaded = new HashMap<>();
+
+  /** The heap of the keys and rows, and that of the blobs. */
   private long bytes;
+
+  private long blobBytes;
   private int idleSweeps;
+
+  /** A blob with the places of its changes. */
+  record Loaded(Bytes blob, PageRows rows) {}
 
   /** Creates an index that takes no further pages once it has {@code bytesMax} of heap. */
   public ChangeIndex(long bytesMax) {
@@ -43,7 +59,7 @@ public final class ChangeIndex {
   }
 
   static long pagesOfRun(int level) {
-    return level == 0 ? 1 : FAN_OUT * pagesOfRun(level - 1);
+    return Math.powExact(FAN_OUT, level);
   }
 
   synchronized @Nullable PageKeys keysOf(int level, Page first) {
@@ -68,28 +84,38 @@ public final class ChangeIndex {
     return add(level, history.page(first), PageKeys.unionOf(parts.reversed()));
   }
 
+  synchronized @Nullable Loaded loaded(Page page) {
+    idleSweeps = 0;
+    return loaded.get(page);
+  }
+
   /** Returns the rows of a page, unless it has a bulk removal, or the index has no room. */
-  @Nullable PageRows rowsOf(Page page, Bytes blob) {
+  @Nullable PageRows rowsOf(Page page, Bytes blob, PageKeys keys) {
+    PageRows known;
     synchronized (this) {
-      PageRows known = rows.get(page);
+      known = rows.get(page);
       // The keys of further pages save more time, so they keep half of the room.
-      if (known != null || !page.removals().isEmpty() || bytes >= bytesMax / 2) {
-        return known;
+      if (known == null && (!page.removals().isEmpty() || bytes >= bytesMax / 2)) {
+        return null;
       }
     }
-    var made = new PageRows(page, blob);
-    synchronized (this) {
-      bytes += rows.putIfAbsent(page, made) == null ? made.heapBytes() : 0;
-    }
-    return made;
+    return add(page, new Loaded(blob, known != null ? known : new PageRows(page, blob, keys)));
+  }
+
+  private synchronized PageRows add(Page page, Loaded read) {
+    bytes += rows.putIfAbsent(page, read.rows) == null ? read.rows.heapBytes() : 0;
+    int size = read.blob.retainedBytes();
+    boolean fits = size <= BLOB_BYTES_MAX && blobBytes + size <= (bytesMax - bytes) / 2;
+    blobBytes += fits && loaded.putIfAbsent(page, read) == null ? size : 0;
+    return read.rows;
   }
 
   synchronized boolean hasRoom() {
-    return bytes < bytesMax;
+    return bytes() < bytesMax;
   }
 
   PageKeys add(Page page, List<Bytes> changed) {
-    return add(0, page, new PageKeys(changed));
+    return add(0, page, PageKeys.of(changed));
   }
 
   private synchronized PageKeys add(int level, Page first, PageKeys keys) {
@@ -99,8 +125,13 @@ public final class ChangeIndex {
     return keys;
   }
 
-  /** Frees the room of released pages, and of an unused index. Must be called every second. */
+  /**
+   * Frees the room of the blobs, of released pages, and of an unused index. Must be called every
+   * second.
+   */
   public synchronized void sweep() {
+    loaded.clear();
+    blobBytes = 0;
     if (++idleSweeps >= IDLE_SWEEPS) {
       idleSweeps = 0;
       levels.forEach(Map::clear);
@@ -113,6 +144,6 @@ public final class ChangeIndex {
 
   /** Returns the heap that the index takes. */
   public synchronized long bytes() {
-    return bytes;
+    return bytes + blobBytes;
   }
 }

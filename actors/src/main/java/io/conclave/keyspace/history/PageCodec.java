@@ -176,7 +176,7 @@ final class PageCodec {
     return revisions;
   }
 
-  /** Decodes only these changes, which must be in the order of the blob. */
+  /** Decodes only these changes, which must be in the order of the blob, without origins. */
   static List<RevisionChanges> decode(Page page, Bytes blob, List<PageRows.Row> rows) {
     List<RevisionChanges> revisions = new ArrayList<>();
     List<Part> parts = new ArrayList<>();
@@ -199,8 +199,12 @@ final class PageCodec {
     return revisions;
   }
 
-  /** Returns the places of all changes of a page that has no bulk removal. */
-  static List<PageRows.Row> rowsOf(Page page, Bytes blob) {
+  /**
+   * Returns the places of all changes of a page that has no bulk removal.
+   *
+   * @param changed receives the key of each change
+   */
+  static List<PageRows.Row> rowsOf(Page page, Bytes blob, List<Bytes> changed) {
     List<PageRows.Row> rows = new ArrayList<>();
     BinaryReader in = new BinaryReader(blob);
     int version = readVersion(in);
@@ -218,7 +222,7 @@ final class PageCodec {
             new PageRows.Row(
                 offset, large.nextIndex(), (int) (revision - page.first()), lastIndex));
         int flags = in.readByte();
-        in.skipBytes();
+        changed.add(in.readBytes());
         skipFile(in, flags, large);
         skipFile(in, flags >> BEFORE_SHIFT, large);
       }

@@ -1,6 +1,5 @@
 package io.conclave.keyspace.history;
 
-import io.conclave.base.BinaryReader;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.key.KeyRange;
 import java.util.ArrayList;
@@ -17,6 +16,11 @@ final class PageRows {
   /** The numbers of a {@link Row}. */
   private static final int WIDTH = 4;
 
+  private final PageKeys keys;
+
+  /** For each of the {@link #keys}, the position of its first row, and then the number of rows. */
+  private final int[] firstRows;
+
   private final int[] rows;
 
   /**
@@ -29,49 +33,46 @@ final class PageRows {
    */
   record Row(int offset, int large, int revision, int lastIndex) {}
 
-  PageRows(Page page, Bytes blob) {
-    List<Row> sorted = PageCodec.rowsOf(page, blob);
-    sorted.sort(Comparator.comparing(row -> keyAt(blob, row.offset)));
-    rows = new int[WIDTH * sorted.size()];
-    int at = 0;
-    for (Row row : sorted) {
-      rows[at++] = row.offset;
-      rows[at++] = row.large;
-      rows[at++] = row.revision;
-      rows[at++] = row.lastIndex;
+  /** Sorts the changes of a page by counting them for each of its keys. */
+  PageRows(Page page, Bytes blob, PageKeys keys) {
+    List<Bytes> changed = new ArrayList<>();
+    List<Row> unsorted = PageCodec.rowsOf(page, blob, changed);
+    this.keys = keys;
+    firstRows = new int[keys.count() + 1];
+    int[] positions = new int[changed.size()];
+    for (int i = 0; i < positions.length; i++) {
+      positions[i] = keys.firstReaching(changed.get(i));
+      firstRows[positions[i]]++;
     }
-  }
-
-  private static Bytes keyAt(Bytes blob, int offset) {
-    return new BinaryReader(blob.borrow(offset + 1, blob.length())).readBorrowed();
+    for (int key = 1; key < firstRows.length; key++) {
+      firstRows[key] += firstRows[key - 1];
+    }
+    rows = new int[WIDTH * positions.length];
+    for (int i = positions.length - 1; i >= 0; i--) {
+      Row row = unsorted.get(i);
+      int at = WIDTH * --firstRows[positions[i]];
+      rows[at] = row.offset;
+      rows[at + 1] = row.large;
+      rows[at + 2] = row.revision;
+      rows[at + 3] = row.lastIndex;
+    }
   }
 
   long heapBytes() {
-    return OVERHEAD_BYTES + (long) Integer.BYTES * rows.length;
+    return OVERHEAD_BYTES + (long) Integer.BYTES * (rows.length + firstRows.length);
   }
 
-  /** Returns the changes of some keys, oldest first, and without their origins. */
-  List<RevisionChanges> decode(Page page, Bytes blob, KeyRange keys) {
-    List<Row> wanted = new ArrayList<>();
-    for (int at = WIDTH * firstReaching(keys.key(), blob);
-        at < rows.length && keys.contains(keyAt(blob, rows[at]));
-        at += WIDTH) {
+  /** Returns the changes of some keys, in the order of the blob. */
+  List<Row> of(KeyRange range) {
+    int first = keys.firstReaching(range.key());
+    int end = keys.endOf(range, first);
+    List<Row> wanted = new ArrayList<>(firstRows[end] - firstRows[first]);
+    for (int at = WIDTH * firstRows[first]; at < WIDTH * firstRows[end]; at += WIDTH) {
       wanted.add(new Row(rows[at], rows[at + 1], rows[at + 2], rows[at + 3]));
     }
-    wanted.sort(Comparator.comparingInt(Row::offset));
-    return PageCodec.decode(page, blob, wanted);
-  }
-
-  private int firstReaching(Bytes key, Bytes blob) {
-    int low = 0;
-    for (int high = rows.length / WIDTH; low < high; ) {
-      int middle = (low + high) >>> 1;
-      if (keyAt(blob, rows[WIDTH * middle]).compareTo(key) < 0) {
-        low = middle + 1;
-      } else {
-        high = middle;
-      }
+    if (end - first > 1) {
+      wanted.sort(Comparator.comparingInt(Row::offset));
     }
-    return low;
+    return wanted;
   }
 }

@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Iterator;
 import java.util.List;
+import java.util.NoSuchElementException;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -383,7 +384,10 @@ public final class RevisionChanges {
 
       @Override
       public KeyChange next() {
-        KeyChange next = Optional.ofNullable(nextOrNull).orElseThrow();
+        KeyChange next = nextOrNull;
+        if (next == null) {
+          throw new NoSuchElementException();
+        }
         nextOrNull = findNext();
         return next;
       }

@@ -20,6 +20,9 @@ public final class Selection {
   /** Reading a page, or putting it into the index, counts as this many steps. */
   private static final int PAGE_STEPS = 125;
 
+  /** Decoding one change counts as this many steps. */
+  private static final int ROW_STEPS = 2;
+
   private final KeyRange keys;
   private final List<RevisionChanges> revisions = new ArrayList<>(2);
   private long bytes;
@@ -75,41 +78,28 @@ public final class Selection {
    * @param mayBlock whether pages are read that have left the heap
    */
   Selection addPages(PagedHistory history, ChangeIndex index, boolean mayBlock) {
-    for (long number = history.pageOf(next); number < history.openPage(); ) {
-      long skipped = isFull() ? 0 : skipRun(history, number, index);
-      if (skipped == 0 && (isFull() || !addPage(history, number, index, mayBlock))) {
+    long number = history.pageOf(next);
+    // A watch that keeps up begins within the last page, and needs no index.
+    RunSearch runs = number + 1 < history.openPage() ? new RunSearch(history, index) : null;
+    while (number < history.openPage()) {
+      long wanted = runs == null || isFull() ? number : runs.skipFrom(number);
+      if (wanted == number && (isFull() || !addPage(history, number, index, mayBlock))) {
         return this;
       }
-      number += Math.max(1, skipped);
+      number = Math.max(wanted, number + 1);
       next = history.page(number - 1).last() + 1;
     }
     return addNewest(history.openLog());
-  }
-
-  /** Returns the pages of the longest run from page {@code first} on without the keys, or 0. */
-  private long skipRun(PagedHistory history, long first, ChangeIndex index) {
-    for (int level = ChangeIndex.TOP_LEVEL; level > 0; level--) {
-      long pages = ChangeIndex.pagesOfRun(level);
-      if (first % pages == 0 && first + pages <= history.openPage()) {
-        PageKeys known = index.keysOf(level, history.page(first));
-        if (known == null) {
-          known = index.addRun(level, history, first);
-          steps += known == null ? 0 : (int) pages * PAGE_STEPS / 8;
-        }
-        steps++;
-        if (known != null && !known.hasAnyOf(keys)) {
-          return pages;
-        }
-      }
-    }
-    return 0;
   }
 
   /** Returns whether the whole page was examined. */
   private boolean addPage(PagedHistory history, long number, ChangeIndex index, boolean mayBlock) {
     Page page = history.page(number);
     List<RevisionChanges> objects = history.closedPages().objectsOrNull(number);
-    // A watch that keeps up begins within the last page, and needs no index.
+    ChangeIndex.Loaded loaded = objects == null ? index.loaded(page) : null;
+    if (loaded != null) {
+      return add(page, loaded.blob(), loaded.rows());
+    }
     boolean isLive = objects != null && number == history.openPage() - 1 && next > page.first();
     PageKeys known = isLive ? null : index.keysOf(0, page);
     boolean indexes = !isLive && known == null && index.hasRoom();
@@ -118,7 +108,7 @@ public final class Selection {
       steps += PAGE_STEPS;
     }
     steps++;
-    if (known != null && !known.hasAnyOf(keys) && !removesAny(page)) {
+    if (known != null && known.partsWith(keys) == 0 && !removesAny(page)) {
       return true;
     }
     if (objects != null) {
@@ -126,20 +116,29 @@ public final class Selection {
     }
     if (!mayBlock) {
       end = End.PAGE;
+      // The selection that reads the page finds these again, and so fills a whole response.
+      next = revisions.isEmpty() ? next : revisions.getFirst().revision();
+      revisions.clear();
       return false;
     }
     Bytes blob = page.blob().readAndCache();
-    PageRows rows = known == null ? null : index.rowsOf(page, blob);
+    PageRows rows = known == null ? null : index.rowsOf(page, blob, known);
     List<Bytes> changed = new ArrayList<>();
-    List<RevisionChanges> decoded =
+    boolean isWhole =
         rows != null
-            ? rows.decode(page, blob, keys)
-            : PageCodec.decode(page, blob, keys, changed::add);
+            ? add(page, blob, rows)
+            : add(PageCodec.decode(page, blob, keys, changed::add));
     if (indexes) {
       index.add(page, changed);
     }
-    boolean isWhole = add(decoded);
     steps += PAGE_STEPS;
+    return isWhole;
+  }
+
+  private boolean add(Page page, Bytes blob, PageRows rows) {
+    List<PageRows.Row> wanted = rows.of(keys);
+    boolean isWhole = add(PageCodec.decode(page, blob, wanted));
+    steps += 1 + ROW_STEPS * wanted.size();
     return isWhole;
   }
 
@@ -190,5 +189,55 @@ public final class Selection {
 
   private boolean isFull() {
     return bytes >= BYTES_MAX || steps >= STEPS_MAX;
+  }
+
+  /** Skips pages by the runs of the index, and searches the keys of each run only once. */
+  private final class RunSearch {
+    private final PagedHistory history;
+    private final ChangeIndex index;
+
+    /** For each level, the page after the run that was searched last, and the result. */
+    private final long[] ends = new long[ChangeIndex.TOP_LEVEL + 1];
+
+    private final int[] parts = new int[ChangeIndex.TOP_LEVEL + 1];
+
+    private RunSearch(PagedHistory history, ChangeIndex index) {
+      this.history = history;
+      this.index = index;
+    }
+
+    /** Returns a page from {@code number} on, before which no page changes the keys. */
+    private long skipFrom(long number) {
+      for (int level = ChangeIndex.TOP_LEVEL; level > 0; level--) {
+        long partPages = ChangeIndex.pagesOfRun(level - 1);
+        long pages = ChangeIndex.FAN_OUT * partPages;
+        if (number >= ends[level]) {
+          ends[level] = number - number % pages + pages;
+          parts[level] = search(level, ends[level] - pages);
+        }
+        long first = ends[level] - pages;
+        int part = (int) ((number - first) / partPages);
+        int later = parts[level] >>> part;
+        if (later % 2 == 0) {
+          return later == 0
+              ? ends[level]
+              : first + (part + Integer.numberOfTrailingZeros(later)) * partPages;
+        }
+      }
+      return number;
+    }
+
+    private int search(int level, long first) {
+      if (first < history.closedPages().log().oldest() || ends[level] > history.openPage()) {
+        return PageKeys.ALL_PARTS;
+      }
+      PageKeys known = index.keysOf(level, history.page(first));
+      if (known == null) {
+        known = index.addRun(level, history, first);
+        steps += known == null ? 0 : (int) (ends[level] - first) * PAGE_STEPS / 8;
+      }
+      steps++;
+      return known == null ? PageKeys.ALL_PARTS : known.partsWith(keys);
+    }
   }
 }

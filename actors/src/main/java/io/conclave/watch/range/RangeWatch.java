@@ -8,7 +8,6 @@ import io.conclave.keyspace.history.Selection;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Optional;
 
 /**
  * One v3 watch. It has no event queue, only a cursor into the {@link ChangeHistory}. While it is
@@ -104,15 +103,12 @@ final class RangeWatch {
     List<KeyChange> found = new ArrayList<>();
     long keyBytes = 0;
     for (RevisionChanges revision : selection.revisions()) {
-      Optional<List<KeyChange>> copied =
-          keyBytes < KEY_BYTES_MAX ? copyIfSmall(revision) : Optional.empty();
-      if (copied.isEmpty()) {
-        return found.isEmpty() ? readLarge(revision) : found;
+      int earlier = found.size();
+      long added = keyBytes < KEY_BYTES_MAX ? copyIfSmall(revision, found) : -1;
+      if (added < 0) {
+        return earlier == 0 ? readLarge(revision) : List.copyOf(found.subList(0, earlier));
       }
-      for (KeyChange change : copied.get()) {
-        found.add(change);
-        keyBytes += change.key().length();
-      }
+      keyBytes += added;
       next = revision.revision() + 1;
     }
     next = selection.next();
@@ -125,19 +121,22 @@ final class RangeWatch {
     behind = false;
   }
 
-  /** The size of a revision counts the name of a removed directory once, not for each key. */
-  private Optional<List<KeyChange>> copyIfSmall(RevisionChanges revision) {
+  /**
+   * Returns the size of the keys that it has added, or -1 if the revision is too large to add all.
+   * The size of a revision counts the name of a removed directory once, not for each key.
+   */
+  private long copyIfSmall(RevisionChanges revision, List<KeyChange> to) {
     if (revision.bytes() > COPIED_BYTES_MAX) {
-      return Optional.empty();
+      return -1;
     }
-    List<KeyChange> copied = new ArrayList<>();
     long keyBytes = 0;
     Iterator<KeyChange> wanted = spec.select(revision);
     while (wanted.hasNext() && keyBytes <= COPIED_BYTES_MAX) {
-      copied.add(wanted.next());
-      keyBytes += copied.getLast().key().length();
+      KeyChange change = wanted.next();
+      to.add(change);
+      keyBytes += change.key().length();
     }
-    return wanted.hasNext() ? Optional.empty() : Optional.of(copied);
+    return wanted.hasNext() ? -1 : keyBytes;
   }
 
   private List<KeyChange> readLarge(RevisionChanges revision) {

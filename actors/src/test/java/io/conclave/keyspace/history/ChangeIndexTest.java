@@ -53,11 +53,14 @@ final class ChangeIndexTest {
     assertEquals(400, revisionsOf(ALL).size());
     long ofKeys = index.bytes();
     assertEquals(400, revisionsOf(ALL).size());
+    long withBlobs = index.bytes();
+    index.sweep();
     long withRows = index.bytes();
+    assertTrue(withRows < withBlobs, withBlobs + " bytes, and after a sweep " + withRows);
     assertTrue(0 < ofKeys && ofKeys < withRows, ofKeys + " bytes, and then " + withRows);
     index.sweep();
     assertEquals(withRows, index.bytes());
-    for (int second = 1; second < 60; second++) {
+    for (int second = 2; second < 60; second++) {
       index.sweep();
     }
     assertEquals(0, index.bytes());

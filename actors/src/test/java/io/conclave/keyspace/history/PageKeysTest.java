@@ -20,24 +20,27 @@ final class PageKeysTest {
     var random = new SplittableRandom(1);
     for (int round = 0; round < 200; round++) {
       List<Bytes> all = new ArrayList<>();
+      List<List<Bytes>> pages = new ArrayList<>();
       List<PageKeys> parts = new ArrayList<>();
-      for (int count = random.nextInt(1, 6); parts.size() < count; ) {
+      for (int count = random.nextInt(1, 17); parts.size() < count; ) {
         List<Bytes> changed =
             random.ints(random.nextInt(4), 0, KEYS.size()).mapToObj(KEYS::get).toList();
         all.addAll(changed);
-        parts.add(new PageKeys(changed));
+        pages.add(changed);
+        parts.add(PageKeys.of(new ArrayList<>(changed)));
       }
       PageKeys union = PageKeys.unionOf(parts);
       for (Bytes key : KEYS) {
         for (KeyRange range :
             List.of(KeyRange.of(key), KeyRange.withPrefix(key), KeyRange.from(key))) {
-          assertEquals(
-              all.stream().anyMatch(range::contains),
-              union.hasAnyOf(range),
-              () -> range + " in " + all);
+          int expected = 0;
+          for (int part = 0; part < pages.size(); part++) {
+            expected |= pages.get(part).stream().anyMatch(range::contains) ? 1 << part : 0;
+          }
+          assertEquals(expected, union.partsWith(range), () -> range + " in " + pages);
         }
       }
-      assertEquals(new PageKeys(all).heapBytes(), union.heapBytes(), "a key is kept once");
+      assertEquals(PageKeys.of(all).heapBytes(), union.heapBytes(), "a key is kept once");
     }
   }
 }

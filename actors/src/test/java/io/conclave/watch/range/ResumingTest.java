@@ -210,6 +210,27 @@ final class ResumingTest {
   }
 
   @Test
+  void watchesOfBusyKeysShareTheirReadsOfPages() {
+    long first = tree.revision() + 1;
+    putBusyKeys(10_000);
+    List<Resumed> all =
+        IntStream.range(0, 500)
+            .mapToObj(n -> new Resumed(KeyRange.of(Bytes.utf8("/busy/" + n)), first))
+            .toList();
+    reads = 0;
+
+    Map<Resumed, List<String>> received = resume(all, 12, new ChangeIndex(16 << 20));
+
+    for (int n = 0; n < all.size(); n++) {
+      int key = n;
+      assertEquals(
+          IntStream.range(0, 20).mapToObj(i -> first + key + 500 * i + "+/busy/" + key).toList(),
+          received.get(all.get(n)));
+    }
+    assertTrue(pages > 100 && reads <= 2 * pages, reads + " reads of " + pages + " pages");
+  }
+
+  @Test
   void busyKeysWithLargeValuesAreDecodedAlikeWithAndWithoutTheIndex() {
     long first = tree.revision() + 1;
     for (int i = 0; i < 3_000; i++) {
