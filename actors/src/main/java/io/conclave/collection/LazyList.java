@@ -1,6 +1,7 @@
 package io.conclave.collection;
 
 import java.util.AbstractList;
+import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
@@ -26,9 +27,15 @@ public final class LazyList<T> extends AbstractList<T> {
 
   /** Applies {@code mapper} to each element: at once, or on iteration if the list is lazy. */
   public static <A, B> List<B> map(List<A> list, Function<A, B> mapper) {
-    return list instanceof LazyList<A> lazy
-        ? new LazyList<>(lazy.size, () -> map(lazy.iterator(), mapper))
-        : list.stream().map(mapper).toList();
+    if (list instanceof LazyList<A> lazy) {
+      return new LazyList<>(lazy.size, () -> map(lazy.iterator(), mapper));
+    }
+    // Most lists are short, and a stream would cost more than their elements.
+    List<B> mapped = new ArrayList<>(list.size());
+    for (A each : list) {
+      mapped.add(mapper.apply(each));
+    }
+    return mapped;
   }
 
   public static <A, B> Iterator<B> map(Iterator<A> elements, Function<A, B> mapper) {

@@ -24,7 +24,7 @@ public abstract class Message {
   /**
    * The value of each field: a Long, Value or Message, or a list of them; null if it is not set.
    */
-  private final Object[] values;
+  final Object[] values;
 
   /** The encoded size, cached by {@link Protobuf}; -1 until it is computed. */
   long encodedBytes = -1;
@@ -45,7 +45,7 @@ public abstract class Message {
 
   Message(MessageType type) {
     this.type = type;
-    this.values = new Object[type.fields().size()];
+    this.values = new Object[type.numbers.length];
   }
 
   public MessageType type() {
@@ -131,7 +131,19 @@ public abstract class Message {
             list.iterator(),
             each -> each.hasList ? 0 : each.storedBytes,
             Message::withValuesOrNull);
-    return LazyList.map(loaded, each -> each.loading(ahead));
+    // The iterator of LazyList.map would call itself through the loader. The JVM would then discard
+    // its compiled code after the measuring, and interpret it for much of a long response.
+    return new Iterator<>() {
+      @Override
+      public boolean hasNext() {
+        return loaded.hasNext();
+      }
+
+      @Override
+      public Message next() {
+        return loaded.next().loading(ahead);
+      }
+    };
   }
 
   /** Returns a copy in which one field is not set. */
@@ -146,24 +158,23 @@ public abstract class Message {
     return copy;
   }
 
-  /** Takes account of the lists and stored values in the value of a field. */
+  /**
+   * Takes account of the lists and stored values in the value of a field. A switch over types is
+   * slow until the JVM has optimized it.
+   */
   private void include(Object value) {
-    switch (value) {
-      case Value content -> storedBytes += ValueReads.storedBytes(content);
-      case Message message -> {
-        hasLazyList |= message.hasLazyList;
-        hasList |= message.hasList;
-        storedBytes += message.storedBytes;
-      }
-      case LazyList<?> lazy -> {
-        hasLazyList = true;
-        hasList = true;
-      }
-      case List<?> list -> {
-        hasList = true;
-        list.forEach(this::include);
-      }
-      case null, default -> {}
+    if (value instanceof Message message) {
+      hasLazyList |= message.hasLazyList;
+      hasList |= message.hasList;
+      storedBytes += message.storedBytes;
+    } else if (value instanceof Value content) {
+      storedBytes += ValueReads.storedBytes(content);
+    } else if (value instanceof LazyList) {
+      hasLazyList = true;
+      hasList = true;
+    } else if (value instanceof List<?> list) {
+      hasList = true;
+      list.forEach(this::include);
     }
   }
 

@@ -19,6 +19,9 @@ public final class MessageType {
   private final Map<String, Field> byName = new HashMap<>();
   private final Field[] byNumber;
 
+  /** The number of the field in each slot, which is all that {@link Protobuf} needs to encode. */
+  final int[] numbers;
+
   /** The kind of value that a field holds. */
   public enum Kind {
     BYTES,
@@ -62,7 +65,9 @@ public final class MessageType {
     this.name = name;
     this.fields = List.copyOf(fields);
     this.byNumber = new Field[1 + fields.stream().mapToInt(Field::number).max().orElse(0)];
+    this.numbers = new int[fields.size()];
     for (Field field : fields) {
+      numbers[field.slot] = field.number;
       require(byNumber[field.number] == null, "%s has two fields %d", name, field.number);
       byNumber[field.number] = field;
       byName.put(field.name, field);

@@ -98,40 +98,59 @@ public final class Protobuf {
 
   private static long measure(Message message) {
     long size = 0;
-    List<Field> fields = message.type().fields();
-    for (int i = 0; i < fields.size(); i++) { // an iterator for each message is measurably slower
-      Field field = fields.get(i);
-      Object value = message.valueOrNull(field);
-      if (field.repeated() && value instanceof List<?> list) {
-        int elements = 0;
-        for (Object each : list) {
-          size += size(field, each);
-          if (++elements % ELEMENTS_PER_TURN == 0 && message.hasLazyList()) {
-            yieldToOthers();
-          }
-        }
-      } else if (value != null && !isDefault(value)) {
-        size += size(field, value);
+    Object[] values = message.values;
+    int[] numbers = message.type().numbers;
+    for (int slot = 0; slot < values.length; slot++) {
+      Object value = values[slot];
+      if (value == null) {
+        continue;
+      }
+      if (isList(value)) {
+        size += sizeOfAll(numbers[slot], (List<?>) value, message.hasLazyList());
+      } else if (!isDefault(value)) {
+        size += size(numbers[slot], value);
+      }
+    }
+    return size;
+  }
+
+  private static long sizeOfAll(int field, List<?> list, boolean mayBeLazy) {
+    long size = 0;
+    int elements = 0;
+    for (Object each : list) {
+      size += size(field, each);
+      if (++elements % ELEMENTS_PER_TURN == 0 && mayBeLazy) {
+        yieldToOthers();
       }
     }
     return size;
   }
 
   /** It recurses in one place only, because the JIT compiler inlines every such place. */
-  private static long size(Field field, Object value) {
-    int tag = varintSize((long) field.number() << TAG_BITS);
+  private static long size(int field, Object value) {
+    int tag = varintSize((long) field << TAG_BITS);
     if (value instanceof Long number) {
       return tag + varintSize(number);
     }
-    long length = value instanceof Message message ? size(message) : ((Value) value).length();
+    long length = value instanceof Message message ? size(message) : length(value);
     return tag + varintSize(length) + length;
+  }
+
+  /** The classes come first, because a test for an interface is slow until it is optimized. */
+  private static boolean isList(Object value) {
+    return !(value instanceof Long || value instanceof Bytes || value instanceof Message)
+        && value instanceof List;
+  }
+
+  private static int length(Object value) {
+    return value instanceof Bytes bytes ? bytes.length() : ((Value) value).length();
   }
 
   /** Whether a field with this value is omitted, unless it is repeated. */
   private static boolean isDefault(Object value) {
     return value instanceof Long number
         ? number == 0
-        : !(value instanceof Message) && ((Value) value).length() == 0;
+        : !(value instanceof Message) && length(value) == 0;
   }
 
   private static int varintSize(long number) {
@@ -170,20 +189,29 @@ public final class Protobuf {
     }
 
     private void write(Message message) {
-      List<Field> fields = message.type().fields();
-      for (int i = 0; i < fields.size(); i++) {
-        Field field = fields.get(i);
-        Object value = message.valueOrNull(field);
-        if (field.repeated() && value instanceof List<?> list) {
-          list.forEach(each -> write(field, each));
-        } else if (value != null && !isDefault(value)) {
-          write(field, value);
+      Object[] values = message.values;
+      int[] numbers = message.type().numbers;
+      for (int slot = 0; slot < values.length; slot++) {
+        Object value = values[slot];
+        if (value == null) {
+          continue;
+        }
+        if (isList(value)) {
+          writeAll(numbers[slot], (List<?>) value);
+        } else if (!isDefault(value)) {
+          write(numbers[slot], value);
         }
       }
     }
 
-    private void write(Field field, Object value) {
-      varint((long) field.number() << TAG_BITS | (value instanceof Long ? VARINT : LENGTH));
+    private void writeAll(int field, List<?> list) {
+      for (Object each : list) {
+        write(field, each);
+      }
+    }
+
+    private void write(int field, Object value) {
+      varint((long) field << TAG_BITS | (value instanceof Long ? VARINT : LENGTH));
       if (value instanceof Long number) {
         varint(number);
       } else if (value instanceof Bytes bytes) {
