@@ -107,6 +107,7 @@ final class MemberSnapshots {
     saving = Optional.empty();
     unreadable = false;
     recovery.snapshotEnded();
+    restarts.snapshotEnded();
     intervalsUntilCheck = CHECK_INTERVALS;
     return done;
   }

@@ -33,6 +33,11 @@ final class RestartSnapshots {
     return hasPaused && isWorthSaving(logBytes, treeBytes);
   }
 
+  /** The log starts anew, so its size at the last check says nothing about a pause. */
+  void snapshotEnded() {
+    checkedLogBytes = 0;
+  }
+
   static boolean isWantedAtStop(long logBytes, long treeBytes) {
     return treeBytes <= STOP_TREE_BYTES_MAX && isWorthSaving(logBytes, treeBytes);
   }

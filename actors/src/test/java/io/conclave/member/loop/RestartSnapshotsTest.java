@@ -24,6 +24,13 @@ final class RestartSnapshotsTest {
   }
 
   @Test
+  void aLogThatHasRegainedItsSizeAfterASnapshotIsNoPause() {
+    assertFalse(snapshots.isWantedInPause(50 * MIB, 200 * MIB));
+    snapshots.snapshotEnded();
+    assertFalse(snapshots.isWantedInPause(50 * MIB, 200 * MIB));
+  }
+
+  @Test
   void aShortLogIsNotWorthASnapshot() {
     for (int check = 0; check < 2; check++) {
       assertFalse(snapshots.isWantedInPause(MIB, MIB));
