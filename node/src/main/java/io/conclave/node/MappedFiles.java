@@ -21,11 +21,12 @@ final class MappedFiles {
 
   /**
    * Matches a mapping of a file, and captures its addresses, its permissions, the file, and the KiB
-   * that the process has changed. See proc_pid_smaps(5).
+   * that the process has changed, in memory and in swap. See proc_pid_smaps(5).
    */
-  private static final Pattern OF_FILE =
+  static final Pattern OF_FILE =
       Pattern.compile(
-          "^(\\p{XDigit}+)-(\\p{XDigit}+) (\\S+) [^/\n]* (/.*)(?s:.*?)^Anonymous: +(\\d+)",
+          "^(\\p{XDigit}+)-(\\p{XDigit}+) (\\S+) [^/\n]* (/.*)"
+              + "(?s:.*?)^Anonymous: +(\\d+)(?s:.*?)^Swap: +(\\d+)",
           Pattern.MULTILINE | Pattern.UNIX_LINES);
 
   /** The JVM never unmaps these files, so no other memory can have taken their addresses. */
@@ -49,12 +50,15 @@ final class MappedFiles {
    * They stay in the page cache, until the kernel needs the memory or the member uses them again.
    */
   static void releasePages() {
-    advise(
-        MADV_DONTNEED,
-        mapping ->
-            mapping.group(3).startsWith("r-")
-                && PERMANENT.matcher(mapping.group(4)).matches()
-                && mapping.group(5).equals("0"));
+    advise(MADV_DONTNEED, MappedFiles::isReleasable);
+  }
+
+  /** A release discards changed pages, such as the relocated tables of the JVM's library. */
+  static boolean isReleasable(MatchResult mapping) {
+    return mapping.group(3).startsWith("r-")
+        && PERMANENT.matcher(mapping.group(4)).matches()
+        && mapping.group(5).equals("0")
+        && mapping.group(6).equals("0");
   }
 
   private static void advise(int advice, Predicate<MatchResult> chosen) {
