@@ -20,7 +20,11 @@ final class RestartSnapshots {
   /** A larger tree would not be saved within the time of a stop. */
   private static final long STOP_TREE_BYTES_MAX = 384 << 20;
 
+  /** A client that writes in batches must not make the member save its whole tree after each. */
+  private static final int CHECKS_BETWEEN_PAUSES = 100;
+
   private long checkedLogBytes;
+  private int checksToSkip;
 
   /**
    * Whether writes have paused since the last call, and a snapshot is worth its cost.
@@ -30,7 +34,9 @@ final class RestartSnapshots {
   boolean isWantedInPause(long logBytes, long treeBytes) {
     boolean hasPaused = Math.abs(logBytes - checkedLogBytes) <= PAUSE_BYTES_MAX;
     checkedLogBytes = logBytes;
-    return hasPaused && isWorthSaving(logBytes, treeBytes);
+    boolean isWanted = checksToSkip == 0 && hasPaused && isWorthSaving(logBytes, treeBytes);
+    checksToSkip = isWanted ? CHECKS_BETWEEN_PAUSES : Math.max(0, checksToSkip - 1);
+    return isWanted;
   }
 
   /** The log starts anew, so its size at the last check says nothing about a pause. */

@@ -1,5 +1,6 @@
 package io.conclave.member.loop;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -15,6 +16,21 @@ final class RestartSnapshotsTest {
     assertFalse(snapshots.isWantedInPause(50 * MIB, 200 * MIB));
     assertFalse(snapshots.isWantedInPause(51 * MIB, 200 * MIB));
     assertTrue(snapshots.isWantedInPause(51 * MIB + 500, 200 * MIB));
+  }
+
+  @Test
+  void batchesOfWritesCauseFewSnapshots() {
+    int saved = 0;
+    long logBytes = 0;
+    for (int check = 0; check < 300; check++) {
+      logBytes += check % 2 == 0 ? 5 * MIB : 0;
+      if (snapshots.isWantedInPause(logBytes, 30 * MIB)) {
+        snapshots.snapshotEnded();
+        logBytes = 0;
+        saved++;
+      }
+    }
+    assertEquals(3, saved);
   }
 
   @Test
