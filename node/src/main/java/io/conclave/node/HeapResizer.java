@@ -74,7 +74,7 @@ final class HeapResizer {
 
   /**
    * For this long after the start or a heavy load, G1 marks after {@link #RETURN_MILLIS} without a
-   * collection.
+   * collection. G1 notices the shorter period only when the usual one has passed.
    */
   private static final Duration RETURN_MAX = Duration.ofSeconds(100);
 
@@ -166,6 +166,7 @@ final class HeapResizer {
   private void steer(HotSpotDiagnosticMXBean jvm, MemoryPoolMXBean old) {
     var threads = ManagementFactory.getPlatformMXBean(ThreadMXBean.class);
     long youngBytesMax = Math.min(number(jvm, "MaxNewSize"), PlannedHeap.maximum() / 2);
+    long heapBytesMin = number(jvm, "MinHeapSize");
     long usualPeriod = number(jvm, PERIOD);
     long allocated = threads.getTotalThreadAllocatedBytes();
     long heavyNanos = System.nanoTime();
@@ -191,7 +192,7 @@ final class HeapResizer {
       long heapBytes = Runtime.getRuntime().totalMemory();
       boolean returns =
           System.nanoTime() - heavyNanos < RETURN_MAX.toNanos()
-              && heapBytes > 2 * liveBytes(old) + (isIdle ? 0 : youngBytes);
+              && heapBytes > Math.max(heapBytesMin, 2 * liveBytes(old) + (isIdle ? 0 : youngBytes));
       // The heap changes its size after a start, a load or a marking, which all read many classes.
       if (isIdle && heapBytes != releasedAtBytes) {
         releasedAtBytes = heapBytes;
