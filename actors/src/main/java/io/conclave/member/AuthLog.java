@@ -86,7 +86,7 @@ final class AuthLog implements AppliedTree.Observer {
       return;
     }
     boolean hasOtherWiderRoles =
-        endsBatch && followsFromChangedRoles(auth)
+        (endsBatch && followsFromChangedRoles(auth))
             ? widerRoles.examine(auth, changedRoles)
             : widerRoles.examineAll(auth);
     examined = auth;

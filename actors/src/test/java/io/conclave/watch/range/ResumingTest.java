@@ -224,7 +224,7 @@ final class ResumingTest {
     for (int n = 0; n < all.size(); n++) {
       int key = n;
       assertEquals(
-          IntStream.range(0, 20).mapToObj(i -> first + key + 500 * i + "+/busy/" + key).toList(),
+          IntStream.range(0, 20).mapToObj(i -> first + key + 500L * i + "+/busy/" + key).toList(),
           received.get(all.get(n)));
     }
     assertTrue(pages > 100 && reads <= 2 * pages, reads + " reads of " + pages + " pages");

@@ -37,6 +37,7 @@ record KeyPrinter(Printer printer, boolean valuesOnly) {
   }
 
   /** Has no pattern switch, because linking one would slow down a brief command (ADR 5). */
+  @SuppressWarnings("IfChainToSwitch") // Linking a switch would take milliseconds (ADR 5).
   void simple(Message message) {
     if (message instanceof KeyValue kv) {
       if (!valuesOnly) {
