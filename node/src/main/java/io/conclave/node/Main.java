@@ -7,7 +7,6 @@ import io.conclave.net.access.AccessLog;
 import io.conclave.net.http.HostWhitelist;
 import io.conclave.net.http.MemberUrl;
 import io.conclave.net.tls.CipherWarmUp;
-import io.conclave.net.tls.FastCurves;
 import io.conclave.node.autojoin.RefusedStart;
 import io.conclave.node.bootstrap.Discovery.ClusterIsFull;
 import io.conclave.node.bootstrap.Founders;
@@ -175,7 +174,6 @@ public final class Main {
       }
       if (ListenCheck.all(settings).stream().anyMatch(MemberUrl::isHttps)) {
         CipherWarmUp.start();
-        FastCurves.allow();
       }
       HeapResizer heap = HeapResizer.start();
       RunningMember member = new ServerHost(values, settings, log).start();

@@ -306,7 +306,6 @@ public final class ServerTls implements AutoCloseable {
     String[] versions = policy.versions().toArray(String[]::new);
     String[] suites = cipherSuites().toArray(String[]::new);
     return unused -> {
-      FastCurves.noteHandshake();
       SSLEngine engine = context.createSSLEngine();
       engine.setUseClientMode(false);
       engine.setEnabledProtocols(versions);

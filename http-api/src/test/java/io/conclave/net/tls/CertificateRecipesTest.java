@@ -2,7 +2,6 @@ package io.conclave.net.tls;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertNotNull;
 
 import io.conclave.programs.Needs;
 import io.conclave.programs.Program;
@@ -24,7 +23,6 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.Security;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -38,14 +36,12 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Makes the certificates of {@code certificates.txt}, and shows each to a server and a client. */
 @Needs(Program.OPENSSL)
 @Tag("gate")
-@ResourceLock(FastCurves.NAME)
 final class CertificateRecipesTest {
   private static final int PATIENCE_MILLIS = 60_000;
 
@@ -139,20 +135,6 @@ final class CertificateRecipesTest {
             .context(made.file("root.crt"));
     var judge = new TlsFiles(made.file("make.crt"), keyOf.get("make"), authorities, List.of());
     assertEquals(asClient, outcome(judge, true, showing, "localhost"), "as a client");
-  }
-
-  @ParameterizedTest(name = "{0}")
-  @MethodSource("handshakes")
-  void fastCurvesChangeNoOutcome(
-      String recipe, String shown, String trusted, String host, String asServer, String asClient)
-      throws Exception {
-    FastCurves.install();
-    try {
-      assertNotNull(Security.getProvider(FastCurves.NAME));
-      whatEtcdTakesIsTaken(recipe, shown, trusted, host, asServer, asClient);
-    } finally {
-      Security.removeProvider(FastCurves.NAME);
-    }
   }
 
   private static String bundle(String names) throws IOException {
