@@ -222,14 +222,13 @@ final class HeapResizer {
     if (recovers.getAsBoolean() && heapBytes < RECOVERY_HEAP_MAX) {
       return RECOVERY;
     }
-    long liveBytes = liveBytes(old);
     long oldBytes = old.getUsage().getUsed();
-    if (isLoadLight && oldBytes > 0) {
-      return Ratios.underLightLoad(
-          liveBytes == 0 ? oldBytes : liveBytes, oldBytes, isIdle ? 0 : SERVING_BYTES);
+    if (oldBytes == 0) {
+      return Ratios.KEEP;
     }
-    return liveBytes == 0
-        ? new Ratios(Ratios.KEEP.freeMin, 50)
+    long liveBytes = liveBytes(old) == 0 ? oldBytes : liveBytes(old);
+    return isLoadLight
+        ? Ratios.underLightLoad(liveBytes, oldBytes, isIdle ? 0 : SERVING_BYTES)
         : Ratios.underLoad(liveBytes, oldBytes, youngBytes, heapBytes);
   }
 }
