@@ -6,7 +6,7 @@
 
   <groupId>io.conclave</groupId>
   <artifactId>conclave</artifactId>
-  <version>1.7.0</version>
+  <version>2.0.0</version>
   <packaging>pom</packaging>
   <name>Conclave</name>
   <description>A consistent key-value store that serves the v1, v2 and v3 APIs of etcd on the same keys.</description>

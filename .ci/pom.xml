@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.conclave</groupId>
     <artifactId>conclave</artifactId>
-    <version>1.7.0</version>
+    <version>2.0.0</version>
   </parent>
 
   <artifactId>checks</artifactId>

@@ -16,7 +16,7 @@
 
   <properties>
     <java.version>25</java.version>
-    <conclave.version>1.7.0</conclave.version>
+    <conclave.version>2.0.0</conclave.version>
   </properties>
 
   <dependencies>
