@@ -83,7 +83,8 @@ final class SpecCitationsTest {
 
   @Test
   void everyCitedDivergenceIsARow() throws IOException {
-    Set<String> known = rows(Files.readString(ROOT.resolve("docs/reference/divergences.md")));
+    String page = Files.readString(ROOT.resolve("docs/reference/v2.md"));
+    Set<String> known = rows(page.substring(page.indexOf("\n## Differences from etcd 2\n")));
     Set<String> cited = new TreeSet<>();
     for (String source : SOURCES) {
       DIVERGENCE

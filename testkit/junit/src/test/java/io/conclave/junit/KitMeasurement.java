@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.function.Supplier;
 
 /**
- * Prints how long the kit's operations take in a new JVM; see {@code docs/reference/tool-speed.md}.
+ * Times the kit's operations in a new JVM, for {@code docs/reference/performance.md}.
  */
 final class KitMeasurement {
   private static final int ROUNDS = 9;

@@ -36,7 +36,7 @@ import picocli.CommandLine.Parameters;
 final class FaultBench implements Callable<Integer> {
   @Parameters(
       paramLabel = "ROW",
-      description = "by default all; docs/reference/faults.md lists them")
+      description = "by default all; docs/reference/performance.md lists them")
   private List<String> rows = new ArrayList<>();
 
   @Option(

@@ -23,8 +23,6 @@ public record Pages(Path root) {
   static final String DATA = "docs/reference/performance.json";
   static final String PAGE = "docs/reference/performance.md";
   static final String CHART = "docs/reference/performance.svg";
-  static final String FAULTS = "docs/reference/faults.md";
-  static final String TOOLS = "docs/reference/tool-speed.md";
   static final String README = "README.md";
 
   /** The figure of the rolling restart that the README shows. */
@@ -40,7 +38,7 @@ public record Pages(Path root) {
   /** Copies the files to another directory, for results that must not be published. */
   public Pages copyTo(Path other) throws IOException {
     Files.createDirectories(other.resolve(PAGE).getParent());
-    for (String file : List.of(DATA, PAGE, FAULTS, TOOLS, README)) {
+    for (String file : List.of(DATA, PAGE, README)) {
       Files.copy(root.resolve(file), other.resolve(file), StandardCopyOption.REPLACE_EXISTING);
     }
     return new Pages(other);
@@ -62,9 +60,9 @@ public record Pages(Path root) {
       switch (named.getKey()) {
         case FaultHeadline.SECTION -> replace(PAGE, FaultHeadline.SECTION, faults(tables));
         case ClientFaultFigures.SECTION ->
-            replace(FAULTS, ClientFaultFigures.SECTION, ClientFaultFigures.markdown(table));
-        case ALL_FAULTS -> replace(FAULTS, ALL_FAULTS, withoutRepeatedCells(table.results()));
-        default -> replace(table.rows().isEmpty() ? TOOLS : PAGE, named.getKey(), table.results());
+            replace(PAGE, ClientFaultFigures.SECTION, ClientFaultFigures.markdown(table));
+        case ALL_FAULTS -> replace(PAGE, ALL_FAULTS, withoutRepeatedCells(table.results()));
+        default -> replace(PAGE, named.getKey(), table.results());
       }
     }
     replace(

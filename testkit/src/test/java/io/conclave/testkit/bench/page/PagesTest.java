@@ -29,7 +29,7 @@ final class PagesTest {
   @Test
   void theCommittedPagesShowTheCommittedResults(@TempDir Path copy) throws IOException {
     PROJECT.copyTo(copy).render();
-    for (String file : List.of(Pages.PAGE, Pages.FAULTS, Pages.TOOLS, Pages.README, Pages.CHART)) {
+    for (String file : List.of(Pages.PAGE, Pages.README, Pages.CHART)) {
       assertEquals(
           Files.readString(copy.resolve(file)),
           Files.readString(PROJECT.root().resolve(file)),
@@ -124,7 +124,7 @@ final class PagesTest {
       }
     }
     PROJECT.copyTo(copy).save(ClientFaultFigures.SECTION, new Table(RESTART.origin(), "", rows));
-    String page = Files.readString(copy.resolve(Pages.FAULTS));
+    String page = Files.readString(copy.resolve(Pages.PAGE));
     assertTrue(page.contains("| another fault | 4 / 104 | 5 / 105 | 6 / 106 | 7 / 107 |\n"), page);
     String readme = Files.readString(copy.resolve(Pages.README));
     assertTrue(readme.contains("one round | 4 | 204 |\n"), readme);
