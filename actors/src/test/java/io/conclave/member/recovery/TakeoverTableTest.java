@@ -15,9 +15,9 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Reads the manual's table "Which side continues", and holds it against the rules. */
+/** Reads the table "Which side continues" of ADR 18, and holds it against the rules. */
 final class TakeoverTableTest {
-  private static final Path PAGE = Path.of("..", "docs", "recovery.md");
+  private static final Path PAGE = Path.of("..", "docs", "adr", "0018-which-side-is-right.md");
 
   /** The place of the newest write that the forced member had. */
   private static final int INHERITED = 5;
@@ -86,7 +86,6 @@ final class TakeoverTableTest {
             case "old members" -> kind == Rival.OLD_MEMBERS;
             case "old members after a mutual removal" -> kind == Rival.REMOVING_MEMBERS;
             case "another forced cluster" -> kind == Rival.FORCED_CLUSTER;
-            case "either of the last two" -> kind != Rival.OLD_MEMBERS;
             default -> throw new AssertionError("the test does not know the side: " + rival);
           };
       return isMeant && forced.has(forcedHas) && other.has(otherHas);
@@ -102,14 +101,12 @@ final class TakeoverTableTest {
       return switch (continues) {
         case "the forced cluster" -> Outcome.FORCED;
         case "the other side" -> Outcome.OTHER;
-        case "[both](#neither-side-stops), until the forced cluster has a quorum",
+        case "[both](../recovery.md#neither-side-stops), until the forced cluster has a quorum",
             "both, until the old members have a quorum" ->
             Outcome.BOTH;
-        case "the one with more voters, or else the other side" -> greater(byVoters, forced, other);
-        case "the one with a quorum, or else with the newer data unless both have new writes, or"
-                + " else with more voters. In a tie, the old members or the forced start with the"
-                + " lower term" ->
-            greater(byQuorum, forced, other);
+        case "the one with more voters. In a tie, the other side" ->
+            greater(byVoters, forced, other);
+        case "see the comparison below" -> greater(byQuorum, forced, other);
         default -> throw new AssertionError("the test does not know the outcome: " + continues);
       };
     }
