@@ -1,5 +1,8 @@
 package io.conclave.node.flags;
 
+import static java.util.stream.Collectors.flatMapping;
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.joining;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -10,8 +13,11 @@ import io.conclave.node.log.CapturedLog;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -142,19 +148,34 @@ final class FlagTableTest {
 
   /**
    * Returns the generated part of docs/reference/configuration.md: one Markdown table for each
-   * section.
+   * section, and one for all flags without effect.
    */
   private static String tables() {
     var page = new StringBuilder();
     for (Flag.Section section : Flag.Section.values()) {
-      page.append("\n### ").append(section.title());
-      page.append("\n\n| Flag | Default | Description |\n|---|---|---|\n");
-      for (Flag flag : FlagHelp.flagsOf(section)) {
-        page.append(
-            "| `--%s` | %s | %s |\n"
-                .formatted(flag.flagName(), defaultCell(flag), descriptionCell(flag)));
+      String rows =
+          FlagHelp.flagsOf(section).stream()
+              .filter(flag -> flag.outcome() != FlagOutcome.NO_EFFECT)
+              .map(flag ->
+                  "| `--%s` | %s | %s |\n"
+                      .formatted(flag.flagName(), defaultCell(flag), descriptionCell(flag)))
+              .collect(joining());
+      if (!rows.isEmpty()) {
+        page.append("\n### ").append(section.title());
+        page.append("\n\n| Flag | Default | Description |\n|---|---|---|\n").append(rows);
       }
     }
+    page.append("\n### Flags without effect\n\n| Flags | Reason or alternative |\n|---|---|\n");
+    Stream.of(Flag.values())
+        .filter(flag -> flag.outcome() == FlagOutcome.NO_EFFECT)
+        .sorted(Comparator.comparing(Flag::flagName))
+        .collect(
+            groupingBy(
+                Flag::description,
+                LinkedHashMap::new,
+                flatMapping(flag -> flag.names().stream(), joining(", --", "--", ""))))
+        .forEach((reason, names) ->
+            page.append("| %s | %s |\n".formatted(markdown(names), markdown(reason))));
     return page.toString();
   }
 
@@ -168,12 +189,13 @@ final class FlagTableTest {
   }
 
   private static String descriptionCell(Flag flag) {
-    String text =
-        FlagHelp.description(flag)
-            .replaceAll("[<*|_]", "\\\\$0")
-            .replaceAll("--[a-z0-9-]+", "`$0`");
+    String text = markdown(FlagHelp.description(flag));
     return flag.choices().isEmpty()
         ? text
         : text + " Values: `" + String.join("`, `", flag.choices()) + "`.";
+  }
+
+  private static String markdown(String text) {
+    return text.replaceAll("[<*|_]", "\\\\$0").replaceAll("--[a-zA-Z0-9-]+", "`$0`");
   }
 }
