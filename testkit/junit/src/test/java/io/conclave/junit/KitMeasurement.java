@@ -7,9 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 
-/**
- * Times the kit's operations in a new JVM, for {@code docs/reference/performance.md}.
- */
+/** Times the kit's operations in a new JVM, for {@code docs/reference/performance.md}. */
 final class KitMeasurement {
   private static final int ROUNDS = 9;
   private static final int KEYS = 100;

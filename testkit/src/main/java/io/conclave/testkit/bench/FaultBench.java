@@ -87,7 +87,7 @@ final class FaultBench implements Callable<Integer> {
     return new Table(origin, RowResult.markdown(results), List.of());
   }
 
-  /** Measures the rows of the README in rounds, with one cluster of each server at a time. */
+  /** Measures the main faults in rounds, with one cluster of each server at a time. */
   static Table rounds(Servers servers, Scale scale, Origin origin)
       throws IOException, InterruptedException {
     var table = new FaultTable(headlineRows(scale), 3, 1, false);

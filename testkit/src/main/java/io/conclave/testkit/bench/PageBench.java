@@ -66,7 +66,7 @@ final class PageBench implements Callable<Integer> {
 
   @Option(
       names = "--one-round",
-      description = "measure rolling-restart in one round, which is too few for the README")
+      description = "measure rolling-restart in one round instead of three")
   private boolean oneRound;
 
   @Option(names = "--render", description = "only rewrite the pages from the saved results")

@@ -15,7 +15,6 @@ import io.conclave.net.grpc.WatchResponse;
 import io.conclave.net.grpc.WatchService;
 import io.conclave.testkit.bench.page.Comparison;
 import io.conclave.testkit.bench.page.Origin;
-import io.conclave.testkit.bench.page.Pages;
 import io.conclave.testkit.bench.page.Table;
 import io.conclave.testkit.process.MemberProcess;
 import io.conclave.testkit.process.ProcessCluster;
@@ -105,9 +104,11 @@ final class RollingRestart {
           Result result = run(cluster, cluster, perSecond, scale);
           Servers.discard(cluster);
           System.err.println(turn.side.label + ": " + result);
-          turn.cost(Pages.FAILED_CALLS, result.failedCalls());
-          turn.cost(Pages.SLOW_CALLS, 100.0 * result.slowCalls() / result.calls());
-          turn.cost(Pages.UNTIL_HEALTHY, Comparison.median(result.secondsUntilHealthy()));
+          turn.cost("failed calls", result.failedCalls());
+          turn.cost("calls over 100 ms, %", 100.0 * result.slowCalls() / result.calls());
+          turn.cost(
+              "until a restarted member is healthy, s",
+              Comparison.median(result.secondsUntilHealthy()));
         });
     return new Table(
         origin,

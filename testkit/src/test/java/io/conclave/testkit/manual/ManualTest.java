@@ -37,6 +37,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 final class ManualTest {
   private static final Pattern COMMANDS = Pattern.compile("```sh\n(.*?)```", Pattern.DOTALL);
+  private static final Pattern TRANSCRIPT = Pattern.compile("```console\n(.*?)```", Pattern.DOTALL);
+  private static final Pattern TIME = Pattern.compile("\\d{4}-\\d\\d-\\d\\dT[\\d:.]+Z");
 
   private static final List<String> PAGES =
       List.of(
@@ -97,26 +99,39 @@ final class ManualTest {
   @TempDir private Path home;
 
   /**
-   * The pages share a member. The README comes first, because it shows the index of a new store.
+   * The pages share a member. The README comes first, because it shows the revisions of a new
+   * store.
    */
   @Test
   void theReadmePrintsWhatItShowsAndTheCommandsOfThePagesSucceed() throws Exception {
     try (MemberProcess member = MemberProcess.prepare(LaunchCommand.member(), "one", home)) {
       member.start(List.of());
       member.awaitReady();
-      assertPrintsItsComments(member, commandsOf("README.md").getFirst());
+      assertPrintsWhatTheReadmeShows(member);
       assertAll(PAGES.stream().map(page -> () -> follow(member, page)));
     }
   }
 
-  private void assertPrintsItsComments(MemberProcess member, String example) throws Exception {
-    List<String> shown =
-        example
-            .lines()
-            .filter(line -> line.startsWith("# "))
-            .map(line -> line.substring(2))
+  /** Runs the commands of the README's transcripts, and compares their output but for the times. */
+  private void assertPrintsWhatTheReadmeShows(MemberProcess member) throws Exception {
+    List<String> lines =
+        TRANSCRIPT
+            .matcher(page("README.md"))
+            .results()
+            .flatMap(block -> block.group(1).lines())
             .toList();
-    assertEquals(shown, type(member, example).lines().toList());
+    var commands = new StringBuilder();
+    var shown = new StringBuilder();
+    for (String line : lines) {
+      if (line.startsWith("$ ")) {
+        commands.append(line.substring(2)).append('\n');
+      } else {
+        shown.append(line).append('\n');
+      }
+    }
+    String printed = type(member, commands.toString());
+    assertTrue(printed.contains("To undo this undo"), printed);
+    assertEquals(TIME.matcher(shown).replaceAll("TIME"), TIME.matcher(printed).replaceAll("TIME"));
   }
 
   private void follow(MemberProcess member, String page) throws Exception {

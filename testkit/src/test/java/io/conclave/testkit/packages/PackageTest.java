@@ -77,9 +77,8 @@ final class PackageTest {
         Files.readString(tree.resolve("helm/conclave/Chart.yaml")).contains("Version: dev"));
     String readme = Files.readString(tree.resolve("README.md"));
     assertTrue(
-        readme.contains("\nbin/etcd3/etcdctl get /message") && readme.contains("License"), readme);
-    assertEquals(
-        0, Pattern.compile("deploy/bin|mvn |need Maven").matcher(readme).results().count());
+        readme.contains("\n$ conclavectl get /app/db") && readme.contains("License"), readme);
+    assertEquals(0, Pattern.compile("deploy/bin|mvn |need JDK").matcher(readme).results().count());
     assertExist(tree, "licenses/JAVA-RUNTIME.txt", "runtime/legal/java.base/LICENSE");
     assertNoticeCoversLibraries(tree);
     assertSbomMatchesJars(tree);

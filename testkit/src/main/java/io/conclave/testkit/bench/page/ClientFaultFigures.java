@@ -4,7 +4,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Function;
 
 /** Renders what a client of all members notices of one member's faults. */
 public final class ClientFaultFigures {
@@ -48,24 +47,6 @@ public final class ClientFaultFigures {
     }
     lines.addAll(faults.values());
     return Table.markdown(lines, column -> column == 0);
-  }
-
-  /** Returns the README's cells. They sum up a single round, and their label says so. */
-  static List<String> inReadme(Table table) {
-    return List.of(
-        "Failed calls of 12,500 by a Go client that knows all 3 members: five faults of one"
-            + " member, one round",
-        failedCalls(table, Comparison::conclave),
-        failedCalls(table, Comparison::etcd));
-  }
-
-  private static String failedCalls(Table table, Function<Comparison, List<Double>> server) {
-    return Comparison.text(
-        List.of(
-            table.rows().stream()
-                .filter(row -> row.figure().equals(Count.FAILED_CALLS.during(faultOf(row))))
-                .mapToDouble(row -> Comparison.median(server.apply(row)))
-                .sum()));
   }
 
   private static String faultOf(Comparison row) {

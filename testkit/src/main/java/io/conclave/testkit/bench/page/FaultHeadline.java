@@ -17,9 +17,6 @@ public record FaultHeadline(String row, String label) {
           new FaultHeadline("slow-disk-leader", "syncs of 300 ms at the leader"),
           new FaultHeadline("slow-disk-all", "syncs of 900 ms at all members"));
 
-  /** The clearest loss. */
-  static final FaultHeadline IN_README = ALL.getFirst();
-
   /** Returns the name of the figure that counts the failed calls. */
   public String failedCalls() {
     return "`" + row + "`: failed calls";

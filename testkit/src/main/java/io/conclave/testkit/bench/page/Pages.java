@@ -11,9 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.function.Function;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.type.TypeReference;
 import tools.jackson.databind.ObjectMapper;
@@ -24,12 +22,6 @@ public record Pages(Path root) {
   static final String PAGE = "docs/reference/performance.md";
   static final String CHART = "docs/reference/performance.svg";
   static final String README = "README.md";
-
-  /** The figure of the rolling restart that the README shows. */
-  public static final String FAILED_CALLS = "failed calls";
-
-  public static final String SLOW_CALLS = "calls over 100 ms, %";
-  public static final String UNTIL_HEALTHY = "until a restarted member is healthy, s";
 
   private static final String ALL_FAULTS = "slow-member";
 
@@ -74,7 +66,7 @@ public record Pages(Path root) {
             .collect(Collectors.joining(" or ", "The machine has ", ".\n")));
     List<Chart.Bar> bars = new ArrayList<>();
     List<List<String>> figures = new ArrayList<>();
-    figures.add(List.of("Figure", "Conclave", "etcd"));
+    figures.add(List.of("Figure", "Better is", "Conclave", "etcd"));
     for (Headline headline : Headline.ALL) {
       Optional<Comparison> row = headline.find(tables);
       row.ifPresent(
@@ -82,44 +74,16 @@ public record Pages(Path root) {
       row.filter(found -> !headline.inReadme().isEmpty())
           .ifPresent(found -> figures.add(cells(headline.inReadme(), found)));
     }
-    rollingRestart(tables).ifPresent(figures::add);
-    Optional.ofNullable(tables.get(ClientFaultFigures.SECTION))
-        .ifPresent(table -> figures.add(ClientFaultFigures.inReadme(table)));
-    FaultHeadline fault = FaultHeadline.IN_README;
-    Headline.find(tables, FaultHeadline.SECTION, fault.failedCalls())
-        .ifPresent(found ->
-            figures.add(
-                cells(
-                    "Failed calls of about 1,200 by clients that each know one of 3 members: "
-                        + fault.label(),
-                    found)));
     write(CHART, Chart.svg(bars));
-    replace(README, "headlines", Table.markdown(figures, column -> column == 0));
-  }
-
-  /** The README has room for one row, which shows the losses beside the win. */
-  private static Optional<List<String>> rollingRestart(Map<String, Table> tables) {
-    List<Comparison> rows =
-        Stream.of(FAILED_CALLS, SLOW_CALLS, UNTIL_HEALTHY)
-            .flatMap(figure -> Headline.find(tables, "rolling-restart", figure).stream())
-            .toList();
-    if (rows.isEmpty()) {
-      return Optional.empty();
-    }
-    return Optional.of(
-        List.of(
-            "Rolling restart of 3 members at 300 calls a second: "
-                + joined(rows, Comparison::figure),
-            joined(rows, row -> Comparison.text(row.conclave())),
-            joined(rows, row -> Comparison.text(row.etcd()))));
-  }
-
-  private static String joined(List<Comparison> rows, Function<Comparison, String> cell) {
-    return rows.stream().map(cell).collect(Collectors.joining("; "));
+    replace(README, "headlines", Table.markdown(figures, column -> column < 2));
   }
 
   private static List<String> cells(String label, Comparison row) {
-    return List.of(label, Comparison.text(row.conclave()), Comparison.text(row.etcd()));
+    return List.of(
+        label,
+        row.rate() ? "more" : "less",
+        Comparison.text(row.conclave()),
+        Comparison.text(row.etcd()));
   }
 
   /** The performance page has two figures of some faults from more rounds. */

@@ -38,7 +38,7 @@ final class PagesTest {
   }
 
   @Test
-  void aSavedSectionReachesAllPagesAndKeepsTheOtherResults(@TempDir Path copy) throws IOException {
+  void aSavedSectionReachesThePageAndKeepsTheOtherResults(@TempDir Path copy) throws IOException {
     Pages pages = PROJECT.copyTo(copy);
     Map<String, Table> expected = pages.read();
     expected.put("v3-restart", RESTART.forManual());
@@ -47,7 +47,6 @@ final class PagesTest {
     String page = Files.readString(copy.resolve(Pages.PAGE));
     assertTrue(page.contains("| restart, s | 8 | 2 | 4 |\n"), page);
     assertFalse(page.contains("abcd1234"), page);
-    assertTrue(Files.readString(copy.resolve(Pages.README)).contains("bytes, s | 8 | 2 |"));
     assertTrue(Files.readString(copy.resolve(Pages.CHART)).contains("\"end\">4.0×"));
   }
 
@@ -63,7 +62,7 @@ final class PagesTest {
   }
 
   @Test
-  void theReadmeShowsNoMedianOfASingleRound(@TempDir Path copy) throws IOException {
+  void noHeadlineIsTheMedianOfASingleRound(@TempDir Path copy) throws IOException {
     Pages pages = PROJECT.copyTo(copy);
     FaultHeadline fault = FaultHeadline.ALL.getFirst();
     var failed =
@@ -77,23 +76,19 @@ final class PagesTest {
     var once =
         new Comparison(fault.latency(), false, List.of(1.0), List.of(), List.of(2.0), List.of());
     pages.save(FaultHeadline.SECTION, new Table(RESTART.origin(), "", List.of(failed, once)));
-    pages.save(
-        "v3-restart",
-        new Table(RESTART.origin(), "", List.of(row(false, List.of(8.0), List.of()))));
+    pages.save("command-line", oneGet(List.of(8.0)));
 
     String readme = Files.readString(copy.resolve(Pages.README));
-    assertTrue(readme.contains(fault.label() + " | 0 | 8 |"), readme);
     String page = Files.readString(copy.resolve(Pages.PAGE));
     assertTrue(page.contains(fault.label() + " | 0 | 8 | – | – |"), page);
-    assertFalse(readme.contains("Restart of 1 member"), readme);
+    assertFalse(readme.contains("one `get`"), readme);
   }
 
   @Test
-  void aRollingRestartWithoutFailedCallsReachesThePageAndTheReadme(@TempDir Path copy)
-      throws IOException {
+  void aRollingRestartWithoutFailedCallsReachesThePage(@TempDir Path copy) throws IOException {
     var failed =
         new Comparison(
-            Pages.FAILED_CALLS,
+            "failed calls",
             false,
             List.of(0.0, 0.0, 1.0),
             List.of(),
@@ -102,13 +97,10 @@ final class PagesTest {
     PROJECT.copyTo(copy).save("rolling-restart", new Table(RESTART.origin(), "", List.of(failed)));
     String page = Files.readString(copy.resolve(Pages.PAGE));
     assertTrue(page.contains("| failed calls | 0 | 2 | 0 |"), page);
-    String readme = Files.readString(copy.resolve(Pages.README));
-    assertTrue(readme.contains("at 300 calls a second: failed calls | 0 | 2 |"), readme);
   }
 
   @Test
-  void theFaultsOfAClientGetATableAndOneOfTwelveRowsInTheReadme(@TempDir Path copy)
-      throws IOException {
+  void theFaultsOfAClientGetATable(@TempDir Path copy) throws IOException {
     List<Comparison> rows = new ArrayList<>();
     for (String fault : List.of("one fault", "another fault")) {
       for (var count : ClientFaultFigures.Count.values()) {
@@ -126,10 +118,31 @@ final class PagesTest {
     PROJECT.copyTo(copy).save(ClientFaultFigures.SECTION, new Table(RESTART.origin(), "", rows));
     String page = Files.readString(copy.resolve(Pages.PAGE));
     assertTrue(page.contains("| another fault | 4 / 104 | 5 / 105 | 6 / 106 | 7 / 107 |\n"), page);
+  }
+
+  @Test
+  void theReadmeHasAtMostSevenFiguresWithTheirDirectionAndTwoLosses(@TempDir Path copy)
+      throws IOException {
+    Pages pages = PROJECT.copyTo(copy);
+    Map<String, Table> tables = pages.read();
+    List<Comparison> shown =
+        Headline.ALL.stream()
+            .filter(headline -> !headline.inReadme().isEmpty())
+            .map(headline -> headline.find(tables).orElseThrow())
+            .toList();
+    assertTrue(shown.size() <= 7, shown::toString);
+    assertTrue(shown.stream().filter(row -> row.lead() < 1).count() >= 2, shown::toString);
+
+    pages.save("command-line", oneGet(List.of(7.0, 8.0, 9.0)));
     String readme = Files.readString(copy.resolve(Pages.README));
-    assertTrue(readme.contains("one round | 4 | 204 |\n"), readme);
-    assertTrue(
-        readme.lines().filter(line -> line.matches(".* \\| [\\d.,]+ \\|")).count() <= 12, readme);
+    assertTrue(readme.contains("on the command line | less | 8 | 2 |\n"), readme);
+    assertTrue(readme.contains("after a start | more | "), readme);
+  }
+
+  private static Table oneGet(List<Double> millis) {
+    var get =
+        new Comparison("`get`, ms", false, millis, List.of(), List.of(2.0, 2.0, 2.0), List.of());
+    return new Table(RESTART.origin(), "", List.of(get));
   }
 
   @Test
