@@ -22,13 +22,6 @@ public final class LiveTls<C> implements AutoCloseable {
   private static final Duration CHECK_EVERY = Duration.ofSeconds(5);
   private static final Duration WARN_EVERY = Duration.ofDays(1);
 
-  static {
-    // The JDK's servers refuse a client that indicates a name with an underscore (SNI). Ours do not
-    // use that name. No engine has a switch for it, and the JDK reads this property once, when it
-    // serves its first handshake.
-    System.getProperties().putIfAbsent("jdk.tls.server.disableExtensions", "server_name");
-  }
-
   private final TlsFiles files;
   private final Function<TlsMaterial, C> contextFactory;
   private final Revocations revocations = new Revocations();
