@@ -332,13 +332,19 @@ final class KeyWrites {
     if (supports(CommandVersion.COMPACTED_EVENTS)) {
       flushChanges();
       long next = changes.paged(values).firstUncompacted().orElse(index + 1);
-      history =
-          history.compactedUpTo(
-              next - 1,
-              event ->
-                  tree.root().keyOrNull(event.key().bytes()) instanceof FileNode file
-                      && file.modifiedIndex() == event.index());
+      history = history.compactedUpTo(next - 1, this::stillHasValue);
     }
+  }
+
+  /**
+   * Whether the key of an event still has the value that the event wrote. Its index does not show
+   * that, because a refresh raises it. The checksums of values on disk are known without a read.
+   */
+  private boolean stillHasValue(KeyEvent event) {
+    Value written = event.node().content();
+    return tree.root().keyOrNull(event.key().bytes()) instanceof FileNode file
+        && file.content().length() == written.length()
+        && file.content().crc32c() == written.crc32c();
   }
 
   Outcome compact(long to) {

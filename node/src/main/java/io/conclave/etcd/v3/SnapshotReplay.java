@@ -200,11 +200,11 @@ public final class SnapshotReplay implements Closeable {
   }
 
   private static int checksumOf(Value value) {
-    return value instanceof Discarded discarded ? discarded.checksum : FileValue.checksumOf(value);
+    return value instanceof Discarded discarded ? discarded.crc32c : FileValue.checksumOf(value);
   }
 
   /** A large value of which only the checksum is kept. */
-  private record Discarded(int length, int checksum) implements Value {
+  private record Discarded(int length, int crc32c) implements Value {
     @Override
     public @Nullable Bytes cachedOrNull() {
       return null;

@@ -97,6 +97,18 @@ class CompactedValuesTest {
   }
 
   @Test
+  void theEventOfARefreshedKeyKeepsItsValue() {
+    apply(new Command.RaiseVersion(CommandCodec.VERSION));
+    KeyPath key = KeyPath.of("/service");
+    apply(new Command.Set(key, Bytes.utf8("address"), false, new Ttl.Seconds(60), false));
+    apply(new Command.Set(key, Bytes.EMPTY, false, new Ttl.Seconds(60), true));
+    set("/later", "");
+    var written = tree.history().eventAt(1).orElseThrow();
+    apply(new Command.Compact(tree.revision()));
+    assertEquals(Optional.of(written), tree.history().eventAt(1));
+  }
+
+  @Test
   void aCompactionOfThePreviousVersionKeepsItsMeaning() {
     replaceAndCompact(CommandVersion.COMPACTED_EVENTS.number - 1);
     assertEquals(Bytes.utf8(SECRET), tree.history().eventAt(1).orElseThrow().node().value());
