@@ -16,7 +16,7 @@ public final class HostCheck {
   private static final String FOREIGN =
       "this server listens on loopback and refuses a foreign name in the Host header, because a web"
           + " page could send it: use localhost or an IP address, or list all names and addresses"
-          + " that clients use in --host-whitelist";
+          + " that clients use in --host-whitelist (behind a proxy, at the members too)";
 
   private HostCheck() {}
 
