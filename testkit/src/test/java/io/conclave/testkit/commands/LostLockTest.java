@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.conclave.junit.ConclaveCluster;
 import io.conclave.junit.ConclaveExtension;
 import io.conclave.programs.TestProcess;
+import io.conclave.signal.Signals;
 import io.conclave.testkit.commands.Etcdctl.Outcome;
 import io.conclave.testkit.commands.Etcdctl.Running;
 import io.conclave.testkit.process.LaunchCommand;
@@ -175,6 +176,33 @@ final class LostLockTest {
     holder.toHandle().destroy();
     assertEquals(3, holder.waitFor());
     assertEquals(0, countKeys("/signalled/"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"HUP, 129", "TERM, 143"})
+  void aSignalEndsTheWaitWithItsExitCodeAndFreesThePlace(String signal, int exitCode)
+      throws Exception {
+    String name = "/waiting-" + signal;
+    Process waiter = startBehindAHolder(name);
+    Signals.send(signal, List.of(waiter.toHandle()));
+    assertEquals(exitCode, waiter.waitFor(), () -> read("b.out"));
+    assertEquals(1, countKeys(name + "/"));
+  }
+
+  @Test
+  void aLostPlaceInTheQueueHasTheExitCodeOfALostLock() throws Exception {
+    Process waiter = startBehindAHolder("/lost-place");
+    run("del --prefix /lost-place/");
+    assertEquals(4, waiter.waitFor(), () -> read("b.out"));
+    assertTrue(read("b.out").endsWith("the command was not started\n"), () -> read("b.out"));
+  }
+
+  private Process startBehindAHolder(String name) throws Exception {
+    start(OWN, "", "a", "--ttl=600", name, "--", "sh", "-c", JOB, "a");
+    awaitToken("a");
+    Process waiter = start(OWN, "", "b", "--ttl=600", name, "true");
+    Polling.await(() -> read("b.out"), () -> countKeys(name + "/") == 2);
+    return waiter;
   }
 
   private Process start(String program, String api, String holder, String... words)

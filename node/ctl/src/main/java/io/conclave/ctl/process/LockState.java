@@ -94,7 +94,7 @@ public final class LockState {
   }
 
   /** Returns the failure that reports the loss of the lock, and its consequence. */
-  Failure failure(String consequence) {
+  public Failure failure(String consequence) {
     String reason = loss.orElse("it could not be renewed in time");
     return new Failure(
         Failure.SERVER, "Error: the lock is lost, because " + reason + "; " + consequence);

@@ -2,7 +2,6 @@ package io.conclave.ctl.v3.etcd;
 
 import io.conclave.base.Bytes;
 import io.conclave.ctl.grpc.CallFailure;
-import io.conclave.ctl.grpc.LockQueue.Contenders;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.v3.command.Exit;
 import io.conclave.ctl.v3.command.V3Command;
@@ -56,7 +55,7 @@ public final class ElectCommand extends V3Command {
       return;
     }
     try (var session =
-        new Session(client(), arguments.getFirst(), Contenders.ALL_KEYS, TTL_SECONDS, console())) {
+        new Session(client(), arguments.getFirst(), /* isAsInV2= */ false, TTL_SECONDS, console())) {
       RangeResponse own = session.acquire(arguments.getLast());
       print(own);
       if (!session.holdUntilSignal()) {

@@ -2,7 +2,6 @@ package io.conclave.ctl.v3.etcd;
 
 import io.conclave.base.Bytes;
 import io.conclave.ctl.grpc.CallFailure;
-import io.conclave.ctl.grpc.LockQueue.Contenders;
 import io.conclave.ctl.process.Failure;
 import io.conclave.ctl.process.LockState;
 import io.conclave.ctl.process.LockedCommand;
@@ -68,7 +67,7 @@ public final class LockCommand extends V3Command {
         new Session(
             client(),
             Words.bytes(arguments.getFirst()),
-            isAsInV2 ? Contenders.LOCK_KEYS : Contenders.ALL_KEYS,
+            isAsInV2,
             seconds > 0 ? seconds : TTL_SECONDS_IF_ZERO,
             console())) {
       RangeResponse own = session.acquire(Bytes.EMPTY);

@@ -23,12 +23,14 @@ import java.util.List;
 
 /**
  * A place in the {@link LockQueue} of a lock or an election, with a lease that is kept alive. While
- * a session is open, SIGINT and SIGTERM interrupt the thread that opened it.
+ * a session is open, SIGINT and SIGTERM interrupt the thread that opened it. A session that is
+ * as in v2 replaces v2's {@code lock}, so it also obeys SIGHUP, and has that command's exit codes.
  */
 final class Session implements AutoCloseable {
 
   private final Client client;
   private final Console console;
+  private final boolean isAsInV2;
   private final Thread owner = Thread.currentThread();
   private final long lease;
   private final LockQueue queue;
@@ -41,21 +43,23 @@ final class Session implements AutoCloseable {
   /** Whether the owner waits for its turn, so that the end of the lease must interrupt it. */
   private boolean isQueued;
 
-  Session(Client client, Bytes name, Contenders contenders, long ttlSeconds, Console console)
+  Session(Client client, Bytes name, boolean isAsInV2, long ttlSeconds, Console console)
       throws CallFailure {
     this.client = client;
     this.console = console;
+    this.isAsInV2 = isAsInV2;
     long sentNanos = System.nanoTime();
     LeaseGrantResponse granted =
         client.call(LeaseService.LEASE_GRANT, new LeaseGrantRequest().ttl(ttlSeconds));
     Duration ttl = Duration.ofSeconds(Math.clamp(granted.ttl(), 1, Integer.MAX_VALUE));
     this.lease = granted.id();
+    Contenders contenders = isAsInV2 ? Contenders.LOCK_KEYS : Contenders.ALL_KEYS;
     this.queue =
         new LockQueue(
             client, client::call, name, Long.toHexString(lease), contenders, Client.NO_TIMEOUT);
     this.state = new LockState(ttl, sentNanos);
     threads.add(Thread.ofPlatform().daemon().start(() -> renew(ttl)));
-    for (String caught : List.of("INT", "TERM")) {
+    for (String caught : isAsInV2 ? Signals.TERMINATING.keySet() : List.of("INT", "TERM")) {
       restoreSignals.add(
           Signals.on(
               caught,
@@ -102,7 +106,7 @@ final class Session implements AutoCloseable {
           while (queue.awaitPredecessor()) {
             hasWarned = false;
           }
-          RangeResponse own = queue.readOwn().orElseThrow(Session::sessionExpired);
+          RangeResponse own = queue.readOwn().orElseThrow(this::sessionExpired);
           threads.add(Thread.ofPlatform().daemon().start(this::watchForLoss));
           return own;
         } catch (CallFailure failure) {
@@ -115,7 +119,7 @@ final class Session implements AutoCloseable {
       }
     } catch (CallFailure failure) {
       if (!hasExpired) {
-        throw owner.isInterrupted() ? Exit.ERROR.because("context canceled") : failure;
+        throw owner.isInterrupted() ? canceled() : failure;
       }
     } finally {
       setQueued(false);
@@ -123,8 +127,19 @@ final class Session implements AutoCloseable {
     throw sessionExpired();
   }
 
-  private static Failure sessionExpired() {
-    return Exit.ERROR.because("mutex: session is expired");
+  private Failure canceled() {
+    return isAsInV2
+        ? new Failure(
+            Signals.EXIT_STATUS_BASE + Signals.TERMINATING.getOrDefault(signal, 0),
+            "Error: interrupted before the command was started")
+        : Exit.ERROR.because("context canceled");
+  }
+
+  private Failure sessionExpired() {
+    state.lose(LockState.KEY_GONE);
+    return isAsInV2
+        ? state.failure("the command was not started")
+        : Exit.ERROR.because("mutex: session is expired");
   }
 
   private synchronized void setQueued(boolean queued) {
