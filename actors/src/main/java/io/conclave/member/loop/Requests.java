@@ -192,14 +192,19 @@ final class Requests {
     return attached;
   }
 
-  /** Completes the reads that this tree may serve. */
+  /**
+   * Completes the reads that this tree may serve. A restored tree serves none before its jump: its
+   * revision is below those that clients have seen, and it has leases that the jump revokes.
+   */
   void completeReads(MemberLoop.Applied applied) {
     long index = applied.position().index();
     while (!applying.isEmpty() && applying.peek().lastIndex() <= index) {
       applying.poll();
     }
     reads.applied(index);
-    reads.ready().forEach(reader -> reader.applied(applied.tree(), applied.position()));
+    if (!applied.tree().storage().isJumpDue()) {
+      reads.ready().forEach(reader -> reader.applied(applied.tree(), applied.position()));
+    }
   }
 
   /**

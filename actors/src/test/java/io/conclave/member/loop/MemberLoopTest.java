@@ -44,6 +44,7 @@ import io.conclave.raft.core.RecoveredState;
 import io.conclave.raft.core.SnapshotMeta;
 import io.conclave.raft.core.Stamp;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
@@ -127,9 +128,28 @@ final class MemberLoopTest {
     var log = new RecoveredState(hard, Optional.of(snapshot), position, List.of());
     loop = start(VersionPolicy.of(isHeld), log, restored);
     assertTrue(loop.isFounding());
+    List<Long> readRevisions = new ArrayList<>();
+    loop.take(
+        new Request.Read(
+            Long.MAX_VALUE,
+            new Request.Reader() {
+              @Override
+              public void applied(KeySpace read, LogPosition at) {
+                readRevisions.add(read.revision());
+              }
+
+              @Override
+              public void failed(Failure why) {
+                throw new AssertionError(why);
+              }
+            }));
 
     passUntilReady();
     KeySpace tree = loop.applied().tree();
+    assertEquals(1, readRevisions.size());
+    assertTrue(
+        readRevisions.getFirst() >= Jump.targetAfter(0, WALL_MILLIS),
+        "a read came before the jump");
     assertEquals(
         new RevisionGap(restored.index(), Jump.targetAfter(0, WALL_MILLIS)),
         tree.storage().gaps().getLast());
