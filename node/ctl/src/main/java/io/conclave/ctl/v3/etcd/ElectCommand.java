@@ -55,7 +55,8 @@ public final class ElectCommand extends V3Command {
       return;
     }
     try (var session =
-        new Session(client(), arguments.getFirst(), /* isAsInV2= */ false, TTL_SECONDS, console())) {
+        new Session(
+            client(), arguments.getFirst(), /* isAsInV2= */ false, TTL_SECONDS, console())) {
       RangeResponse own = session.acquire(arguments.getLast());
       print(own);
       if (!session.holdUntilSignal()) {

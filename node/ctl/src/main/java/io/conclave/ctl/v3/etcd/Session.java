@@ -23,8 +23,8 @@ import java.util.List;
 
 /**
  * A place in the {@link LockQueue} of a lock or an election, with a lease that is kept alive. While
- * a session is open, SIGINT and SIGTERM interrupt the thread that opened it. A session that is
- * as in v2 replaces v2's {@code lock}, so it also obeys SIGHUP, and has that command's exit codes.
+ * a session is open, SIGINT and SIGTERM interrupt the thread that opened it. A session that is as
+ * in v2 replaces v2's {@code lock}, so it also obeys SIGHUP, and has that command's exit codes.
  */
 final class Session implements AutoCloseable {
 
