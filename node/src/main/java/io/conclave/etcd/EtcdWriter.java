@@ -190,7 +190,12 @@ public final class EtcdWriter {
       long bump = jump instanceof Jump.By(long distance) ? distance : 0;
       Map<String, Bucket> copy =
           RestoredDatabase.buckets(
-              database, writer.membersBucket(), position.index(), writer.raftState(), bump);
+              database,
+              writer.membersBucket(),
+              position.index(),
+              writer.raftState(),
+              bump,
+              progress);
       writer.write(
           directory,
           logDirectory,

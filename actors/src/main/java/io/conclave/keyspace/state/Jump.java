@@ -37,6 +37,13 @@ public sealed interface Jump {
   /**
    * Returns the index that a cluster would have by now, had it written at the highest rate since
    * {@link #EPOCH_MILLIS}. No cluster has reached it, not even one that has jumped before.
+   */
+  static long indexAt(long wallMillis) {
+    return (wallMillis - EPOCH_MILLIS) * (INDEXES_PER_SECOND_MAX / 1000);
+  }
+
+  /**
+   * Returns the end of a jump, which is normally {@link #indexAt} the present time.
    *
    * <p>Data can still be beyond it, after a wrong clock or a chosen distance. If the clock will
    * soon have passed the data, the jump is short, so that the rule holds again then. Otherwise the
@@ -45,7 +52,7 @@ public sealed interface Jump {
    * @param passed the highest index that is known to be in use
    */
   static long targetAfter(long passed, long wallMillis) {
-    long ofClock = (wallMillis - EPOCH_MILLIS) * (INDEXES_PER_SECOND_MAX / 1000);
+    long ofClock = indexAt(wallMillis);
     if (ofClock > passed + 1) {
       return ofClock;
     }

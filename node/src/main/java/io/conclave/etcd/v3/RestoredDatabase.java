@@ -4,9 +4,11 @@ import io.conclave.base.Bytes;
 import io.conclave.etcd.format.BoltWriter;
 import io.conclave.etcd.format.BoltWriter.Bucket;
 import io.conclave.etcd.format.Buckets;
+import io.conclave.keyspace.state.Jump;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.Consumer;
 
 /** The database that {@code snapshot restore} writes: a copy for a new set of members. */
 public final class RestoredDatabase {
@@ -21,9 +23,15 @@ public final class RestoredDatabase {
    * @param raftState replaces entries of the bucket {@code meta}. Missing ones are not added,
    *     because later releases of etcd 3.4 would take the file for one of 3.5, and refuse it
    * @param bump if above 0, the revision rises by this amount, and all older ones are compacted
+   * @param warnings is told if that amount defeats the jump by the clock
    */
   public static Map<String, Bucket> buckets(
-      Buckets source, Bucket members, long index, Map<Bytes, Bytes> raftState, long bump)
+      Buckets source,
+      Bucket members,
+      long index,
+      Map<Bytes, Bytes> raftState,
+      long bump,
+      Consumer<String> warnings)
       throws IOException {
     EtcdDatabase.requireBuckets(source);
     Map<String, Bucket> buckets = new HashMap<>();
@@ -39,7 +47,7 @@ public final class RestoredDatabase {
           "key",
           entries -> {
             long newest = EtcdDatabase.newestRevision(source, entries::put);
-            Bytes revision = KeyBucket.revisionBytes(bumped(newest, bump));
+            Bytes revision = KeyBucket.revisionBytes(bumped(newest, bump, warnings));
             entries.put(revision, Bytes.EMPTY);
             // etcd carries out a scheduled compaction when it starts.
             meta.put(Bytes.utf8("scheduledCompactRev"), revision);
@@ -54,11 +62,20 @@ public final class RestoredDatabase {
     return buckets;
   }
 
-  private static long bumped(long revision, long bump) throws IOException {
+  private static long bumped(long revision, long bump, Consumer<String> warnings)
+      throws IOException {
     // Half of the range stays free, so that later snapshots can be restored too.
     long bumpMax = EtcdDatabase.REVISION_MAX / 2 - revision;
     if (bump > bumpMax) {
       throw new IOException("--bump-revision may be at most " + Math.max(0, bumpMax));
+    }
+    long ofClock = Jump.indexAt(System.currentTimeMillis());
+    if (revision < ofClock && revision + bump >= ofClock) {
+      warnings.accept(
+          "Warning: --bump-revision raises the revision above the one to which Conclave jumps by"
+              + " itself, so another restore of this file could repeat revisions. Unless this"
+              + " directory is for etcd, delete it, and restore without --bump-revision and"
+              + " --mark-compacted.");
     }
     return revision + bump;
   }

@@ -91,6 +91,15 @@ final class EtcdutlTest {
   }
 
   @ParameterizedTest
+  @ValueSource(longs = {1_000_000_000L, 900_000_000_000_000L})
+  void onlyABumpBeyondTheJumpByTheClockGetsAWarning(long bump) throws Exception {
+    var err = new ByteArrayOutputStream();
+    String line = "snapshot restore %s --data-dir %s --mark-compacted --bump-revision %d";
+    run(line.formatted(snapshot, data, bump), new PrintStream(err));
+    assertEquals(bump > 1_000_000_000L, err.toString(UTF_8).contains("could repeat revisions"));
+  }
+
+  @ParameterizedTest
   @ValueSource(
       strings = {
         "--bump-revision=5",
@@ -283,8 +292,11 @@ final class EtcdutlTest {
   }
 
   private static String run(String line) throws Failure {
+    return run(line, new PrintStream(OutputStream.nullOutputStream()));
+  }
+
+  private static String run(String line, PrintStream err) throws Failure {
     var out = new ByteArrayOutputStream();
-    var err = new PrintStream(OutputStream.nullOutputStream());
     Etcdutl.run(
         List.of(line.split(" ")),
         new Console(InputStream.nullInputStream(), new PrintStream(out), err, Map.of()));
