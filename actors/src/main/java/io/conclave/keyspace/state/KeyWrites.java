@@ -337,13 +337,19 @@ final class KeyWrites {
   }
 
   /**
-   * Whether the key of an event still has the value that the event wrote. Its index does not show
-   * that, because a refresh raises it. The checksums of values on disk are known without a read.
+   * Whether the key of an event still has the value that the event wrote. A refresh raises the
+   * key's index without an event, so then the checksums decide, which need no read of the disk.
    */
   private boolean stillHasValue(KeyEvent event) {
+    if (!(tree.root().keyOrNull(event.key().bytes()) instanceof FileNode file)) {
+      return false;
+    }
+    long modified = file.modifiedIndex();
+    if (modified <= event.index() || history.eventAt(modified).isPresent()) {
+      return modified == event.index();
+    }
     Value written = event.node().content();
-    return tree.root().keyOrNull(event.key().bytes()) instanceof FileNode file
-        && file.content().length() == written.length()
+    return file.content().length() == written.length()
         && file.content().crc32c() == written.crc32c();
   }
 

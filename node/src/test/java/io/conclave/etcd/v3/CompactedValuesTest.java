@@ -100,12 +100,14 @@ class CompactedValuesTest {
   void theEventOfARefreshedKeyKeepsItsValue() {
     apply(new Command.RaiseVersion(CommandCodec.VERSION));
     KeyPath key = KeyPath.of("/service");
+    set("/service", "earlier");
     apply(new Command.Set(key, Bytes.utf8("address"), false, new Ttl.Seconds(60), false));
     apply(new Command.Set(key, Bytes.EMPTY, false, new Ttl.Seconds(60), true));
     set("/later", "");
-    var written = tree.history().eventAt(1).orElseThrow();
+    var written = tree.history().eventAt(2).orElseThrow();
     apply(new Command.Compact(tree.revision()));
-    assertEquals(Optional.of(written), tree.history().eventAt(1));
+    assertFalse(tree.history().eventAt(1).orElseThrow().node().hasValue());
+    assertEquals(written.node(), tree.history().eventAt(2).orElseThrow().node());
   }
 
   @Test
