@@ -94,8 +94,8 @@ final class EtcdutlTest {
   @ValueSource(longs = {1_000_000_000L, 900_000_000_000_000L})
   void onlyABumpBeyondTheJumpByTheClockGetsAWarning(long bump) throws Exception {
     var err = new ByteArrayOutputStream();
-    String line = "snapshot restore %s --data-dir %s --mark-compacted --bump-revision %d";
-    run(line.formatted(snapshot, data, bump), new PrintStream(err));
+    String flags = " --mark-compacted --bump-revision " + bump;
+    run("snapshot restore " + snapshot + " --data-dir " + data + flags, new PrintStream(err));
     assertEquals(bump > 1_000_000_000L, err.toString(UTF_8).contains("could repeat revisions"));
   }
 
