@@ -269,7 +269,9 @@ class ArchiveRestoreTest {
     "1.6.0,archive",
     "1.6.0,copy",
     "1.7.0,archive",
-    "1.7.0,copy"
+    "1.7.0,copy",
+    "2.0.0,archive",
+    "2.0.0,copy"
   })
   @Tag("gate")
   void aReleasedArchiveAndItsEncryptedCopyStayUsable(String version, String part)
@@ -303,7 +305,9 @@ class ArchiveRestoreTest {
     "1.6.0,archive",
     "1.6.0,copy",
     "1.7.0,archive",
-    "1.7.0,copy"
+    "1.7.0,copy",
+    "2.0.0,archive",
+    "2.0.0,copy"
   })
   @Tag("gate")
   void aReleasedArchiveKeepsItsQuotas(String version, String part) throws IOException {
