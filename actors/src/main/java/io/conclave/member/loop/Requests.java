@@ -3,7 +3,6 @@ package io.conclave.member.loop;
 import io.conclave.base.Bytes;
 import io.conclave.keyspace.CommandCodec;
 import io.conclave.keyspace.Proposer;
-import io.conclave.keyspace.VersionPolicy;
 import io.conclave.keyspace.command.CommandVersion;
 import io.conclave.keyspace.state.KeySpace;
 import io.conclave.member.peer.Origin;
@@ -40,7 +39,7 @@ final class Requests {
   /** Proposals that were passed to the key space, which completes them unless it fails. */
   private final Deque<Applying> applying = new ArrayDeque<>();
 
-  /** Commands that a new cluster cannot take until a quorum of its founders has started. */
+  /** Proposals that a new cluster cannot take until a quorum of its founders has started. */
   private final List<Request.Propose> awaitingFounders = new ArrayList<>();
 
   // The number of reads that had arrived before each of the last two retries.
@@ -65,8 +64,7 @@ final class Requests {
    * @param tree the applied tree, which shows the command version that all members support
    */
   void propose(Request.Propose request, KeySpace tree) {
-    if (request.content() instanceof Proposal.Command(Bytes command)
-        && CommandCodec.awaitsFounders(command, tree)) {
+    if (awaitsFounders(request, tree)) {
       awaitingFounders.add(request);
       return;
     }
@@ -85,6 +83,13 @@ final class Requests {
     }
   }
 
+  /** Before its jump, a restored cluster would issue revisions that clients have already seen. */
+  private static boolean awaitsFounders(Request.Propose request, KeySpace tree) {
+    return tree.storage().isJumpDue()
+        || (request.content() instanceof Proposal.Command(Bytes command)
+            && CommandCodec.awaitsFounders(command, tree));
+  }
+
   /** Returns why {@code proposed} has to wait for a later command version. */
   private static Optional<String> refusal(Proposal.Change proposed, KeySpace tree) {
     return proposed.change() instanceof Membership.Change.Demote
@@ -95,8 +100,8 @@ final class Requests {
 
   /** Proposes what waited for the founders, if {@code tree} shows that the wait is over. */
   void applied(KeySpace tree) {
-    if (!awaitingFounders.isEmpty() && !VersionPolicy.DEFAULT.isFounding(tree)) {
-      for (Request.Propose request : takeAwaitingFounders(any -> true)) {
+    if (!awaitingFounders.isEmpty()) {
+      for (Request.Propose request : takeAwaitingFounders(each -> !awaitsFounders(each, tree))) {
         if (request.proposer().isAbandoned()) {
           request.failed(new Failure.NotTaken(false, false));
         } else {

@@ -128,6 +128,8 @@ final class MemberLoopTest {
     var log = new RecoveredState(hard, Optional.of(snapshot), position, List.of());
     loop = start(VersionPolicy.of(isHeld), log, restored);
     assertTrue(loop.isFounding());
+    Command set = new Command.Set(KeyPath.of("/a"), Bytes.utf8("v"), false, Ttl.PERMANENT, false);
+    loop.take(new Request.Propose(CommandCodec.encode(set), Long.MAX_VALUE, new Ignoring()));
     List<Long> readRevisions = new ArrayList<>();
     loop.take(
         new Request.Read(
@@ -153,6 +155,9 @@ final class MemberLoopTest {
     assertEquals(
         new RevisionGap(restored.index(), Jump.targetAfter(0, WALL_MILLIS)),
         tree.storage().gaps().getLast());
+    assertTrue(
+        tree.history().between(tree.history().oldestIndex(), tree.index()).findAny().isPresent(),
+        "the write came before the jump, or never");
     assertEquals(isHeld, tree.lease(7).isPresent());
     assertEquals(!isHeld, VersionPolicy.DEFAULT.usesNewFormats(tree));
   }
