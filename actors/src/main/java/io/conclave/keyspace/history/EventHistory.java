@@ -7,7 +7,10 @@ import io.conclave.keyspace.command.KeyEvent;
 import io.conclave.keyspace.command.V2Error;
 import io.conclave.keyspace.command.V2Error.Code;
 import io.conclave.keyspace.key.DeletedPaths;
+import io.conclave.keyspace.key.KeyPath;
 import java.util.Collections;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
@@ -164,9 +167,15 @@ public final class EventHistory {
    * Removes the replaced and deleted values from the events up to index {@code last}. An event that
    * has such a value keeps its key, so the watches of other keys can still pass it.
    *
-   * @param isCurrent whether the key of an event still has the value that the event wrote
+   * @param stillHasValue whether a key still has the value that its newest event wrote
    */
-  public EventHistory compactedUpTo(long last, Predicate<KeyEvent> isCurrent) {
+  public EventHistory compactedUpTo(long last, Predicate<KeyEvent> stillHasValue) {
+    Map<KeyPath, Long> newest = new HashMap<>();
+    for (long index = oldestIndex(); index <= newestIndex(); index++) {
+      eventAt(index).ifPresent(event -> newest.put(event.key(), event.index()));
+    }
+    Predicate<KeyEvent> isCurrent =
+        event -> newest.get(event.key()) == event.index() && stillHasValue.test(event);
     var after = new EventHistory(startingAfter(oldestIndex() - 1, limits()).events, omitted, 0);
     for (long index = oldestIndex(); index <= newestIndex(); index++) {
       KeyEvent event = events.at(index);

@@ -337,20 +337,15 @@ final class KeyWrites {
   }
 
   /**
-   * Whether the key of an event still has the value that the event wrote. A refresh raises the
-   * key's index without an event, so then the checksums decide, which need no read of the disk.
+   * Whether a key still has the value that its newest event wrote. A refresh raises the key's index
+   * without an event, and so does a put that v2 does not see. The checksum tells these apart.
    */
-  private boolean stillHasValue(KeyEvent event) {
-    if (!(tree.root().keyOrNull(event.key().bytes()) instanceof FileNode file)) {
-      return false;
-    }
-    long modified = file.modifiedIndex();
-    if (modified <= event.index() || history.eventAt(modified).isPresent()) {
-      return modified == event.index();
-    }
-    Value written = event.node().content();
-    return file.content().length() == written.length()
-        && file.content().crc32c() == written.crc32c();
+  private boolean stillHasValue(KeyEvent newest) {
+    Value written = newest.node().content();
+    return tree.root().keyOrNull(newest.key().bytes()) instanceof FileNode file
+        && (file.modifiedIndex() == newest.index()
+            || (file.content().length() == written.length()
+                && file.content().crc32c() == written.crc32c()));
   }
 
   Outcome compact(long to) {

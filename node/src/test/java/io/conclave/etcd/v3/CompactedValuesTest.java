@@ -100,7 +100,7 @@ class CompactedValuesTest {
   void theEventOfARefreshedKeyKeepsItsValue() {
     apply(new Command.RaiseVersion(CommandCodec.VERSION));
     KeyPath key = KeyPath.of("/service");
-    set("/service", "earlier");
+    set("/service", "address"); // It has the same checksum, but has been replaced.
     apply(new Command.Set(key, Bytes.utf8("address"), false, new Ttl.Seconds(60), false));
     apply(new Command.Set(key, Bytes.EMPTY, false, new Ttl.Seconds(60), true));
     set("/later", "");
