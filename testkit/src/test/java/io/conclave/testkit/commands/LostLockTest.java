@@ -207,7 +207,10 @@ final class LostLockTest {
 
   private Process start(String program, String api, String holder, String... words)
       throws IOException {
-    ProcessBuilder builder = TestProcess.builder(launcher(program), "--dial-timeout=60s", "lock");
+    // The tests may run under nohup, whose ignored SIGHUP the program would keep.
+    ProcessBuilder builder =
+        TestProcess.builder(
+            "env", "--default-signal=HUP", launcher(program), "--dial-timeout=60s", "lock");
     builder.command().addAll(List.of(words));
     builder.environment().putAll(variables(api));
     builder.directory(files.toFile()).redirectErrorStream(true);
