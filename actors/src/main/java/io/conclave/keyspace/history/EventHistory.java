@@ -172,10 +172,12 @@ public final class EventHistory {
   public EventHistory compactedUpTo(long last, Predicate<KeyEvent> stillHasValue) {
     Map<KeyPath, Long> newest = new HashMap<>();
     for (long index = oldestIndex(); index <= newestIndex(); index++) {
-      eventAt(index).ifPresent(event -> newest.put(event.key(), event.index()));
+      eventAt(index)
+          .filter(event -> !event.node().dir()) // A key of v3 can have the name of a directory.
+          .ifPresent(event -> newest.put(event.key(), event.index()));
     }
     Predicate<KeyEvent> isCurrent =
-        event -> newest.get(event.key()) == event.index() && stillHasValue.test(event);
+        event -> newest.getOrDefault(event.key(), 0L) == event.index() && stillHasValue.test(event);
     var after = new EventHistory(startingAfter(oldestIndex() - 1, limits()).events, omitted, 0);
     for (long index = oldestIndex(); index <= newestIndex(); index++) {
       KeyEvent event = events.at(index);

@@ -111,6 +111,20 @@ class CompactedValuesTest {
   }
 
   @Test
+  void aChangeOfADirectoryDoesNotReplaceTheValueOfTheKeyWithItsName() {
+    apply(new Command.RaiseVersion(CommandCodec.VERSION));
+    set("/service", "address");
+    var child = new KeyOperation.Put(Bytes.utf8("/service/a"), Bytes.EMPTY, 0, false, false, false);
+    apply(new Command.Operate(child));
+    apply(
+        new Command.Update(KeyPath.of("/service"), Bytes.EMPTY, true, new Ttl.Seconds(60), false));
+    assertTrue(tree.history().eventAt(3).orElseThrow().node().dir());
+    set("/later", "");
+    apply(new Command.Compact(tree.revision()));
+    assertEquals(Bytes.utf8("address"), tree.history().eventAt(1).orElseThrow().node().value());
+  }
+
+  @Test
   void aCompactionOfThePreviousVersionKeepsItsMeaning() {
     replaceAndCompact(CommandVersion.COMPACTED_EVENTS.number - 1);
     assertEquals(Bytes.utf8(SECRET), tree.history().eventAt(1).orElseThrow().node().value());
