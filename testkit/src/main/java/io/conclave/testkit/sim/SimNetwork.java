@@ -11,6 +11,7 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.random.RandomGenerator;
 
 /**
@@ -82,7 +83,7 @@ final class SimNetwork {
   private final Map<Stream, Long> arrivals = new HashMap<>();
   private final Map<Stream, Long> busyUntil = new HashMap<>();
   private final Map<String, Long> slowReceivers = new HashMap<>();
-  private final Map<Lane, Long> bytesInFlight = new HashMap<>();
+  private final Map<Lane, AtomicLong> bytesInFlight = new HashMap<>();
   private final long laneBytesMax;
   private long messages;
   double dropRate;
@@ -197,12 +198,16 @@ final class SimNetwork {
       delay = behindOthers(stream, delay);
     }
     // With reordering, a leader cannot know what is still in flight, so the limit is not checked.
+    // That includes the entries from before the reordering, which this message may overtake.
+    if (reorders) {
+      bytesInFlight.remove(lane);
+    }
     long counted = entries && !reorders ? bytes.length() : 0;
-    enter(lane, counted);
+    AtomicLong inFlight = enter(lane, counted);
     clock.after(
         delay,
         () -> {
-          bytesInFlight.merge(lane, -counted, Long::sum);
+          inFlight.addAndGet(-counted);
           deliver(from, to, channel, bytes);
         });
   }
@@ -212,8 +217,10 @@ final class SimNetwork {
     return messages;
   }
 
-  private void enter(Lane lane, long bytes) {
-    long before = bytesInFlight.getOrDefault(lane, 0L);
+  /** Adds bytes to the count of a lane, and returns that count. */
+  private AtomicLong enter(Lane lane, long bytes) {
+    AtomicLong inFlight = bytesInFlight.computeIfAbsent(lane, first -> new AtomicLong());
+    long before = inFlight.getAndAdd(bytes);
     SafetyChecker.check(
         bytes == 0 || before == 0 || before + bytes <= laneBytesMax + FRAMES_BYTES_MAX,
         "%s sends %d bytes to %s, where %d are on their way already",
@@ -221,7 +228,7 @@ final class SimNetwork {
         bytes,
         lane.to(),
         before);
-    bytesInFlight.put(lane, before + bytes);
+    return inFlight;
   }
 
   /**

@@ -53,7 +53,7 @@ public final class SimulationTest {
   @Tag("campaign")
   @Tag("gate")
   void promisesHoldInRareSituations() throws InterruptedException {
-    for (long seed : List.of(1074L, 17986271570115L, 17986271571269L, 17990254710154L)) {
+    for (long seed : List.of(1074L, 17986271570115L, 17986271571269L, 17990254710154L, 408L)) {
       run(seed, 1);
     }
   }
