@@ -23,7 +23,8 @@ public final class RestoredDatabase {
    * @param raftState replaces entries of the bucket {@code meta}. Missing ones are not added,
    *     because later releases of etcd 3.4 would take the file for one of 3.5, and refuse it
    * @param bump if above 0, the revision rises by this amount, and all older ones are compacted
-   * @param warnings receives a warning if the new revision is above {@link Jump#indexAt} now
+   * @param warnings receives a warning if the bump raises the revision past {@link Jump#indexAt}
+   *     now
    */
   public static Map<String, Bucket> buckets(
       Buckets source,
