@@ -22,7 +22,6 @@ public final class ChangeListing {
   private final ZoneId zone;
   private final PrintStream out;
   private final PrintStream err;
-  private final String row;
   private long printed;
 
   /**
@@ -44,7 +43,6 @@ public final class ChangeListing {
     this.zone = zone;
     this.out = out;
     this.err = err;
-    this.row = "%-9s %-" + LocalZone.format(Instant.EPOCH, zone).length() + "s  %-12s %-8s %s%n";
   }
 
   public void print() throws StoreFailure, IOException {
@@ -61,7 +59,8 @@ public final class ChangeListing {
     }
     boolean isFiltered = query.filter.hasUserOrAction();
     request.limit(isFiltered || !query.scope.isWholeRange() ? 0 : query.limit);
-    long oldest = store.past().changes(request, this::visit).first();
+    String row = rowFormat(extent.current());
+    long oldest = store.past().changes(request, change -> visit(change, row)).first();
     out.flush();
     if (printed == 0) {
       boolean isComplete =
@@ -94,7 +93,14 @@ public final class ChangeListing {
     }
   }
 
-  private boolean visit(Change change) throws IOException {
+  /** After a restore, revisions are wider than their heading. */
+  private String rowFormat(long current) {
+    int revisionWidth = Math.max(9, Long.toString(current).length());
+    int timeWidth = LocalZone.format(Instant.EPOCH, zone).length();
+    return "%-" + revisionWidth + "s %-" + timeWidth + "s  %-12s %-8s %s%n";
+  }
+
+  private boolean visit(Change change, String row) throws IOException {
     String action = change.action();
     if (!query.scope.contains(change.key()) || !query.filter.matchesUserAndAction(change)) {
       return true;
@@ -102,12 +108,12 @@ public final class ChangeListing {
     if (query.json) {
       out.println(json(change));
     } else {
-      printRow(change, action);
+      printRow(change, action, row);
     }
     return ++printed != query.limit;
   }
 
-  private void printRow(Change change, String action) {
+  private void printRow(Change change, String action, String row) {
     if (printed == 0) {
       out.printf(row, "REVISION", "TIME", "USER", "ACTION", "KEY");
     }

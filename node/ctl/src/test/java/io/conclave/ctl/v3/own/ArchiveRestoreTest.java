@@ -136,6 +136,18 @@ class ArchiveRestoreTest {
   }
 
   @Test
+  void theColumnsOfTheHistoryFitALongRevision() throws IOException {
+    add(put("/early", 20, 0), 0);
+    add(put("/late", 10_000_000_000L, 0), 0);
+    String noMember = "--endpoints=unix://" + home.resolve("none");
+    assertContains(
+        run(0, List.of("history", noMember, "--archive", archive.toString(), "--prefix", "/")),
+        "REVISION    TIME",
+        "10000000000 2",
+        "20          2");
+  }
+
+  @Test
   void nothingThatExpiredBecomesPermanentWithoutNotice() throws IOException {
     add(put("/new-ttl", 20, 0).hasTtl(true), 0);
     add(put("/sessions/1", 21, 0), 0);
