@@ -48,6 +48,8 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 
 /**
  * The clients of the long run. The amount of their data stays the same, but keys, leases, users and
@@ -78,6 +80,9 @@ final class Clients implements AutoCloseable {
   private final List<Lasting> lasting = new ArrayList<>();
 
   private final long seed;
+
+  /** The probes allow only a second, so none runs while the soak itself pauses a member. */
+  final Lock probes = new ReentrantLock(true);
 
   /** The hashes of the acknowledged keys and values of the objects, by revision. */
   private final Map<Long, Integer> written = new ConcurrentHashMap<>();
@@ -306,11 +311,14 @@ final class Clients implements AutoCloseable {
   }
 
   private void monitor(int round) throws IOException {
+    probes.lock();
     try (var connection = WireConnection.open(member(round), TIMEOUT)) {
       checkHealth(connection);
       for (String path : List.of("/metrics", "/readyz", "/v2/stats/cluster")) {
         exchange(connection, WireRequest.get(path));
       }
+    } finally {
+      probes.unlock();
     }
   }
 

@@ -15,6 +15,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Lock;
 import java.util.function.UnaryOperator;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -120,7 +121,7 @@ public final class Soak implements Callable<Integer> {
             threads.scheduleAtFixedRate(
                 activity, 0, activity.interval.toMillis(), TimeUnit.MILLISECONDS);
           }
-          sample(cluster, processes, load, length, home.resolve("histograms"));
+          sample(cluster, processes, load, clients.probes, length, home.resolve("histograms"));
         }
         clients.checkLastEvents();
       }
@@ -142,6 +143,7 @@ public final class Soak implements Callable<Integer> {
       SoakCluster cluster,
       List<SampledProcess> processes,
       List<Activity> load,
+      Lock probes,
       Duration length,
       Path histograms)
       throws IOException, InterruptedException {
@@ -158,7 +160,12 @@ public final class Soak implements Callable<Integer> {
       }
       Path directory = Files.createDirectories(histograms.resolve("%02d".formatted(number)));
       for (SampledProcess process : processes) {
-        System.out.printf("minute %3d  %s%n", due.toMinutes(), process.sample(directory));
+        probes.lock(); // A sample of the heap forces a full collection.
+        try {
+          System.out.printf("minute %3d  %s%n", due.toMinutes(), process.sample(directory));
+        } finally {
+          probes.unlock();
+        }
       }
     }
   }
