@@ -81,9 +81,6 @@ final class OwnProposals {
     if (isIntroduced(now.tree()) || introduction.isUnderWay(now)) {
       return Optional.empty();
     }
-    if (now.tree().storage().isJumpDue()) {
-      return Optional.empty(); // It would take an index that the jump has to skip.
-    }
     // A held member that joins learns the cluster's version only after it has first published.
     published |=
         introduction.isShownBy(now) && !versions().mayBeTooOld(identity.self(), now.tree());
