@@ -21,7 +21,7 @@ final class SiteClients implements AutoCloseable {
   static final String DIRECTORY = "/sites";
 
   private static final Duration WRITE_PAUSE = Duration.ofMillis(20);
-  private static final int WRITES_PER_RENEWAL = 5;
+  private static final Duration RENEWAL_PAUSE = Duration.ofMillis(100);
 
   private final List<Mirror> mirrors;
   private final Thread writer;
@@ -78,6 +78,7 @@ final class SiteClients implements AutoCloseable {
   }
 
   private void write() {
+    long renewedNanos = System.nanoTime();
     while (!isClosed) {
       turn.lock();
       try {
@@ -86,7 +87,8 @@ final class SiteClients implements AutoCloseable {
         call(V3Requests.post("kv/put", "{'key':'%s'}", V3Requests.encode(key)))
             .ifPresent(put -> record(key, put.body().at("/header/revision").asLong()));
         longestPauseNanos = Math.max(longestPauseNanos, System.nanoTime() - begunNanos);
-        if (!lease.isEmpty() && sent % WRITES_PER_RENEWAL == 0) {
+        if (!lease.isEmpty() && System.nanoTime() - renewedNanos >= RENEWAL_PAUSE.toNanos()) {
+          renewedNanos = System.nanoTime();
           call(V3Requests.post("lease/keepalive", "{'ID':'%s'}", lease));
         }
       } finally {
