@@ -1,5 +1,8 @@
 package io.conclave.base;
 
+import java.util.zip.CRC32;
+import java.util.zip.CRC32C;
+
 /**
  * Immutable bytes that are either in the heap ({@link Bytes}) or on this member's disk. Where a
  * value is kept is not part of the replicated state.
@@ -35,5 +38,18 @@ public interface Value {
   /** Returns the CRC32C of the bytes. A member's values on disk know it without a read. */
   default int crc32c() {
     return Crc32c.of(read().asBuffer());
+  }
+
+  /**
+   * Returns the CRC32C in the upper half and the CRC32 in the lower half. It also tells apart
+   * values that end in their own CRC32C. A member's values on disk know it without a read.
+   */
+  default long checksum() {
+    Bytes bytes = read();
+    CRC32C upper = new CRC32C();
+    bytes.addTo(upper);
+    CRC32 lower = new CRC32();
+    bytes.addTo(lower);
+    return upper.getValue() << Integer.SIZE | lower.getValue();
   }
 }

@@ -4,8 +4,6 @@ import io.conclave.base.Bytes;
 import io.conclave.base.Value;
 import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.zip.CRC32;
-import java.util.zip.CRC32C;
 
 /**
  * A {@link Value} that a {@link ValueStore} keeps on disk, where it can be damaged. Thread-safe.
@@ -14,21 +12,13 @@ public interface DiskValue extends Value {
   /** Returns the name of the file that should hold the bytes; empty before they are written. */
   String file();
 
-  /** Returns the CRC32C in the upper half and the CRC32 in the lower half. */
-  static long checksumOf(Bytes bytes) {
-    CRC32C upper = new CRC32C();
-    bytes.addTo(upper);
-    CRC32 lower = new CRC32();
-    bytes.addTo(lower);
-    return upper.getValue() << Integer.SIZE | lower.getValue();
-  }
-
-  /** Returns the CRC32C that a result of {@link #checksumOf} contains. */
+  /** Returns the CRC32C that a result of {@link #checksum} contains. */
   static int crc32cIn(long checksum) {
     return (int) (checksum >>> Integer.SIZE);
   }
 
-  /** Returns {@link #checksumOf} the sound bytes. A member's values know it without a read. */
+  /** Returns the checksum of the sound bytes, without a read. */
+  @Override
   long checksum();
 
   @Override

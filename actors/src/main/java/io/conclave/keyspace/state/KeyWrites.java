@@ -345,7 +345,7 @@ final class KeyWrites {
     return tree.root().keyOrNull(newest.key().bytes()) instanceof FileNode file
         && (file.modifiedIndex() == newest.index()
             || (file.content().length() == written.length()
-                && file.content().crc32c() == written.crc32c()));
+                && file.content().checksum() == written.checksum()));
   }
 
   Outcome compact(long to) {

@@ -4,7 +4,6 @@ import io.conclave.base.BinaryWriter;
 import io.conclave.base.Sha256;
 import io.conclave.base.Value;
 import io.conclave.keyspace.AuthCodec;
-import io.conclave.keyspace.DiskValue;
 import io.conclave.keyspace.key.PrefixQuota;
 import io.conclave.keyspace.lease.Lease;
 import io.conclave.keyspace.state.KeySpace;
@@ -62,10 +61,7 @@ public final class StateHash {
       out.writeBytes(value.read());
     } else {
       out.writeVarint(value.length());
-      out.writeLong(
-          value instanceof DiskValue stored
-              ? stored.checksum()
-              : DiskValue.checksumOf(value.read()));
+      out.writeLong(value.checksum());
     }
   }
 

@@ -102,7 +102,7 @@ final class StateHashTest {
     var reader = new TreeCodec.Reader();
     TreeCodec.write(tree(WRITES), reader::accept);
     assertEquals(hash, StateHash.of(reader.finish()));
-    ValueKeeper damaging = bytes -> new Damaged(bytes.length(), DiskValue.checksumOf(bytes), "");
+    ValueKeeper damaging = bytes -> new Damaged(bytes.length(), bytes.checksum(), "");
     assertEquals(hash, StateHash.of(tree(WRITES, 1, damaging)));
   }
 

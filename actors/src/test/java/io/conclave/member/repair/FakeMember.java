@@ -87,7 +87,7 @@ final class FakeMember implements ValueStore {
 
     @Override
     public long checksum() {
-      return DiskValue.checksumOf(read());
+      return read().checksum();
     }
 
     @Override

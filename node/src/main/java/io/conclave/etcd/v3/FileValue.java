@@ -22,9 +22,9 @@ import java.nio.file.Path;
  * A large value of an import, which stays in a file until the imported tree is saved. The file is
  * closed when its last value is garbage collected.
  *
- * @param checksum detects that etcd has overwritten the place since the value was first read
+ * @param crc32c detects that etcd has overwritten the place since the value was first read
  */
-record FileValue(Path path, FileChannel file, long offset, int length, int checksum)
+record FileValue(Path path, FileChannel file, long offset, int length, int crc32c)
     implements PlacedValue {
 
   /** Refers to {@code bytes}, which are at {@code offset} of the file. */
@@ -60,7 +60,7 @@ record FileValue(Path path, FileChannel file, long offset, int length, int check
 
   static int checksumOf(Value value) {
     return value instanceof FileValue stored
-        ? stored.checksum
+        ? stored.crc32c
         : Crc32c.of(value.read().unsafeBuffer());
   }
 
@@ -83,7 +83,7 @@ record FileValue(Path path, FileChannel file, long offset, int length, int check
       throw unreadable("can't be read: " + failed.getMessage());
     }
     Bytes bytes = Bytes.adopt(buffer.array());
-    if (checksumOf(bytes) != checksum) {
+    if (checksumOf(bytes) != crc32c) {
       throw unreadable("changed while it was read: stop etcd, or use etcdctl snapshot save");
     }
     return bytes;

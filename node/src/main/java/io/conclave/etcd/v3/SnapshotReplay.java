@@ -5,6 +5,7 @@ import io.conclave.base.LaterVersion;
 import io.conclave.base.MalformedData;
 import io.conclave.base.Value;
 import io.conclave.etcd.format.BoltFile;
+import io.conclave.keyspace.DiskValue;
 import io.conclave.keyspace.history.AttributeChange;
 import io.conclave.keyspace.key.KeyRange;
 import io.conclave.keyspace.key.Revisions;
@@ -87,7 +88,7 @@ public final class SnapshotReplay implements Closeable {
   /** Begins a replay that only gives {@link #keys}, and therefore needs no disk space. */
   public static SnapshotReplay forComparison(Path file, Consumer<String> progress)
       throws IOException {
-    ValueKeeper checksums = bytes -> new Discarded(bytes.length(), FileValue.checksumOf(bytes));
+    ValueKeeper checksums = bytes -> new Discarded(bytes.length(), bytes.checksum());
     var replay = new SnapshotReplay(file, EtcdDatabase.REVISION_MAX, checksums, progress);
     try {
       EtcdDatabase.checkHeap(2 * replay.store.heapBytes(), 1); // The other side needs as much.
@@ -200,11 +201,13 @@ public final class SnapshotReplay implements Closeable {
   }
 
   private static int checksumOf(Value value) {
-    return value instanceof Discarded discarded ? discarded.crc32c : FileValue.checksumOf(value);
+    return value instanceof Discarded discarded
+        ? DiskValue.crc32cIn(discarded.checksum)
+        : FileValue.checksumOf(value);
   }
 
   /** A large value of which only the checksum is kept. */
-  private record Discarded(int length, int crc32c) implements Value {
+  private record Discarded(int length, long checksum) implements Value {
     @Override
     public @Nullable Bytes cachedOrNull() {
       return null;

@@ -1,5 +1,6 @@
 package io.conclave.etcd.v3;
 
+import static java.nio.ByteOrder.LITTLE_ENDIAN;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -21,6 +22,7 @@ import io.conclave.raft.core.LogPosition;
 import io.conclave.raft.core.Stamp;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -110,12 +112,34 @@ class CompactedValuesTest {
     assertEquals(written.node(), tree.history().eventAt(2).orElseThrow().node());
   }
 
+  /** A put to a key with children has no v2 event, so only the checksum shows the replacement. */
+  @Test
+  void aValueThatEndsInItsOwnChecksumIsSeenToBeReplaced() throws IOException {
+    apply(new Command.RaiseVersion(CommandCodec.VERSION));
+    Bytes secret = withCrc32c(SECRET);
+    Bytes replacement = withCrc32c("x".repeat(SECRET.length()));
+    assertEquals(secret.crc32c(), replacement.crc32c());
+    put("/service", secret);
+    put("/service/a", Bytes.EMPTY);
+    put("/service", replacement);
+    assertTrue(backupFile().contains(SECRET));
+
+    apply(new Command.Compact(tree.revision()));
+
+    assertFalse(tree.history().eventAt(1).orElseThrow().node().hasValue());
+  }
+
+  private static Bytes withCrc32c(String text) {
+    Bytes bytes = Bytes.utf8(text);
+    var buffer = ByteBuffer.allocate(bytes.length() + Integer.BYTES).order(LITTLE_ENDIAN);
+    return Bytes.adopt(buffer.put(bytes.asBuffer()).putInt(bytes.crc32c()).array());
+  }
+
   @Test
   void aChangeOfADirectoryDoesNotReplaceTheValueOfTheKeyWithItsName() {
     apply(new Command.RaiseVersion(CommandCodec.VERSION));
     set("/service", "address");
-    var child = new KeyOperation.Put(Bytes.utf8("/service/a"), Bytes.EMPTY, 0, false, false, false);
-    apply(new Command.Operate(child));
+    put("/service/a", Bytes.EMPTY);
     apply(
         new Command.Update(KeyPath.of("/service"), Bytes.EMPTY, true, new Ttl.Seconds(60), false));
     assertTrue(tree.history().eventAt(3).orElseThrow().node().dir());
@@ -153,6 +177,11 @@ class CompactedValuesTest {
 
   private void set(String key, String value) {
     apply(new Command.Set(KeyPath.of(key), Bytes.utf8(value), false, Ttl.PERMANENT, false));
+  }
+
+  private void put(String key, Bytes value) {
+    apply(
+        new Command.Operate(new KeyOperation.Put(Bytes.utf8(key), value, 0, false, false, false)));
   }
 
   private void apply(Command command) {

@@ -61,8 +61,7 @@ public final class InPlaceLoader implements SnapshotReader.Parts {
 
   @Override
   public void value(Bytes bytes, long offset) throws IOException {
-    reader.acceptLarge(
-        contained.resolve(new Handle(0, offset, bytes.length(), Handle.checksumOf(bytes))));
+    reader.acceptLarge(contained.resolve(new Handle(0, offset, bytes.length(), bytes.checksum())));
   }
 
   @Override

@@ -61,7 +61,7 @@ final class Appender {
     currentOrNull.append(joined, batch.stream().mapToLong(Item::logIndex).max().orElse(0));
     unsyncedBytes += length;
     for (Item item : batch) {
-      item.value.moveTo(currentOrNull, offset, Handle.checksumOf(item.bytes));
+      item.value.moveTo(currentOrNull, offset, item.bytes.checksum());
       offset += item.bytes.length();
     }
     return currentOrNull;

@@ -2,23 +2,17 @@ package io.conclave.persistence.values;
 
 import io.conclave.base.BinaryReader;
 import io.conclave.base.BinaryWriter;
-import io.conclave.base.Bytes;
 import io.conclave.base.MalformedData;
-import io.conclave.keyspace.DiskValue;
+import io.conclave.base.Value;
 
 /**
  * The place of a value in a value file, as a snapshot stores it. A value file has no structure of
  * its own: it holds the bytes of its values one after another.
  *
  * @param file the number of the file
- * @param checksum see {@link #checksumOf}
+ * @param checksum see {@link Value#checksum}
  */
 public record Handle(long file, long offset, int length, long checksum) {
-  /** Returns the checksum that a handle of these bytes has. */
-  public static long checksumOf(Bytes bytes) {
-    return DiskValue.checksumOf(bytes);
-  }
-
   public void writeTo(BinaryWriter out) {
     out.writeVarint(file).writeVarint(offset).writeVarint(length).writeLong(checksum);
   }

@@ -65,7 +65,7 @@ final class NeighbourReads {
     }
     for (Place place : run) {
       Bytes bytes = all.view((int) (place.handle.offset() - start), (int) (place.end() - start));
-      if (Handle.checksumOf(bytes) == place.handle.checksum()) {
+      if (bytes.checksum() == place.handle.checksum()) {
         file.log().damage().remove(place.value); // an earlier read may have failed only temporarily
         found.put(place.value, bytes);
       }

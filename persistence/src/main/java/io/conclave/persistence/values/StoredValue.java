@@ -114,7 +114,7 @@ final class StoredValue implements DiskValue, PlacedValue {
 
   @Override
   public synchronized long checksum() {
-    return fileOrNull == null ? Handle.checksumOf(cachedOrNull) : checksum;
+    return fileOrNull == null ? cachedOrNull.checksum() : checksum;
   }
 
   @Override
@@ -165,7 +165,7 @@ final class StoredValue implements DiskValue, PlacedValue {
   }
 
   private boolean matches(Bytes bytes) {
-    return bytes.length() == length && Handle.checksumOf(bytes) == checksum();
+    return bytes.length() == length && bytes.checksum() == checksum();
   }
 
   /**

@@ -139,7 +139,7 @@ final class ValueFile {
    */
   Bytes read(long offset, int length, long checksum) {
     Bytes bytes = readUnverified(offset, length);
-    if (Handle.checksumOf(bytes) != checksum) {
+    if (bytes.checksum() != checksum) {
       throw unreadable("has a wrong checksum at offset " + offset);
     }
     return bytes;
