@@ -66,7 +66,7 @@ final class PageBench implements Callable<Integer> {
 
   @Option(
       names = "--one-round",
-      description = "measure rolling-restart and everyday in one round instead of three")
+      description = "measure rolling-restart in one round instead of three")
   private boolean oneRound;
 
   @Option(names = "--render", description = "only rewrite the pages from the saved results")
@@ -127,8 +127,7 @@ final class PageBench implements Callable<Integer> {
     if (smoke) {
       return Scale.SMOKE;
     }
-    boolean hasLongRounds = section == Section.ROLLING_RESTART || section == Section.EVERYDAY;
-    return oneRound && hasLongRounds ? Scale.ONE_ROUND : Scale.FULL;
+    return oneRound && section == Section.ROLLING_RESTART ? Scale.ONE_ROUND : Scale.FULL;
   }
 
   private Servers servers(Section section, Optional<Path> release) throws IOException {

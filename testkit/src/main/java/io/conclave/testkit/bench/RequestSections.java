@@ -25,7 +25,7 @@ record RequestSections(Servers servers, Scale scale, Origin origin) {
 
   Table everyday() throws IOException, InterruptedException {
     var samples = new Samples(servers.sides(), scale);
-    for (int round = 0; round < scale.rounds(Comparison.ROUNDS_MIN); round++) {
+    for (int round = 0; round < scale.count(Comparison.ROUNDS_MIN); round++) {
       try (var ours = new EverydayCluster(servers.prepare(Side.CONCLAVE, 3));
           var etcd = new EverydayCluster(servers.prepare(Side.ETCD, 3))) {
         new EverydayRun(List.of(ours, etcd), true, System.err::println)
@@ -39,8 +39,8 @@ record RequestSections(Servers servers, Scale scale, Origin origin) {
     }
     return new Table(
         origin,
-        "Each round has new members. Every minute, a compaction drops the history before the last"
-            + " minute.",
+        "Each of three rounds has new members. Every minute, a compaction drops the history before"
+            + " the last minute.",
         samples.rows());
   }
 
