@@ -174,7 +174,8 @@ final class PekkoExchanges implements Exchanges {
     for (var header : head.headers().entrySet()) {
       request = request.addHeader(RawHeader.create(header.getKey().title(), header.getValue()));
     }
-    if (body.length > 0) {
+    // Pekko's model throws if a HEAD has a body, which a client may send all the same.
+    if (body.length > 0 && request.method().isEntityAccepted()) {
       return request.withEntity(
           HttpEntities.create(
               ContentTypes.APPLICATION_OCTET_STREAM, ByteString.fromArrayUnsafe(body)));

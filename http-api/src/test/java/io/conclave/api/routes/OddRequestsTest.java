@@ -48,6 +48,18 @@ final class OddRequestsTest {
     }
   }
 
+  /** The body must arrive together with the head, because a later one is dropped unread. */
+  @ParameterizedTest
+  @ValueSource(strings = {"GET", "HEAD", "DELETE", "OPTIONS", "TRACE", "CONNECT"})
+  void anUnwantedBodyChangesNoResponse(String method) throws IOException {
+    try (WireConnection wire = WireConnection.to(port)) {
+      int status = wire.request(method, "/v2/keys/none").readResponse(method).status();
+      wire.send(method + " /v2/keys/none HTTP/1.1\r\nHost: a\r\nContent-Length: 4\r\n\r\nbody");
+      assertEquals(status, wire.readResponse(method).status());
+      assertEquals(200, wire.request("GET", "/version").readResponse("GET").status());
+    }
+  }
+
   @Test
   void aWriteThatExpectsToBeContinuedIsToldToGoOn() throws IOException {
     try (WireConnection wire = WireConnection.to(port)) {
