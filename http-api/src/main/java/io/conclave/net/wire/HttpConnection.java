@@ -270,8 +270,13 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter implement
     }
     running = true;
     int left = REQUESTS_IN_A_ROW;
-    while (left > 0 && step()) {
-      left--;
+    try {
+      while (left > 0 && step()) {
+        left--;
+      }
+    } catch (RuntimeException bug) {
+      // The loop would only log a task's exception, and the connection would stay open for good.
+      channel.pipeline().fireExceptionCaught(bug);
     }
     running = false;
     if (left == 0) {

@@ -98,6 +98,13 @@ final class HttpConnectionTest {
     assertEquals(0, room.reserved());
   }
 
+  @Test
+  void aFailureOfTheHandlerEndsTheConnection() {
+    EmbeddedChannel client = client();
+    assertEquals("", answers(client, "GET /failing HTTP/1.1\r\n" + HOST + "\r\n"));
+    assertFalse(client.isOpen());
+  }
+
   /** Thousands of requests would keep a member's heartbeats waiting otherwise. */
   @Test
   void nothingIsAnsweredWhileTheLoopGoesThroughItsSockets() {
@@ -398,6 +405,9 @@ final class HttpConnectionTest {
   private final class Echo implements Exchanges {
     @Override
     public void begin(Head head, byte[] body, Exchange exchange) {
+      if (head.target().equals("/failing")) {
+        throw new IllegalStateException("a planted bug");
+      }
       if (head.target().startsWith("/late")) {
         late = Optional.of(exchange);
         return;
