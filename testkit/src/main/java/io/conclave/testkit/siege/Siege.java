@@ -28,8 +28,8 @@ import picocli.CommandLine.Option;
     description = {
       "Starts one member with a small heap and runs hostile and faulty clients against it. The"
           + " member must stay alive, respond to every client that waits, always complete a small"
-          + " PUT within a second, never return a wrong value or lose an event, and restart"
-          + " from its data.",
+          + " PUT within a second, never return a wrong value or lose an event, log no exception,"
+          + " and restart from its data.",
       "",
       "The exit code is 0 if it does. Otherwise it is 1, and the member's data and log are kept.",
       ""

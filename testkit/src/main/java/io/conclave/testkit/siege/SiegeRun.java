@@ -22,6 +22,8 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * One siege of a member with a small heap. Clients run the kinds of {@link Mischief} in an order
@@ -31,6 +33,7 @@ import java.util.function.UnaryOperator;
 final class SiegeRun {
   private static final int BESIEGERS = 6;
   private static final Duration ROUND_MAX = Duration.ofMinutes(1);
+  private static final Pattern STACK_TRACE = Pattern.compile("^(.*)\n\tat ", Pattern.MULTILINE);
 
   private final List<Mischief> kinds;
   private final Duration length;
@@ -107,6 +110,10 @@ final class SiegeRun {
       addFinding("the member does not start or serve again: " + e.getMessage());
     }
     member.repairs().forEach(this::addFinding);
+    Matcher trace = STACK_TRACE.matcher(member.log());
+    if (trace.find()) {
+      addFinding("the member has logged an exception: " + trace.group(1));
+    }
     return findings();
   }
 
