@@ -240,7 +240,10 @@ public final class MemberProcess implements AutoCloseable {
   /** Returns the member's standard output and error, over all starts. */
   public String log() {
     try {
-      return Files.exists(logFile()) ? Files.readString(logFile()) : "";
+      // A kill can cut a character, for which Files.readString would refuse the whole log.
+      return Files.exists(logFile())
+          ? new String(Files.readAllBytes(logFile()), StandardCharsets.UTF_8)
+          : "";
     } catch (IOException e) {
       return "its log cannot be read: " + e;
     }
