@@ -2,6 +2,8 @@ package io.conclave.testkit.faults;
 
 import io.conclave.testkit.wire.WireRequest;
 import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -9,8 +11,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** What clients get from a cluster, and what it says at the same time. */
 record Observation(List<Member> members, Statement doctor, Set<String> alerts) {
@@ -75,9 +75,18 @@ record Observation(List<Member> members, Statement doctor, Set<String> alerts) {
     boolean isWatchSilent = client.isWatchSilent();
     Future<Boolean> writes = threads.submit(() -> client.put());
     Future<Boolean> reads = threads.submit(client::read);
+    // A probe can take seconds, so all begin with the calls and describe the same moment.
+    Map<Probe, Future<Boolean>> probes = new EnumMap<>(Probe.class);
+    for (Probe probe : Probe.values()) {
+      probes.put(probe, threads.submit(() -> probe.passesAt(host)));
+    }
     Statement page = Statement.ofPage(host);
-    Set<Probe> passed =
-        Stream.of(Probe.values()).filter(probe -> probe.passesAt(host)).collect(Collectors.toSet());
+    Set<Probe> passed = EnumSet.noneOf(Probe.class);
+    for (var probe : probes.entrySet()) {
+      if (probe.getValue().get()) {
+        passed.add(probe.getKey());
+      }
+    }
     return new Member(
         host,
         writes.get(),
