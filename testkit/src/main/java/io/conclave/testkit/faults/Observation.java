@@ -1,6 +1,7 @@
 package io.conclave.testkit.faults;
 
 import io.conclave.testkit.wire.WireRequest;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.EnumSet;
@@ -14,6 +15,9 @@ import java.util.concurrent.Future;
 
 /** What clients get from a cluster, and what it says at the same time. */
 record Observation(List<Member> members, Statement doctor, Set<String> alerts) {
+  /** How long a probe waits for a quorum, unless the cluster is known to be slow. */
+  private static final Duration PROBE_PATIENCE = Duration.ofSeconds(1);
+
   /** A probe. The metrics port follows etcd 3, and the client port etcd 2. */
   enum Probe {
     LIVE(Host.METRICS_PORT, "/livez"),
@@ -42,6 +46,7 @@ record Observation(List<Member> members, Statement doctor, Set<String> alerts) {
       Host host,
       boolean writes,
       boolean reads,
+      Duration readTime,
       boolean isWatchSilent,
       boolean isEventDue,
       boolean hasWatchEnded,
@@ -74,13 +79,15 @@ record Observation(List<Member> members, Statement doctor, Set<String> alerts) {
       throws InterruptedException, ExecutionException {
     boolean isWatchSilent = client.isWatchSilent();
     Future<Boolean> writes = threads.submit(() -> client.put());
-    Future<Boolean> reads = threads.submit(client::read);
+    Future<Statement> page = threads.submit(() -> Statement.ofPage(host));
     // A probe can take seconds, so all begin with the calls and describe the same moment.
     Map<Probe, Future<Boolean>> probes = new EnumMap<>(Probe.class);
     for (Probe probe : Probe.values()) {
       probes.put(probe, threads.submit(() -> probe.passesAt(host)));
     }
-    Statement page = Statement.ofPage(host);
+    long readNanos = System.nanoTime();
+    boolean reads = client.read();
+    Duration readTime = Duration.ofNanos(System.nanoTime() - readNanos);
     Set<Probe> passed = EnumSet.noneOf(Probe.class);
     for (var probe : probes.entrySet()) {
       if (probe.getValue().get()) {
@@ -90,15 +97,28 @@ record Observation(List<Member> members, Statement doctor, Set<String> alerts) {
     return new Member(
         host,
         writes.get(),
-        reads.get(),
+        reads,
+        readTime,
         isWatchSilent,
         isEventDue,
         client.hasWatchEnded(),
         passed,
-        page);
+        page.get());
   }
 
   boolean commits() {
     return members.stream().anyMatch(Member::writes);
+  }
+
+  /**
+   * Whether the parts of this observation may describe different states. They take seconds, so a
+   * page can change before {@code doctor} has started, and a link can stall for longer than a probe
+   * waits but not as long as a call does. This method reads the pages again.
+   */
+  boolean spansChange() {
+    return members.stream()
+        .anyMatch(member ->
+            member.readTime.compareTo(PROBE_PATIENCE) > 0
+                || !Statement.ofPage(member.host).headline().equals(member.page.headline()));
   }
 }

@@ -10,22 +10,34 @@ import java.util.concurrent.ExecutionException;
 /** Tests what a cluster of Conclave says during one fault, and after it. */
 record VerdictCheck(HostedCluster cluster, Row row, List<Host> hit) {
   private static final int OBSERVATIONS_MAX = 3;
+  private static final int DISCARDED_MAX = 7;
   private static final Duration WRITE_WITHIN = Duration.ofSeconds(20);
   private static final Duration HEALTHY_WITHIN = Duration.ofMinutes(1);
 
-  /** Observes again only if the truth may have changed meanwhile, through chance or an election. */
+  /**
+   * Observes again only if the truth may have changed meanwhile, through chance or an election. An
+   * observation that visibly spans such a change shows nothing, and does not count.
+   */
   List<String> duringFault(Map<Host, Client> clients, long recentTerm)
       throws InterruptedException, ExecutionException {
     boolean varies =
         row.kind() == Row.Kind.INTERMITTENT
             || row.kind() == Row.Kind.FLAPPING
             || (row.kind() == Row.Kind.TOLERATED && !hit.isEmpty());
-    for (int left = OBSERVATIONS_MAX; ; left--) {
+    int counted = 0;
+    int discarded = 0;
+    while (true) {
       Observation seen = Observation.of(cluster, clients);
       List<String> violations = Verdicts.violations(seen, row, hit);
       System.out.println(
           row.name() + ": " + seen.doctor() + " " + seen.alerts() + " " + violations);
-      if (violations.isEmpty() || left == 1 || (!varies && cluster.term() == recentTerm)) {
+      if (violations.isEmpty() || (!varies && cluster.term() == recentTerm)) {
+        return violations;
+      }
+      if (varies && discarded < DISCARDED_MAX && seen.spansChange()) {
+        discarded++;
+        System.out.println(row.name() + ": the state changed during that observation");
+      } else if (++counted == OBSERVATIONS_MAX) {
         return violations;
       }
       Thread.sleep(1000);
