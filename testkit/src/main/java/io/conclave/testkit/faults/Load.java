@@ -57,9 +57,9 @@ final class Load implements AutoCloseable {
   }
 
   /** Sends one put at a time, with pauses in which even a slow disk becomes idle. */
-  void pausingUntil(double end) throws InterruptedException {
+  void pausingWhile(BooleanSupplier isNeeded) throws InterruptedException {
     List<Map.Entry<Host, Client>> turns = List.copyOf(clients.entrySet());
-    for (int turn = 0; seconds() < end; turn++) {
+    for (int turn = 0; isNeeded.getAsBoolean(); turn++) {
       var next = turns.get(turn % turns.size());
       callSoon(next.getKey(), true, next.getValue()::put);
       Thread.sleep(ThreadLocalRandom.current().nextInt(1000, 2500));

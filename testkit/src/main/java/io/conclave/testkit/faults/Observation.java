@@ -118,7 +118,7 @@ record Observation(List<Member> members, Statement doctor, Set<String> alerts) {
   boolean spansChange() {
     return members.stream()
         .anyMatch(member ->
-            member.readTime.compareTo(PROBE_PATIENCE) > 0
+            (member.reads && member.readTime.compareTo(PROBE_PATIENCE) > 0)
                 || !Statement.ofPage(member.host).headline().equals(member.page.headline()));
   }
 }

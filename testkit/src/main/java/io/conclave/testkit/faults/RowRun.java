@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
@@ -83,12 +84,13 @@ public final class RowRun {
     List<String> violations = new ArrayList<>();
     long firstTerm = cluster.term();
     List<Load.Call> calls;
+    var isObserving = new AtomicBoolean();
     try (var load = new Load(cluster.hosts());
         var threads = Executors.newSingleThreadExecutor()) {
       Future<List<Load.Call>> ended =
           threads.submit(() -> {
             load.steadyUntil(STEADY_SECONDS);
-            load.pausingUntil(FAULT_SECONDS);
+            load.pausingWhile(() -> load.seconds() < FAULT_SECONDS || isObserving.get());
             return load.end();
           });
       row.injection().inject(cluster, hit);
@@ -96,7 +98,12 @@ public final class RowRun {
         Thread.sleep(Duration.ofSeconds(JUDGED_AT_SECONDS - 3));
         long recentTerm = cluster.term();
         Thread.sleep(Duration.ofSeconds(3));
-        violations.addAll(check.duringFault(load.clients, recentTerm));
+        isObserving.set(true);
+        try {
+          violations.addAll(check.duringFault(load.clients, recentTerm));
+        } finally {
+          isObserving.set(false);
+        }
       }
       calls = ended.get();
     }

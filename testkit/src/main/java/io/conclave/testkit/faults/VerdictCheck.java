@@ -15,8 +15,8 @@ record VerdictCheck(HostedCluster cluster, Row row, List<Host> hit) {
   private static final Duration HEALTHY_WITHIN = Duration.ofMinutes(1);
 
   /**
-   * Observes again only if the truth may have changed meanwhile, through chance or an election. An
-   * observation that visibly spans such a change shows nothing, and does not count.
+   * Observes again only if the truth may have changed meanwhile, through chance or an election. If
+   * the effect comes and goes, a disagreement does not count when the observation spans a change.
    */
   List<String> duringFault(Map<Host, Client> clients, long recentTerm)
       throws InterruptedException, ExecutionException {
@@ -34,7 +34,7 @@ record VerdictCheck(HostedCluster cluster, Row row, List<Host> hit) {
       if (violations.isEmpty() || (!varies && cluster.term() == recentTerm)) {
         return violations;
       }
-      if (varies && discarded < DISCARDED_MAX && seen.spansChange()) {
+      if (row.kind() == Row.Kind.INTERMITTENT && discarded < DISCARDED_MAX && seen.spansChange()) {
         discarded++;
         System.out.println(row.name() + ": the state changed during that observation");
       } else if (++counted == OBSERVATIONS_MAX) {
